@@ -1,5 +1,5 @@
-// Wraps the special rules of a kind with what all kinds share: system metadata and its checks,
-// generation, status kept or reset.
+// Combines a kind's own rules with the rules that all kinds share: setting and validating system
+// metadata, incrementing the generation, and keeping or resetting the status.
 import type { Causes } from './core/field-rules.ts';
 import type { FieldGetter, KindRules, NameRule, RuleContext } from './kind-rules.ts';
 import {
@@ -134,7 +134,10 @@ function keepUserMetadata(object: KubernetesObject, old: KubernetesObject): void
   }
 }
 
-/** API-306, API-407: an update can neither change nor remove what the server wrote. */
+/**
+ * API-306, API-407: an update cannot change or remove the metadata that the server sets, such as
+ * `creationTimestamp`.
+ */
 function keepSystemMetadata(
   { metadata }: KubernetesObject,
   { metadata: old }: KubernetesObject,

@@ -5,5 +5,8 @@ export type EmulatedVersion = (typeof EMULATED_VERSIONS)[number];
 
 export const DEFAULT_VERSION: EmulatedVersion = '1.36';
 
-/** The version that servers and nodes report. Tools compare it, so it begins like upstream's. */
+/**
+ * The version that servers and nodes report. It starts with the upstream version number, because
+ * tools compare versions.
+ */
 export const gitVersion = (version: EmulatedVersion): string => `v${version}.0+ordinal`;

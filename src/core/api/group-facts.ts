@@ -12,8 +12,8 @@ export interface GroupFacts {
 
 export interface TypeFacts {
   /**
-   * The fields in the order of their protobuf numbers. A number is given (`=7`) where it does not
-   * follow the one before; see meta/protobuf/field-numbers.ts.
+   * The field names in the order of their protobuf numbers. A field has an explicit number (`=7`)
+   * only if that is not the previous field's number plus one. See meta/protobuf/field-numbers.ts.
    */
   readonly numbers: string;
   /** The Go name, if it differs. */

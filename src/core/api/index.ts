@@ -27,7 +27,7 @@ export {
 } from './meta/object.ts';
 export { addFinalizer, containsFinalizer, removeFinalizer } from './meta/finalizers.ts';
 
-// The contents of statuses, and the errors of the API.
+// Helpers for status conditions and API errors.
 export {
   findCondition,
   isConditionTrue,

@@ -1,5 +1,5 @@
-// Resources that no component of ours reads. They are stored, validated and served for third-party
-// controllers. The table continues that of resources.ts.
+// Resources that none of our components reads. They are stored, validated and served for
+// third-party controllers. The other built-in resources are in resources.ts.
 import { define, type Extra } from './define-resource.ts';
 import type * as types from './generated/types.ts';
 import type { ResourceDefinition } from './resource-definition.ts';

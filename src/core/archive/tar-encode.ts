@@ -86,7 +86,8 @@ function encodeHeader(entry: OutgoingEntry, flag: string): Buffer {
   return block;
 }
 
-// These writers avoid the native calls of Buffer's methods, and return their bytes' checksum.
+// The following functions write bytes one by one, which avoids the native calls of Buffer's
+// methods. Each returns the sum of the bytes that it wrote, for the header's checksum.
 
 function writeText(block: Buffer, at: number, text: string): number {
   const length = Math.min(text.length, NAME_BYTES);

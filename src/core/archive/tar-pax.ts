@@ -1,4 +1,5 @@
-// PAX records: what does not fit into the fields of a header, as lines "<length> <key>=<value>\n".
+// Reads and writes PAX records, which hold the values that do not fit in a tar header. Each is a
+// line "<length> <key>=<value>\n".
 import { damaged } from './tar-entry.ts';
 
 /** The values from PAX and GNU extension headers that apply to the next file. */

@@ -32,7 +32,7 @@ export class TarReader {
   /** Bytes of data of the current entry that are still to come. */
   #dataLeft = 0;
   #paddingLeft = 0;
-  /** What is being collected: blocks of headers, or the content of extras. */
+  /** The chunks collected so far of a header block, or of a long name or PAX records. */
   #parts: Buffer[] = [];
   #missing = BLOCK_BYTES;
   #then: (collected: Buffer) => void;
@@ -47,7 +47,10 @@ export class TarReader {
     this.#then = (block) => this.#header(block);
   }
 
-  /** Bytes read or skipped; while `entry` is called, where its data begins. */
+  /**
+   * The number of bytes read or skipped so far. During a call to the handler's `entry`, it is the
+   * offset of that entry's data.
+   */
   get position(): number {
     return this.#position;
   }
@@ -57,7 +60,10 @@ export class TarReader {
     return this.#ended;
   }
 
-  /** Bytes that may be left out with skip(): data that was not given to write() yet. */
+  /**
+   * The number of bytes that skip() would skip: the current entry's data and padding that have not
+   * been passed to write() yet.
+   */
   get skippable(): number {
     return this.#dataLeft + this.#paddingLeft;
   }

@@ -99,7 +99,9 @@ function asGoText(tag: Tags[number], tags: Tags): Tags[number] {
 
 const LINE_WIDTH = 80;
 
-/** Breaks a text of one line at the first space after the line's width, as often as needed. */
+/**
+ * Folds a long single-line string, breaking each line at the first space after the maximum width.
+ */
 function fold(text: string, context: StringifyContext): string {
   const { indent, indentStep, implicitKey, indentAtStart } = context;
   if (implicitKey === true || text.includes('\n')) return text;

@@ -20,7 +20,10 @@ const running = new WeakMap<Engine, number>();
 
 export interface BulkTransfer {
   readonly add: (piece: Uint8Array) => void;
-  /** Must be called, because V8 rejects cached code while one of its flags is changed. */
+  /**
+   * Ends the transfer. It must be called, because V8 rejects cached code for as long as a transfer
+   * keeps a V8 flag changed.
+   */
   readonly end: () => void;
 }
 

@@ -59,7 +59,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** For work that a caller awaits: the process stays alive even if only timers are left. */
+/** Keeps the process alive until `work` settles, even if the work waits only for timers. */
 export function keepAlive<T>(clock: Clock, work: Promise<T>): Promise<T> {
   const hold = clock.hold?.();
   return hold ? work.finally(() => hold.cancel()) : work;

@@ -1,5 +1,5 @@
-// Formats an error for debugging, with its stack and the causes that messages leave out (`fetch
-// failed`).
+// Formats an error for debugging, with its stack and its chain of causes. A message such as `fetch
+// failed` does not show the cause.
 
 /** The maximum number of causes to print, because a chain of causes may be circular. */
 const CAUSES_MAX = 5;

@@ -1,5 +1,5 @@
-// Local faults (disk, ports, kernel): a stable code, a sentence, the cause and what to do.
-// Faults of API requests are StatusError (api/meta/status-error.ts) instead.
+// Errors for local faults (disk, ports, kernel). Each has a stable code, a message, the cause and a
+// suggested action. API requests fail with StatusError (api/meta/status-error.ts) instead.
 import type { ErrorCode } from './error-codes.ts';
 
 export class OrdinalError extends Error {

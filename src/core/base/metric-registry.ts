@@ -36,7 +36,10 @@ interface Observations {
   sum: number;
 }
 
-/** Keeps all series in memory; whoever makes a series removes it, so that they do not pile up. */
+/**
+ * Keeps all series in memory. The code that creates a series must also remove it, so that stale
+ * series do not pile up.
+ */
 export class MetricRegistry implements MetricSink {
   readonly #families = new Map<string, { metric: Metric; series: Map<string, number> }>();
   readonly #histograms = new Map<Histogram, Map<string, Observations>>();

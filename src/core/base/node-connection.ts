@@ -137,7 +137,10 @@ export interface PodStorage {
 
 /** All methods throw StatusError (404 pod or container unknown, 400 not running yet …). */
 export interface NodeConnection {
-  /** Ends when the log ends (or the container, when following); destroy it to stop. */
+  /**
+   * Streams a container's log. The stream ends at the end of the log or, when following, when the
+   * container exits. Destroy the stream to stop early.
+   */
   containerLogs(address: ContainerAddress, options: LogOptions): Promise<Readable>;
   exec(address: ContainerAddress, request: ExecRequest): Promise<RemoteProcess>;
   attach(address: ContainerAddress, request: Omit<ExecRequest, 'command'>): Promise<RemoteProcess>;

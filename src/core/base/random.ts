@@ -32,7 +32,10 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** Letters that spell no words, as upstream uses for generated names (API-405). */
+/**
+ * Upstream's alphabet for generated names (API-405). It has no vowels, so that names do not spell
+ * words.
+ */
 const NAME_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 const SUFFIX_LENGTH = 5;

@@ -1,10 +1,10 @@
-// The one life cycle of everything that starts and stops.
+// The common lifecycle interface of all components that start and stop.
 import { assert } from './pure/assert.ts';
 
 export interface Runnable {
   /** Resolves when ready to serve. */
   start(): Promise<void>;
-  /** Resolves when nothing of it runs any more; may be called twice. */
+  /** Resolves when the component has completely stopped. It may be called twice. */
   stop(): Promise<void>;
 }
 

@@ -1,6 +1,9 @@
 // Abortable promises that leave no listeners on long-lived signals.
 
-/** Resolves when the signal is aborted. Use it only for signals that eventually are. */
+/**
+ * Resolves when the signal is aborted. Use it only for a signal that will be aborted eventually,
+ * because its listener stays until then.
+ */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();

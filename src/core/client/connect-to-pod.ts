@@ -1,5 +1,5 @@
-// A connection to a port of a pod through the API server, as `kubectl port-forward` has it
-// (API-754): it needs no route to the pod, and arrives there from loopback.
+// Connects to a pod's port through the API server, as `kubectl port-forward` does (API-754). The
+// client needs no route to the pod, and the pod sees a connection from loopback.
 import { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { resourcePath } from '../api/resource-definition.ts';
@@ -39,7 +39,8 @@ export async function connectToPod(connection: HttpConnection, target: PodPort):
   stream.once('close', () => signal?.removeEventListener('abort', abort));
   await new Promise<void>((resolve, reject) => {
     socket.once('open', resolve);
-    // The listener stays, because an error may occur before the caller has added its own.
+    // Keep this listener after the stream opens, because an error may occur before the caller has
+    // added its own listener.
     stream.on('error', (cause) => {
       reject(new Error(`cannot connect to pod ${namespace}/${pod}: ${cause.message}`, { cause }));
     });

@@ -12,7 +12,10 @@ import type { InformerFactory } from './informer.ts';
 
 export interface ControllerContext {
   readonly client: Client;
-  /** Shared; started by whoever made it, after all controllers have asked for their informers. */
+  /**
+   * The shared informer factory. Its creator starts it after all controllers have requested their
+   * informers.
+   */
   readonly informers: InformerFactory;
   readonly clock: Clock;
   readonly random: Random;
@@ -68,7 +71,10 @@ export interface ControllerOptions {
   readonly name: string;
   readonly reconcile: Reconcile;
   readonly watches?: readonly Watch[];
-  /** Informers that must sync before the first reconcile, like those of the watches (SS-811). */
+  /**
+   * Additional informers that must sync before the first reconcile. The informers of `watches` are
+   * always awaited (SS-811).
+   */
   readonly informers?: readonly { synced(): Promise<void> }[];
   /** Keys handled at once; default 5. */
   readonly workers?: number;
@@ -88,8 +94,9 @@ export class TerminalError extends Error {
 }
 
 /**
- * An error that resolves itself. It is retried with the back-off of its key, but logged for
- * debugging only, and without using up the rate of retries that all keys share.
+ * An error that is expected to resolve itself. The key is retried with its usual back-off, but the
+ * error is logged only at debug level, and the retry does not count against the rate limit that all
+ * keys share.
  */
 export class TransientError extends Error {
   override name = 'TransientError';

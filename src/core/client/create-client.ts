@@ -115,7 +115,7 @@ function abortable(signal: AbortSignal | undefined): Pick<TransportRequest, 'sig
   return signal === undefined ? {} : { signal };
 }
 
-/** Items of lists come without apiVersion and kind from servers in Go. */
+/** Adds apiVersion and kind to the items of a list, because Go API servers omit them. */
 function typed<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   list: KubernetesList<T>,

@@ -13,7 +13,10 @@ export interface Occurrence {
   readonly source: EventSource;
 }
 
-/** What is remembered of a written event; `name` may be corrected by the writer. */
+/**
+ * The record of an Event that was written. The recorder may change `name`, if that name turns out
+ * to be taken.
+ */
 export interface EventRecord {
   name: string;
   count: number;
@@ -68,7 +71,10 @@ export class EventCorrelator {
     };
   }
 
-  /** The key under which the event is counted, and its message: its own or the combined one. */
+  /**
+   * Returns the key under which the event is counted, and the message to record. After many similar
+   * events, that is a combined message.
+   */
   #combine(occurrence: Occurrence): { key: string; message: string } {
     const { timeMs, type, reason, message, involvedObject } = occurrence;
     const group = keyOf(subject(occurrence), type, reason);

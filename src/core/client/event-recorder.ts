@@ -24,7 +24,10 @@ const TRIES_MAX = 12;
 const RETRY_MS = 10_000;
 /** stop() gives the last events this long. */
 const FLUSH_MS = 1000;
-/** The longest name an object can have, less a dot and 16 digits. */
+/**
+ * How much of an object's name an Event's name can contain: the limit of 253 characters, minus a
+ * dot and 16 digits.
+ */
 const OBJECT_NAME_MAX = 253 - 17;
 
 type Options = Parameters<CreateEventRecorder>[0];

@@ -61,8 +61,8 @@ interface ExecStatus {
 }
 
 /**
- * Resolves when the command has ended. Throws when it could not be run, or the connection broke,
- * and what `stdin` and `onStdout` throw.
+ * Resolves when the command has ended. Throws if the command could not be run or the connection
+ * broke, and passes on errors from `stdin` and `onStdout`.
  */
 export async function execStream(
   connection: HttpConnection,
@@ -139,12 +139,16 @@ const UNANSWERED_PINGS_MAX = 3;
  * unanswered, for example because the node is partitioned.
  */
 function keepAlive(socket: WebSocket, { stdin }: ExecCommand): void {
-  /** Undefined until the first answer: not every proxy passes pings on. */
+  /**
+   * The number of pings without a pong. It stays undefined until the first pong, because some
+   * proxies do not forward pings.
+   */
   let unanswered: number | undefined;
   socket.on('pong', () => (unanswered = 0));
   const next = () =>
     systemClock.schedule(PING_MS, () => {
-      // Pings and their answers queue up behind data that is not being read.
+      // Expect a pong only if no stdin is sent and the socket is not paused, because pings and
+      // pongs can get stuck behind unread data.
       const expectsAnswer = stdin === undefined && !socket.isPaused;
       if (unanswered !== undefined) unanswered = expectsAnswer ? unanswered + 1 : 0;
       if ((unanswered ?? 0) > UNANSWERED_PINGS_MAX) return socket.terminate();
@@ -217,7 +221,7 @@ function execUrl(server: string, command: ExecCommand): URL {
   return url;
 }
 
-/** API-734; undefined when the command could not be run. */
+/** Returns the command's exit code (API-734), or undefined if the command could not be run. */
 function exitCodeOf({ status, reason, details }: ExecStatus): number | undefined {
   if (status === 'Success') return 0;
   if (reason !== 'NonZeroExitCode') return undefined;

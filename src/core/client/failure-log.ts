@@ -29,7 +29,8 @@ export function createFailureLog(logger: Logger, tracesAll = false): FailureLog 
     succeeded: (key) => void known.delete(key),
     failed(key, error, failures) {
       const fields = { key, error: errorMessage(error), failures };
-      // Conflicts come from caches that lag behind: normal, and gone with the next try.
+      // Log conflicts only at debug level. They come from a stale cache, and the next retry
+      // normally succeeds.
       if (isConflict(error)) logger.debug('reconcile hit a conflict, retrying', fields);
       else if (error instanceof TransientError)
         logger.debug('reconcile is waiting for a temporary condition, retrying', fields);

@@ -25,8 +25,9 @@ export interface Lister<T> {
 }
 
 /**
- * Keeps a cache of one resource in sync with the server; survives resets, 410, silence. `start()`
- * resolves at once, also when there is no server yet: wait with `synced()`.
+ * Keeps a cache of one resource in sync with the server. It recovers from connection resets, 410
+ * responses and silent watches. `start()` resolves at once, even if the server is not up yet, so
+ * use `synced()` to wait for the data.
  */
 export interface Informer<T extends KubernetesObject> extends Runnable {
   readonly resource: ResourceDefinition<T>;
@@ -40,8 +41,9 @@ export interface Informer<T extends KubernetesObject> extends Runnable {
   /** Handlers run synchronously, in order; what they throw is logged. Returns the unsubscriber. */
   addEventHandler(handler: EventHandler<T>): () => void;
   /**
-   * Adds an index; `values` gives the index values of an object. Existing objects are indexed at
-   * once. The first index of a name stays: name an index after what it does.
+   * Adds an index, and indexes the existing objects at once. `values` returns an object's index
+   * values. If an index of this name exists already, the call is ignored, so name an index after
+   * what it does.
    */
   addIndex(index: string, values: (object: T) => readonly string[]): void;
 }

@@ -38,14 +38,17 @@ export interface LeaderElectionOptions {
   /** Called at once when the lease may be lost, while the work still runs. */
   readonly onLeaseLost?: () => void;
   /**
-   * Does the work of the leader. `signal` is aborted when leadership ends; the promise should
-   * resolve when nothing of the work runs any more: the lease is kept until then if possible.
-   * Throwing ends the leadership.
+   * Does the leader's work. `signal` is aborted when leadership ends. The promise should resolve
+   * when the work has completely stopped, and the lease is kept until then if possible. Throwing
+   * ends the leadership.
    */
   onStartedLeading(signal: AbortSignal): void | Promise<void>;
   /** Called once, after the work has ended, if this candidate has led. */
   onStoppedLeading?(why: LeadershipEnd): void | Promise<void>;
-  /** Becomes the owner of the released Lease, which is then garbage-collected with it. */
+  /**
+   * The object that owns the Lease once it is released, so that the Lease is garbage-collected with
+   * that object.
+   */
   readonly leaveTo?: OwnerReference;
   /** True for a holder from whom the lease may be taken without waiting. */
   readonly isGone?: (holder: string) => boolean;
@@ -215,7 +218,10 @@ class LeaseElector implements LeaderElector {
     }
   }
 
-  /** Aborts its signal when the lease must be counted as lost. */
+  /**
+   * Starts the timer for the renew deadline. The returned signal aborts when the deadline passes
+   * and the lease must be considered lost.
+   */
   #deadline(onDue = () => {}): { signal: AbortSignal; cancel(): void } {
     const controller = new AbortController();
     const timer = this.#options.clock.schedule(this.#renewDeadlineMs, () => {
@@ -225,7 +231,10 @@ class LeaseElector implements LeaderElector {
     return { signal: controller.signal, cancel: () => timer.cancel() };
   }
 
-  /** Tries once to get or renew the lease; undefined when that failed for another reason. */
+  /**
+   * Tries once to acquire or renew the lease. Returns undefined if the request failed or was
+   * aborted.
+   */
   async #attempt(signal: AbortSignal): Promise<Attempt | undefined> {
     const { clock, fence } = this.#options;
     const sinceMs = clock.now();
@@ -296,7 +305,8 @@ class LeaseElector implements LeaderElector {
   }
 
   /**
-   * Sets the Lease's owners. A held Lease has none, because others must be able to see it expire.
+   * Sets the Lease's owners. A held Lease has no owner, because other candidates must be able to
+   * see it expire instead of finding it garbage-collected.
    */
   #ownedBy(lease: Lease, ...owners: (OwnerReference | undefined)[]): Lease {
     if (this.#options.leaveTo === undefined) return lease;

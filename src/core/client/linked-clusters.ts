@@ -27,8 +27,9 @@ export interface LinkedCluster {
   /** What that cluster calls this one. */
   readonly ownName: string;
   /**
-   * Stays the same when the link changes, so that its informers continue with new credentials.
-   * While there is no link it throws OrdinalError `ORD_CONNECTION`.
+   * The client for the linked cluster. It stays the same object when the link changes, so that its
+   * informers continue with the new credentials. While the link is missing, its requests throw
+   * OrdinalError `ORD_CONNECTION`.
    */
   readonly client: Client;
   readonly connection?: HttpConnection | undefined;
@@ -48,7 +49,10 @@ interface Followed {
   open?: { readonly link: Link; readonly transport: LinkTransport } | undefined;
 }
 
-/** `stop()` closes the connections; the informers are the caller's. */
+/**
+ * Watches the link Secrets and provides a client for each link. `stop()` closes the connections,
+ * but the caller must stop the informers.
+ */
 export function followLinks(
   informers: InformerFactory,
   connect: ConnectLink,

@@ -7,8 +7,9 @@ import type { ListSelection, ReadOptions, ResourceClient } from './client.ts';
 const PAGE_SIZE = 500;
 
 /**
- * All objects of the selection and the resourceVersion they show. If the pages expire half way
- * (410, API-515), lists once more in one piece, as client-go's pager does.
+ * Lists all objects of the selection in pages, and returns them with the list's resourceVersion. If
+ * the continue token expires (410, API-515), it lists again without paging, as client-go's pager
+ * does.
  */
 export async function listAll<T extends KubernetesObject>(
   resources: ResourceClient<T>,

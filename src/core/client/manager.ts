@@ -37,7 +37,10 @@ export function createManager(options: ManagerOptions): Runnable {
   return inSequence([...background, informers, ...workers]);
 }
 
-/** Controllers wait for their informers, so they start side by side. */
+/**
+ * Combines controllers into one Runnable. They start concurrently, because each waits for its
+ * informers to sync.
+ */
 function group(controllers: readonly Runnable[]): Runnable {
   return {
     async start() {
@@ -56,7 +59,8 @@ function candidate(
     ...election,
     async onStartedLeading(signal) {
       const ended = aborted(signal);
-      // Starting waits for the informers, which may take longer than the leadership lasts.
+      // Do not simply await the start, because leadership may end while the start still waits for
+      // the informers.
       const started = work.start();
       await Promise.race([started, ended]);
       await ended;

@@ -1,4 +1,5 @@
-// A cluster whose requests outlast an outage of its API server. Watches are not repeated.
+// Wraps a cluster so that its requests are retried during an outage of the API server. Watches are
+// not retried.
 import type { Json, KubernetesObject } from '../api/meta/object.ts';
 import { ignoring, isAlreadyExists, isForbidden, isHidden } from '../api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../api/meta/status-error.ts';
@@ -25,7 +26,10 @@ type Readiness = 'ready' | 'refused' | 'silent';
 class PatientTransport implements Transport {
   readonly #inner: Transport;
   readonly #outages: Outages;
-  /** What /readyz returned after the first answer. Some proxies always refuse that path. */
+  /**
+   * The result of /readyz just after the server's first response. It is the baseline for later
+   * checks, because some proxies always refuse that path.
+   */
   #usualReadiness: Promise<Readiness> | undefined;
   #lastError: unknown;
 

@@ -75,7 +75,10 @@ interface Session<T> {
   opened: boolean;
   /** Past the initial events. */
   live: boolean;
-  /** The state that the initial events have built so far; changes may come in between. */
+  /**
+   * The objects collected from the initial events so far. Ordinary change events may arrive among
+   * the initial events.
+   */
   readonly pending: Map<string, T>;
 }
 

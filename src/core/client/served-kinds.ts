@@ -86,7 +86,10 @@ export async function discoverKinds(
   return { kinds: [...kinds.values()], failures };
 }
 
-/** The namespaced custom kind that kubectl knows by a word: `cassandra`, `caches.example.com`. */
+/**
+ * Finds the namespaced custom kind that a kubectl type argument names, such as `cassandra` or
+ * `caches.example.com`.
+ */
 export async function findCustomKind(
   client: Client,
   type: string,

@@ -13,7 +13,10 @@ import { Reflector } from './reflector.ts';
 
 type Change<T> = (handler: EventHandler<T>) => void;
 
-/** See Informer. `start()` resolves at once: wait with `synced()`. Not to be started again. */
+/**
+ * Implements Informer. `start()` resolves at once, so use `synced()` to wait for the data. It
+ * cannot be restarted.
+ */
 export class SharedInformer<T extends KubernetesObject> implements Informer<T> {
   readonly resource: ResourceDefinition<T>;
   readonly #cache = new ObjectCache<T>();
@@ -109,7 +112,10 @@ export class SharedInformer<T extends KubernetesObject> implements Informer<T> {
     this.#tell(this.#remove(keyOf(object), deepFreeze(object)));
   }
 
-  /** A known state causes no event. A recreated object causes a delete and an add. */
+  /**
+   * Stores the object and returns the handler calls to make: none if the cache already has this
+   * state, and a delete and an add if the object was recreated.
+   */
   #store(object: T): Change<T>[] {
     const known = this.#cache.get(keyOf(object));
     if (known !== undefined && isSameState(known, object)) return [];

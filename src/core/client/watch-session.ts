@@ -19,7 +19,10 @@ export interface WatchSessionOptions {
 /** The server closed the watch normally, the idle timeout passed, or `signal` was aborted. */
 export type WatchEnd = 'ended' | 'silent' | 'stopped';
 
-/** Rejects with what went wrong. When it settles nothing is left: no timer, no stream. */
+/**
+ * Runs one watch and resolves with the reason why it ended, or rejects with its error. Its timer
+ * and stream are closed when the promise settles.
+ */
 export function runWatch(options: WatchSessionOptions): Promise<WatchEnd> {
   const { clock, signal } = options;
   return new Promise((resolve, reject) => {

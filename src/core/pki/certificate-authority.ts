@@ -81,7 +81,10 @@ export interface Authority {
   readonly notAfterMs: number;
 }
 
-/** The data of a CA (PEM) that the certificates which it issues refer to. Throws Error. */
+/**
+ * Reads from a CA certificate (PEM) the fields needed to issue certificates with it, such as its
+ * subject and key ID. Throws Error.
+ */
 export function readAuthority(certificate: string): Authority {
   const { raw, validTo } = new X509Certificate(certificate);
   const body = partsOf(partAt(partsOf(readDer(raw)), 0, DER.sequence));

@@ -93,7 +93,10 @@ export function alternativeNames(encoded: Buffer): Buffer {
   return extension(ALTERNATIVE_NAMES, { value: encoded });
 }
 
-/** The encoded list of DNS names and addresses (bytes, as in the address). */
+/**
+ * Encodes DNS names and IP addresses for the subjectAltName extension. Each address is given as its
+ * raw bytes.
+ */
 export function encodeNames(dns: readonly string[], addresses: readonly Buffer[]): Buffer {
   return writeDer(
     DER.sequence,

@@ -1,6 +1,6 @@
 // Prints commands that work when they are pasted, however this program was started. `npx` does not
-// put `ordinal` on the PATH, and `npx ordinal` may fetch an unrelated package, so such commands use
-// our package's name.
+// put `ordinal` on the PATH, and `npx ordinal` may fetch an unrelated package. So under `npx`,
+// printed commands use our package's name.
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -61,7 +61,8 @@ function fetchedPackage(root: string): string | undefined {
       readFileSync(join(folder, 'package.json'), 'utf8'),
     ) as FetchedManifest;
     const source = dependencies?.[PACKAGE] ?? '';
-    // Make the path absolute, because the user's was relative to their working directory.
+    // Make the path absolute, because the path that the user typed was relative to their working
+    // directory at that time.
     if (source.startsWith('file:')) return `file:${resolve(folder, source.slice('file:'.length))}`;
     return _npx?.packages?.[0] ?? PACKAGE;
   } catch {

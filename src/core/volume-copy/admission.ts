@@ -23,11 +23,17 @@ export interface Admission extends HelperPodRequest {
   readonly findUser?: (() => Promise<UserIds | undefined>) | undefined;
 }
 
-/** A reader that has to guess its user does no harm: it reports the files that it cannot read. */
+/**
+ * The user ID of a non-root helper if the member's user is unknown or root. A wrong guess does no
+ * harm when reading, because the helper reports the files that it cannot read.
+ */
 const NOBODY = 65_534;
 /** OpenShift runs a namespace's pods as the first user of this range, such as `20000/10000`. */
 const UID_RANGE = 'openshift.io/sa.scc.uid-range';
-/** GKE Autopilot demands this of a pod with anti-affinity, and has no LimitRange that shows it. */
+/**
+ * The minimum CPU that GKE Autopilot requires for a pod with anti-affinity. Autopilot does not
+ * publish this as a LimitRange.
+ */
 const ANTI_AFFINITY_MINIMUM: LimitRange = {
   apiVersion: 'v1',
   kind: 'LimitRange',
@@ -36,8 +42,9 @@ const ANTI_AFFINITY_MINIMUM: LimitRange = {
 };
 
 /**
- * Root keeps every owner and reads every file, so it is tried first. Where root is forbidden the
- * pod runs as the member's user. Throws OrdinalError `ORD_HELPER_POD` with the server's reason.
+ * Returns a helper pod that the cluster admits. It tries running as root first, because root can
+ * read every file and preserve every owner. Where root is forbidden, the pod runs as the member's
+ * user. Throws OrdinalError `ORD_HELPER_POD` with the server's reason.
  */
 export async function admitHelper(client: Client, request: Admission): Promise<PodTemplateSpec> {
   const settings = await readSettings(client, request);
@@ -70,7 +77,8 @@ async function memberUser(
   const known = userOf(member);
   if (known.uid !== undefined && known.gid !== undefined) return known;
   const found = await findUser?.();
-  // The files in a backup may belong to the user that another namespace had assigned.
+  // Prefer the UID that this namespace assigns over the one that `findUser` found, because a
+  // backup's files may belong to the UID of another namespace.
   const uid = known.uid ?? (await assignedUser(client, namespace)) ?? found?.uid;
   return { uid, gid: known.gid ?? (found?.uid === uid ? found?.gid : undefined) };
 }
@@ -115,7 +123,8 @@ export async function refusalOf(
     await client.resource(pods).create(pod, { dryRun: true });
     return undefined;
   } catch (error) {
-    // The name is checked after admission, so the pod itself is acceptable.
+    // The API server checks for a name conflict after admission, so this error means that the pod
+    // was admitted.
     if (isAlreadyExists(error)) return undefined;
     if (!(error instanceof StatusError) || ![400, 403, 422].includes(error.code)) throw error;
     // A user who may create Jobs but not pods learns of a refusal from the events of the Job.

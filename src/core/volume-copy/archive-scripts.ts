@@ -29,7 +29,10 @@ export const CHECKPOINT = 'ordinal-checkpoint';
 /** The directory of a volume in which `restore --ordinal` unpacks the new data. */
 export const STAGING = '.ordinal-restore';
 
-/** In blocks of 512 bytes. With its default of 20, tar spends its time on system calls. */
+/**
+ * tar's record size, in blocks of 512 bytes. With the default of 20, tar spends most of its time in
+ * system calls.
+ */
 const RECORD_BLOCKS = 256;
 const CHECKPOINT_RECORDS = 64;
 export const CHECKPOINT_BYTES = CHECKPOINT_RECORDS * RECORD_BLOCKS * 512;
@@ -37,8 +40,9 @@ const IN_RECORDS = `--blocking-factor=${RECORD_BLOCKS}`;
 const WITH_CHECKPOINTS = `--checkpoint=${CHECKPOINT_RECORDS} --checkpoint-action=echo=${CHECKPOINT}`;
 
 /**
- * Sorted names and no access times, so that unchanged files give the same bytes. Sparse files, hard
- * links, numeric owners, ACLs and extended attributes are kept.
+ * The tar command that creates an archive. It sorts names and omits access times, so that unchanged
+ * files give the same bytes. Sparse files, hard links, numeric owners, ACLs and extended attributes
+ * are kept.
  */
 export const TAR_CREATE =
   'tar --create --format=posix --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime ' +
@@ -47,13 +51,17 @@ export const TAR_CREATE =
 export const TAR_EXTRACT =
   'tar --extract --numeric-owner --same-owner --preserve-permissions --acls --xattrs ' +
   "--xattrs-include='*' --delay-directory-restore --warning=no-timestamp";
-/** `lost+found` belongs to the file system, and only root can use it. */
+/**
+ * Excludes `lost+found` unless the script runs as root. That directory belongs to the file system,
+ * and only root can read it.
+ */
 const UNLESS_ROOT = `$([ "$(id -u)" = 0 ] || echo --exclude=./lost+found)`;
 const EXCLUSIONS = `--anchored --exclude=./${STAGING} ${UNLESS_ROOT}`;
 
 /**
- * With `--rsyncable` the compressed bytes after a change become what they were before. They are the
- * same with any number of threads; two leave most machines room for their work.
+ * The compression commands. With `--rsyncable`, a change in the input affects only the nearby
+ * compressed bytes. The output does not depend on the number of threads, and two threads leave most
+ * machines enough CPU for their workloads.
  */
 const COMPRESS: Readonly<Record<Compression, string>> = {
   zst: 'zstd -q -1 -T2 --rsyncable',
@@ -62,7 +70,10 @@ const COMPRESS: Readonly<Record<Compression, string>> = {
 };
 const DECOMPRESS: Readonly<Record<Compression, string>> = { zst: 'zstd -q -d', gz: 'gzip -d' };
 
-/** Prints the features of the image, one a line. The programs of BusyBox lack our options. */
+/**
+ * Prints the tools that the image has, one per line. It checks for the GNU versions, because
+ * BusyBox's programs lack the options that we use.
+ */
 export const LIST_TOOLS = `for tool in zstd gzip sha1sum tee find node; do
   command -v $tool >/dev/null && echo $tool
 done
@@ -88,10 +99,10 @@ const decompress = (compression: Compression | undefined) =>
   compression && step('decompress', DECOMPRESS[compression]);
 
 /**
- * Gives a script the first `inputBytes` of standard input, and exits only when that is closed.
- *
- * A container runtime closes its connection as soon as a command exits. The next ping of the API
- * server then resets the connection, and the output that a slow reader has not taken yet is lost.
+ * Wraps a script so that it gets the first `inputBytes` of standard input, and so that the command
+ * does not exit until the client closes standard input. This is needed because a container runtime
+ * closes its connection as soon as a command exits. The API server's next ping would then reset the
+ * connection, and a slow reader would lose the output that it has not read yet.
  */
 export function untilReceived(script: string, inputBytes: number): string {
   const input = inputBytes === 0 ? ':' : copy(`${inputBytes}`);
@@ -158,7 +169,8 @@ root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
     withContentDigest && withDigest(CONTENT),
     compress(compression) ?? 'cat >/dev/null',
     withDigest(DIGEST),
-    // tee writes 8 KiB at a time, and each write may become a message through the API server.
+    // Combine the output into larger writes with dd, because tee writes 8 KiB at a time and each
+    // write may become a separate message through the API server.
     step('dd', 'dd bs=256K iflag=fullblock status=none'),
   );
   return {
@@ -168,12 +180,16 @@ root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
 }
 
 const FROM_INPUT = `${IN_RECORDS} --read-full-records ${EXCLUSIONS} --file=-`;
-/** tar stops at the end of the archive, and the programs before it must not find a closed pipe. */
+/**
+ * Runs `script` and then discards the remaining input. tar stops reading at the end of the archive,
+ * and the earlier programs in the pipeline must not get a broken pipe.
+ */
 const drained = (script: string) => `{ ${script}; cat >/dev/null; }`;
 
 /**
- * Flushes again and again while `script` runs, so that the disk works meanwhile. Linux reports a
- * write error to only one flush, so each has to finish and report its result.
+ * Runs `flush` repeatedly while `script` runs, so that data reaches the disk in the meantime. Linux
+ * reports a write error to only one flush, so every flush must run to its end and report its
+ * result.
  */
 const whileFlushing = (flush: string, script: string) => `{ trap 'ended=1' TERM
   while sleep 0.1 2>/dev/null && [ -z "$ended" ] && kill -0 $$; do ${flush}; done; } </dev/null &
@@ -206,12 +222,14 @@ export const topLevel = (path: string) => `${dataEntries(path)} ! -name ${STAGIN
 /** Empties a volume. The script also works with the `rm` of BusyBox, which has fewer options. */
 export function emptyScript(path: WritablePath, kind: DataKind): string {
   if (kind === 'raw') {
-    // Not every driver provides empty devices, and not every device can discard its blocks.
+    // Zeroes the device, because not every driver provides empty ones. `blkdiscard --zeroout` is
+    // the fallback for devices that cannot discard their blocks.
     return `fallocate --punch-hole --length $(blockdev --getsize64 ${path}) ${path} 2>/dev/null ||
   blkdiscard --zeroout ${path}`;
   }
   const remove = `${topLevel(path)} -exec rm -rf $(rm -f --one-file-system 2>/dev/null && echo --one-file-system) {} +`;
-  // Without the permissions of root, a user cannot delete in its own read-only directories.
+  // If the removal fails, make the directories writable and retry. A non-root user cannot delete
+  // files in read-only directories, even in its own.
   return `${remove} 2>/dev/null || { ${topLevel(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null
 ${remove}; }`;
 }

@@ -14,14 +14,23 @@ import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import { BACKUP_MANAGER } from './leased-job.ts';
 import { SecondMountRefused } from './second-mount.ts';
 
-/** Holds the pod until its PVCs exist: they are created after the Job, which owns them. */
+/**
+ * The scheduling gate that holds a helper pod until its PVCs exist. The PVCs are created after the
+ * Job, because the Job owns them.
+ */
 export const CLAIMS_GATE = 'ordinal.dev/claims';
 
-/** A pod that is terminating may be in the way for a moment. */
+/**
+ * How long an unschedulable helper pod is tolerated, because a terminating pod may block it for a
+ * moment.
+ */
 const UNSCHEDULABLE_MS_MAX = 6000;
 const EVENTS_EVERY_MS = 2000;
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
-/** CSI prescribes the code FailedPrecondition for a second mount, but few drivers use it. */
+/**
+ * Matches a driver's refusal to mount a volume a second time. CSI prescribes the code
+ * FailedPrecondition for this, but few drivers use it.
+ */
 const IN_USE = /already (mounted|published)|in use|busy|FailedPrecondition/i;
 
 export interface AwaitedHelper {
@@ -111,26 +120,34 @@ class HelperWatch {
     this.#report(`cannot be scheduled yet, and waits for a new node: ${reason}`);
   }
 
-  /** Drivers retry what fails, so their warnings are passed on while the wait continues. */
+  /**
+   * Checks the helper's warning events. Most warnings are only reported while the wait continues,
+   * because storage drivers retry failed operations.
+   */
   async #readEvents(pod: Pod | undefined): Promise<void> {
     if (steadyMs(systemClock) - this.#eventsReadMs < EVENTS_EVERY_MS) return;
     this.#eventsReadMs = steadyMs(systemClock);
     for (const { reason, message = '' } of await this.#warningsOf(pod)) {
       if (reason === 'FailedCreate' && !pod) throw this.#failure(`was refused: ${message}`);
-      // The Job is deleted with its pod as soon as that has failed.
+      // Only this event shows that the pod failed, because the Job and its pod are deleted right
+      // after a failure.
       if (reason === 'BackoffLimitExceeded' && !pod) throw this.#failure('failed before it ran');
       if (reason === 'FailedScheduling' || reason === 'FailedCreate') continue;
       this.obstacle = `${reason}: ${message}`;
       if (reason === 'FailedMount' && IN_USE.test(message))
         await this.#refuseSecondMount(pod, message);
       if (message.includes('PVC is not bound')) await this.#selectNode(pod?.spec?.nodeName);
-      // The API server learns a moment later that the node may read the pod's PVCs.
+      // Do not report this transient error. The node authorizer needs a moment to learn that the
+      // node may read the pod's PVCs.
       if (message.includes('no relationship found')) continue;
       this.#report(`is still waiting: ${this.obstacle}`);
     }
   }
 
-  /** The mount of a pod that has just stopped, or of another helper, ends by itself. */
+  /**
+   * Throws SecondMountRefused if an application pod has one of the PVCs mounted. Terminating pods
+   * and other helpers are ignored, because they release their mounts by themselves.
+   */
   async #refuseSecondMount(own: Pod | undefined, cause: string): Promise<void> {
     const { namespace, claims } = this.#helper;
     const user = (await this.#client.resource(pods).list({ namespace })).items
@@ -149,8 +166,9 @@ class HelperWatch {
   }
 
   /**
-   * After an outage, the scheduler may still see an earlier, bound PVC of the same name. It then
-   * assigns the pod without requesting a volume, and never returns to it.
+   * Sets the selected-node annotation on the helper's unbound PVCs. After an outage, the scheduler
+   * may still see an earlier, bound PVC of the same name. It then assigns the pod to a node without
+   * requesting a volume, and never revisits the pod.
    */
   async #selectNode(node: string | undefined): Promise<void> {
     const { namespace, claims } = this.#helper;
@@ -191,7 +209,7 @@ class HelperWatch {
   }
 }
 
-/** True if Cluster Autoscaler or Karpenter runs, or if the caller may not find out. */
+/** True if Cluster Autoscaler or Karpenter runs, or if the caller lacks the permission to check. */
 async function mayAddNodes(client: Client): Promise<boolean> {
   try {
     const status = await client

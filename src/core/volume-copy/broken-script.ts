@@ -1,10 +1,16 @@
 // Repeats a step whose connection to the helper pod has broken.
 import { OrdinalError } from '../base/errors.ts';
 
-/** A proxy that cuts every long connection would otherwise keep a command busy for ever. */
+/**
+ * The maximum number of attempts. Without a limit, a proxy that cuts every long connection would
+ * make a command retry forever.
+ */
 const TRIES_MAX = 5;
 
-/** The script may have run in part or completely, and may still be running. */
+/**
+ * The connection broke while a script was running. The script may have run in part or completely,
+ * and may still be running.
+ */
 export class BrokenScript extends OrdinalError {
   /** Resolves when the pod can be reached again, and nothing of the script runs any more. */
   readonly recover: () => Promise<void>;
@@ -15,7 +21,10 @@ export class BrokenScript extends OrdinalError {
   }
 }
 
-/** When it is repeated, `step` must first take back what it has done. */
+/**
+ * Runs `step`, and repeats it after a broken connection. If `isRepeated` is true, `step` must first
+ * undo its earlier work.
+ */
 export async function repeatIfBroken<T>(step: (isRepeated: boolean) => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
@@ -37,7 +46,10 @@ export function markedProgram(id: string, shell: string, command: readonly strin
   return [shell, '-c', 'export ORDINAL_SCRIPT=$0; exec "$@"', id, ...command];
 }
 
-/** A container runtime does not end a command whose connection has broken. */
+/**
+ * A script that kills all processes of the script with this ID. The container runtime does not end
+ * a command whose connection has broken.
+ */
 export const stopScript = (id: string) => `while :; do
   found=
   for process in /proc/[0-9]*; do

@@ -3,7 +3,10 @@
 import type { WritablePath } from '../volume-guard/plan/reason.ts';
 import { emptyScript } from './archive-scripts.ts';
 
-/** `lost+found` belongs to the file system, and only root can use it. */
+/**
+ * A `find` command that skips `lost+found`, which belongs to the file system and which only root
+ * can read.
+ */
 const find = (path: string) => `find ${path} -mindepth 1 -path ${path}/lost+found -prune -o`;
 const topLevel = (path: string) => `find ${path} -mindepth 1 -maxdepth 1 ! -name lost+found`;
 
@@ -17,8 +20,9 @@ closed=$(${find('/old')} ! -type l -exec sh -c \\
 [ -z "$closed" ] || { echo "user $(id -u) cannot read" $closed; exit 1; }`;
 
 /**
- * Removes what an earlier attempt has left, and copies with owners, modes, times and links. Where
- * owners cannot be changed, it leaves the root directory as it is, and reports such files.
+ * Removes what an earlier attempt has left, and copies the files with their owners, modes, times
+ * and links. If the storage does not allow changing owners, the script leaves the root directory
+ * unchanged and reports the files whose owner was not preserved.
  */
 export const copyScript = (to: WritablePath) => `{ ${emptyScript(to, 'tar')}; } || exit
 set -e

@@ -44,13 +44,17 @@ export async function lookAt(
 /** What a helper pod needs to be admitted. */
 export type Examiner = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
 
-/** For a PVC that no helper pod has mounted. It starts one, unless the PVC has no volume. */
+/**
+ * Examines a PVC that no helper pod has mounted yet. Starts a helper pod for this, unless the PVC
+ * has no volume.
+ */
 export async function examineClaim(
   cluster: OpenCluster,
   { claim, examiner }: { readonly claim: PersistentVolumeClaim; readonly examiner: Examiner },
   work: Work,
 ): Promise<Look> {
-  // A binding is written to the volume first.
+  // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
+  // already have a volume.
   const isItsVolume = ({ spec }: PersistentVolume) => spec?.claimRef?.uid === uidOf(claim);
   const unbound = neverBound(claim);
   if (unbound && !(await listVolumes(cluster.client))?.some(isItsVolume)) return unbound;
@@ -59,7 +63,8 @@ export async function examineClaim(
     namespace: namespaceOf(claim),
     member: withoutPlacement(examiner.member),
     placement: 'near-member',
-    // A new disk has no file system until it is mounted for writing.
+    // Mount the volume read-write, because a new disk gets its file system only when it is first
+    // mounted for writing.
     volumes: mountAll([{ claim: nameOf(claim), isRaw: isBlock(claim) }], { readOnly: false }),
   };
   return await withHelper(cluster, { request, work }, (helper) =>
@@ -79,8 +84,8 @@ export class NotEmpty extends OrdinalError {
 }
 
 /**
- * Returns the volume's storage-owned entries, except `lost+found`. An application may use such a
- * name too.
+ * Returns the entries of the volume that usually belong to the storage system, except `lost+found`.
+ * It also warns about them, because an application may use such a name too.
  */
 export async function reportStorageEntries(
   shell: Shell,
@@ -101,9 +106,9 @@ export async function reportStorageEntries(
 const PROBE = `${STAGING}-probe`;
 
 /**
- * Creates and removes one file, whose owner shows to which user the storage maps this pod. Then
- * prints the directories that it could not empty. BusyBox's `test` always reports write access for
- * root.
+ * Prints the directories that this pod could not empty. It first creates and removes a probe file,
+ * whose owner shows which user the storage maps this pod to. It does not rely on `test`, because
+ * BusyBox's version always reports write access for root.
  */
 const unwritableScript = (path: string) => `export LC_ALL=C
 if refusal=$({ touch ${path}/${PROBE} && chmod 600 ${path}/${PROBE}; } 2>&1); then

@@ -1,5 +1,5 @@
-// A helper pod in which a command runs programs: it idles with the volumes mounted, in a leased
-// Job.
+// Creates a helper pod, which idles with the volumes mounted so that an ordinal command can exec
+// programs in it. The pod belongs to a leased Job (leased-job.ts).
 import type { OwnerReference, Pod, PodTemplateSpec } from '../api/generated/types.ts';
 import { ignoring, isNotFound } from '../api/meta/status-error.ts';
 import { pods } from '../api/resources.ts';
@@ -24,12 +24,15 @@ export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
   /** The name of the Job. Default: a generated one. */
   readonly name?: string;
   readonly owner?: OwnerReference;
-  /** Overrides the operation's image. The default image applies only on Kubernetes. */
+  /**
+   * `image` overrides the operation's image. `defaultImage` is used if neither is set, except on
+   * Ordinal's embedded cluster.
+   */
   readonly image?: string | undefined;
   readonly defaultImage?: string;
 }
 
-/** What a program other than tar needs of its helper pod. */
+/** The helper pod settings that a program other than tar may need. */
 export type HelperNeeds = Pick<
   HelperRequest,
   'image' | 'defaultImage' | 'memoryLimit' | 'labels' | 'account'
@@ -46,15 +49,24 @@ export interface Helper extends LeasedJob, Shell {
   start(): Promise<void>;
   /** Call it when all helpers that run together have started. */
   dropMemberLabels(): Promise<void>;
-  /** Begins the removal, and resolves once the scheduler disregards the pod, a second earlier. */
+  /**
+   * Starts removing the helper. Resolves once the pod has ended and the scheduler ignores it, which
+   * is about a second before the removal is complete.
+   */
   end(): Promise<void>;
   /** Ignores the operation's abort signal, for steps that must not stop halfway. */
   readonly uninterruptible: Shell;
 }
 
-/** A shell that waits ends at once on SIGTERM; `sleep` as process 1 would not. */
+/**
+ * Keeps the helper pod running. A shell in `wait` exits at once on SIGTERM, which `sleep` as PID 1
+ * would ignore.
+ */
 const IDLE = ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'];
-/** In a new namespace, the default ServiceAccount and the usage of quotas take a moment. */
+/**
+ * Matches the transient errors in a new namespace, until its default ServiceAccount exists and its
+ * quota usage has been computed.
+ */
 const NOT_READY = /serviceaccount "default" not found|status unknown for quota/;
 const NAMESPACE_READY_MS_MAX = 8000;
 const END_MS_MAX = 5000;
@@ -77,7 +89,8 @@ export async function planHelper(
   request: HelperRequest,
   work: Work,
 ): Promise<PodTemplateSpec> {
-  // Ordinal's nodes have the programs of their machine, and need no registry.
+  // On Ordinal's embedded cluster, default to the image `host`, which uses the machine's own
+  // programs and needs no registry.
   const { defaultImage = DEFAULT_HELPER_IMAGE } = request;
   const image =
     request.image ?? work.image ?? ((await isOrdinalCluster(client)) ? 'host' : defaultImage);

@@ -14,7 +14,10 @@ import { progressOf } from './plan/pod-progress.ts';
 import type { Work } from './work.ts';
 
 export const HELPER_CONTAINER = 'volumes';
-/** A node that is cut off does not refuse a connection. */
+/**
+ * The timeout for stopping a broken script. A connection to a partitioned node hangs instead of
+ * being refused.
+ */
 const STOP_MS_MAX = 30_000;
 
 export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'signal'>;
@@ -83,7 +86,8 @@ export class HelperShell {
   }
 
   #failure(cause: unknown): OrdinalError {
-    // The API server quotes its request to the kubelet, which contains the whole script.
+    // Strip the script from the error message. The API server quotes its request to the kubelet,
+    // whose URL contains the whole script.
     const reason = errorMessage(cause).replace(/\?command=[^"\s]*/, '');
     const message = `helper pod ${keyOf(this.#pod)}: ${reason}`;
     return new OrdinalError('ORD_VOLUME_DATA', message, { cause });

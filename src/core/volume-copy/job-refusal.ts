@@ -1,5 +1,6 @@
-// Admission may depend on who creates a pod, as on OpenShift. An administrator's dry run then
-// passes, and the same pod is refused to the Job controller.
+// Detects that admission has refused a Job's pod. Admission may depend on who creates the pod, as
+// on OpenShift, so an administrator's dry run can pass while the Job controller's request for the
+// same pod is refused.
 import type { OwnerReference } from '../api/generated/types.ts';
 import { ignoring, isForbidden } from '../api/meta/status-error.ts';
 import { events, pods } from '../api/resources.ts';
@@ -7,7 +8,10 @@ import type { Client } from '../client/client.ts';
 import { poll } from '../client/until-seen.ts';
 import type { Work } from './work.ts';
 
-/** If the Job controller is slower than this, the wait for the pod reports its refusal. */
+/**
+ * How long to wait for the Job controller to create the pod. If admission refuses the pod after
+ * this time, the later wait for the pod's start reports that.
+ */
 const CREATION_MS_MAX = 15_000;
 /** Refusals that do not depend on the pod's user. */
 const UNRELATED = /quota|failed calling webhook|serviceaccount "[^"]*" not found|being terminated/;
@@ -32,7 +36,8 @@ export async function refusalOfJob(
     message = list?.items[0]?.message ?? '';
     return !list || message !== '';
   };
-  // The wait for the pod meets the same error, when the caller is ready to remove the Job.
+  // Errors are ignored here. The later wait for the pod hits the same error, and by then the caller
+  // is prepared to remove the Job.
   await poll(isDecided, Boolean, { timeoutMs: CREATION_MS_MAX, isEager: true }).catch(() => {});
   return /forbidden|denied/.test(message) && !UNRELATED.test(message)
     ? new Error(message)

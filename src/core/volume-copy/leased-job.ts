@@ -17,7 +17,10 @@ export const BACKUP_MANAGER = 'ordinal-backup';
 
 /** How long a Job outlives a command that was killed. */
 const LEASE_SECONDS = 60;
-/** An old Job has much work to lose, so its lease grows until it outlasts any outage. */
+/**
+ * The lease grows with the Job's age, because a long-running Job has more work to lose. At its
+ * maximum, the lease outlasts the longest outage that commands wait for.
+ */
 const LEASE_GROWTH = { shareOfAge: 0.25, secondsMax: LEASE_SECONDS + OUTAGE_MS_MAX / 1000 };
 /**
  * Distinguishes our Job from another command's of the same name, if the response to its creation is
@@ -69,13 +72,14 @@ export async function createLeasedJob(
   const remove = async () => {
     const preconditions = { uid: uidOf(job) };
     await api.delete({ namespace, name }, { propagationPolicy: 'Foreground', preconditions });
-    // The wait ends with NotFound.
+    // `look` never returns a value, so the wait ends when it throws NotFound.
     const look = async () => void (await api.get({ namespace, name }));
     await untilSeen(look, { ...removalWait(work), what: `Job ${name} is deleted`, isEager: true });
   };
   const removeOrWarn = async () => {
     endLease();
-    // A slow cleanup must not undo work that is complete, or hide the error that ended it.
+    // Only warn if the cleanup fails or is slow. It must not turn completed work into a failure, or
+    // hide the error that ended the work.
     await remove()
       .catch(ignoring(isNotFound))
       .catch(() => {
@@ -91,19 +95,26 @@ export async function createLeasedJob(
   };
 }
 
-/** The reasons of interruptions that came while a kubelet was down. Its pods cannot be deleted. */
+/**
+ * The abort reasons of operations that were interrupted while a kubelet was down. Their cleanup
+ * does not wait, because that kubelet's pods cannot be deleted.
+ */
 export const interruptionsWithoutKubelet = new WeakSet<Error>();
 
 function removalWait(work: Work) {
   const reason = work.signal.reason as Error;
-  // Controllers return late from an outage, and the next attempt must not meet this Job's pod.
+  // Waits longer after an outage: controllers take a while to recover, and this Job's pod must be
+  // gone before the next attempt starts.
   if (reason instanceof HelperLost) return { timeoutMs: OUTAGE_MS_MAX, signal: reason.signal };
   if (interruptionsWithoutKubelet.has(reason)) return { timeoutMs: 0 };
   return { timeoutMs: Math.min(timeoutOf(work), REMOVAL_MS_MAX) };
 }
 
 interface Lease {
-  /** Not later than the start of the Job, so the lease expires here before it does there. */
+  /**
+   * A time no later than the start of the Job, so that this process considers the lease expired
+   * before the cluster does.
+   */
   readonly startMs: number;
   readonly renew: (seconds: number, signal: AbortSignal) => Promise<void>;
   readonly onExpiry: () => void;
@@ -116,7 +127,8 @@ function keepLease({ startMs, renew, onExpiry }: Lease): () => void {
   let expiry = expireAt(LEASE_SECONDS);
   let renewal = new AbortController();
   const extend = () => {
-    // A renewal that is still being repeated would shorten the deadline again.
+    // Abort the previous renewal. If it were still being retried, it could overwrite the new
+    // deadline with an earlier one.
     renewal.abort();
     const { signal } = (renewal = new AbortController());
     const age = ageMs() / 1000;

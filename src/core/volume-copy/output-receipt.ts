@@ -2,9 +2,12 @@
 import { systemClock, type Timer } from '../base/clock.ts';
 import { DIGEST, ENDED } from './archive-scripts.ts';
 
-/** Output that was changed on its way never gets the right digest. */
+/**
+ * How long to wait for more output while the digest does not match. Output that was corrupted in
+ * transit never matches.
+ */
 const SILENCE_MS_MAX = 2000;
-/** Standard error is searched in this many of its last characters. */
+/** How many characters at the end of standard error are kept for searching. */
 const TAIL_LENGTH = 4096;
 
 export class OutputReceipt {
@@ -29,7 +32,10 @@ export class OutputReceipt {
     this.#check();
   }
 
-  /** While a piece of output is being stored, no other one is read, so silence means nothing. */
+  /**
+   * Suspends the silence timer while a chunk of output is being stored, because no further output
+   * is read during that time.
+   */
   async whileTaking(taking: Promise<void> | void): Promise<void> {
     this.#isTaking = true;
     this.#check();

@@ -8,7 +8,10 @@ const OWN_COPY = { is: 'own-copy', of: 'the restore' } as const;
 /** Where the new files are unpacked. */
 export const stagedPathOf = (path: string) => writable(`${path}/${STAGING}/data`, OWN_COPY);
 
-/** An interrupted tar may still be creating files for a moment. */
+/**
+ * A script that removes the staging directory. It retries, because an interrupted tar may still be
+ * creating files for a moment.
+ */
 export function unstageScript(path: string): string {
   const staging = writable(`${path}/${STAGING}`, OWN_COPY);
   return `for attempt in 1 2 3 4 5; do
@@ -29,9 +32,9 @@ export const usedSpaceScript = (path: string) =>
   `du -skx --exclude=${path}/lost+found ${path} 2>/dev/null; exit 0`;
 
 /**
- * Deletes the old files and moves the new ones up, which needs no space. A user other than root can
- * move a directory only while it is writable. The root directory gets its attributes last, as far
- * as this user may set them.
+ * Deletes the old files and moves the new ones out of the staging directory, which needs no free
+ * space. Read-only directories are made writable for the move, because a non-root user cannot move
+ * them otherwise. The root directory gets its attributes last, as far as this user may set them.
  */
 export function swapScript(path: WritablePath): string {
   const [staging, staged] = [`${path}/${STAGING}`, stagedPathOf(path)];

@@ -1,5 +1,6 @@
 // Replaces the contents of a volume with an archive. The old contents are deleted only after the
-// new ones were unpacked beside them or, where both do not fit, after a trial without writing.
+// archive has been unpacked beside them. If both do not fit, they are deleted after a trial that
+// reads the whole archive without writing.
 import { OrdinalError } from '../base/errors.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import { checkWritable, reportStorageEntries } from './examine-volume.ts';
@@ -11,9 +12,15 @@ import { emptyVolume, inspectArchive, writeArchive, type Writing } from './volum
 import type { IncomingArchive } from './volume-archive.ts';
 import type { Work } from './work.ts';
 
-/** File systems need some space for large directories, extent trees and attributes. */
+/**
+ * The factor added to the estimated size, because file systems need extra space for large
+ * directories, extent trees and attributes.
+ */
 const OVERHEAD = 1.02;
-/** Staging must not fill a volume to the brim, because the estimate is not exact. */
+/**
+ * The safety factor for staging. The estimated size is not exact, and staging must not fill the
+ * volume.
+ */
 const STAGING_OVERHEAD = 1.1;
 
 export interface Replacement extends Omit<IncomingArchive, 'data'> {
@@ -94,7 +101,8 @@ export async function replace(
   work: Work,
 ): Promise<void> {
   await repeatIfBroken(async (isRepeated) => {
-    // A second swap would delete the files that the first one has moved into place.
+    // On a retry, unpack the archive again instead of repeating the swap. A second swap would
+    // delete the files that the first one has moved into place.
     if (isRepeated) await unstage(shell, volume);
     else if (volume.isStaged) return void successOf(await shell.exec(swapScript(volume.path)));
     await emptyVolume(shell, volume);

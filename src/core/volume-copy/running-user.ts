@@ -1,4 +1,4 @@
-// Asks a running member who it runs as. The API does not show a user that comes from the image.
+// Runs `id` in a member to find its user. The API does not show the user if the image sets it.
 import { namespaceOf } from '../api/meta/object.ts';
 import { execInPod } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';

@@ -1,5 +1,6 @@
-// Some drivers, such as those of OpenEBS for LVM and ZFS, mount a ReadWriteOnce volume for only one
-// pod. Nothing but an attempt shows that. Such a volume is then treated as ReadWriteOncePod.
+// Some drivers, such as OpenEBS LVM and ZFS, mount a ReadWriteOnce volume for only one pod. The
+// only way to detect this is to try a second mount. Such a volume is then treated as
+// ReadWriteOncePod.
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { keyOf } from '../api/meta/object.ts';
 import { OrdinalError } from '../base/errors.ts';
@@ -20,7 +21,10 @@ const refused = new WeakSet<PersistentVolumeClaim>();
 export const isExclusive = (claim: PersistentVolumeClaim) =>
   isForOnePod(claim) || refused.has(claim);
 
-/** `use` begins by mounting the PVCs beside their member. Returns false if that is impossible. */
+/**
+ * Runs `use`, whose first step must be to mount the PVCs while their member also has them mounted.
+ * Returns false if the volumes allow no second mount.
+ */
 export async function trySecondMount(
   claims: readonly PersistentVolumeClaim[],
   use: () => Promise<unknown>,

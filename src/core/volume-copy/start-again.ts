@@ -1,5 +1,6 @@
-// Starts an operation again when an outage has cost it a leased Job or a helper pod, and with them
-// its snapshots, its half-filled PVCs or its hold on a stopped member.
+// Restarts an operation whose leased Job or helper pod was lost during an outage. That loss also
+// removes the operation's snapshots and half-filled PVCs, and releases a member that the operation
+// kept stopped.
 import { OrdinalError } from '../base/errors.ts';
 import type { Work } from './work.ts';
 
@@ -8,7 +9,10 @@ const ATTEMPTS_MAX = 3;
 
 /** The reason with which the signal of an attempt is aborted. */
 export class HelperLost extends OrdinalError {
-  /** The signal of the whole operation, for a cleanup that waits. */
+  /**
+   * The abort signal of the whole operation. A cleanup that has to wait uses it, because the
+   * attempt's own signal is already aborted.
+   */
   readonly signal: AbortSignal;
 
   constructor(message: string, signal: AbortSignal) {
@@ -19,7 +23,10 @@ export class HelperLost extends OrdinalError {
   }
 }
 
-/** The attempt is interrupted as by Ctrl-C, so it must be one that a user could run again. */
+/**
+ * Runs `attempt`, and restarts it if its helper is lost. The attempt is aborted as with Ctrl-C, so
+ * it must be safe to run again after an interruption.
+ */
 export async function startingAgain<T>(
   work: Work,
   attempt: (work: Work) => Promise<T>,
@@ -31,7 +38,7 @@ export async function startingAgain<T>(
     try {
       return await attempt({ ...work, signal, onHelperLost });
     } catch (error) {
-      // After a hook has failed, only its author knows whether it may run again.
+      // A failed hook is never retried, because running it twice may be unsafe.
       const isOfHook = error instanceof OrdinalError && error.code === 'ORD_BACKUP_HOOK';
       if (!loss.signal.aborted || isOfHook) throw error;
       work.signal.throwIfAborted();

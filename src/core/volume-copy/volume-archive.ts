@@ -89,8 +89,9 @@ export interface PreparedSelection {
 }
 
 /**
- * Starts the script, which waits for its input until `read` is called. Connecting to the pod takes
- * as long as reading several MiB, so it is best done while the selection before is still read.
+ * Starts the script that archives a selection of files. The script waits for its input until `read`
+ * is called. Connecting to the pod takes as long as reading several MiB, so call this while the
+ * previous selection is still being read.
  */
 export function prepareSelection(
   shell: Shell,
@@ -104,7 +105,7 @@ export function prepareSelection(
     if (await decision) await volume.onData(piece);
   };
   const transfer = watchReading(volume, work);
-  // The time without data counts from `read`.
+  // Stops the inactivity timeout, which must not run until `read` is called.
   transfer.end();
   const reading = readOutput(
     shell,
@@ -180,7 +181,10 @@ export interface IncomingArchive extends MountedVolume {
   readonly tools: ImageTools;
 }
 
-/** A smaller archive is written before a second flush could start. */
+/**
+ * Archives above this size are flushed to disk while they are unpacked. A smaller one is complete
+ * before a second flush could start.
+ */
 const EARLY_FLUSH_BYTES = 16 * 2 ** 20;
 
 export async function writeArchive(
@@ -224,7 +228,7 @@ interface Sending extends IncomingArchive {
 async function sendArchive(shell: Shell, sending: Sending, work: Work) {
   const { what, kind, compression, tools, onStdout } = sending;
   const transfer = watchTransfer(what, work);
-  // A backup may have been written with a program that this image lacks.
+  // The backup may be compressed in a format for which this helper image has no tool.
   const isForeign = compression === 'zst' ? tools.compression !== 'zst' : tools.lacksGzip;
   const foreign = isForeign ? compression : undefined;
   async function* counted() {
@@ -267,7 +271,8 @@ interface Report {
 }
 
 function reportOf({ exitCode, stderr }: ExecOutcome): Report {
-  // The programs of a pipe share standard error, so a mark may land in the middle of a message.
+  // Search for the scripts' markers anywhere in a line. The programs of a pipe share standard
+  // error, so a marker may appear in the middle of another message.
   const text = stderr.toString();
   const valuesOf = (mark: string) =>
     [...text.matchAll(new RegExp(`${mark}(.*)`, 'g'))].map(([, value = '']) => value);

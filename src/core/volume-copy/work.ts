@@ -7,7 +7,10 @@ export interface Work {
   readonly warn: (message: string) => void;
   /** The image of the helper pods. Default: `host` on Ordinal, and Node.js on Debian elsewhere. */
   readonly image?: string | undefined;
-  /** With restic, helper pods may get storage credentials that reach other namespaces' backups. */
+  /**
+   * With restic, allows passing storage credentials to helper pods even if those credentials also
+   * give access to other namespaces' backups.
+   */
   readonly shareCredentials?: boolean | undefined;
   /** The limit of each single wait. Default: 10 minutes, and a day for snapshots. */
   readonly timeoutMs?: number | undefined;

@@ -3,7 +3,10 @@
 import { OrdinalError } from '../base/errors.ts';
 
 const MAGIC = 0xfd2fb528;
-/** What the RFC asks every decoder to support. Our own archives need 512 KiB. */
+/**
+ * The largest window that we accept, which is the size that the RFC recommends every decoder to
+ * support. Our own archives need 512 KiB.
+ */
 const WINDOW_BYTES_MAX = 8 * 2 ** 20;
 const BLOCK_BYTES_MAX = 128 * 1024;
 const RUN_LENGTH_BLOCK = 1;

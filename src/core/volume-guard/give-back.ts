@@ -1,5 +1,5 @@
-// Undoes the binding of a volume that may have somebody's files, without triggering its reclaim
-// policy. The progress is kept on the volume, which is retained until the last step.
+// Unbinds a volume that may contain somebody's files, without triggering its reclaim policy. The
+// progress is recorded on the PersistentVolume, whose policy is Retain until the last step.
 import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
 import { keyOf, nameOf, uidOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isConflict } from '../api/meta/status-error.ts';
@@ -24,9 +24,15 @@ import {
   reclaimedBy,
 } from './plan/reason.ts';
 
-/** On a volume that is retained for this: its former reclaim policy, and the UID of our PVC. */
+/**
+ * The annotation on a PersistentVolume that is temporarily retained. It holds the former reclaim
+ * policy and the UID of our PVC.
+ */
 const HELD = 'ordinal.dev/held';
-/** On a provisioned volume that was not seen to be empty: the PVC that has given it back. */
+/**
+ * The annotation on a provisioned volume that was given back because it was not confirmed to be
+ * empty. It names the PVC that was bound to it.
+ */
 export const REFUSED = 'ordinal.dev/refused-for';
 const RETURN_MS_MAX = 60_000;
 
@@ -52,22 +58,27 @@ export async function takeVolume(client: Client, claim: PersistentVolumeClaim, r
 /** Deletes the PVC without triggering the reclaim policy. `continueReturn` does the rest. */
 export async function beginReturn(client: Client, claim: PersistentVolumeClaim): Promise<void> {
   const volume = await holdVolume(client, claim);
-  // A volume that was provisioned for this PVC stays Released, or any other PVC could get it.
+  // Leave a volume that was provisioned for this PVC in the Released phase. If it became Available,
+  // any other PVC could bind to it.
   if (volume && isProvisioned(claim))
     await patchVolume(client, volume, { annotations: { [HELD]: null, [REFUSED]: keyOf(claim) } });
   const reason = neverBound(claim) ?? { is: 'stored', at: 'its retained volume' };
   await deleteClaim(client, claim, { reason });
 }
 
-/** Undefined unless it is held. If another PVC takes it meanwhile, it stays retained. */
+/**
+ * The reclaim policy to put back on a held volume. Undefined if the volume is not held, or if
+ * another PVC has bound it meanwhile, in which case it stays retained.
+ */
 function formerPolicyOf({ metadata, spec }: PersistentVolume): string | undefined {
   const [policy, uid] = metadata.annotations?.[HELD]?.split(' ') ?? [];
   return (spec?.claimRef?.uid ?? uid) === uid ? policy : undefined;
 }
 
 /**
- * One step towards the state that the volume had before it was bound. Returns true at the end. The
- * policy comes back last, because a provisioner deletes a Released volume with the policy Delete.
+ * Takes one step to return the volume to its state before it was bound, and returns true when that
+ * is done. The original reclaim policy is restored last, because a provisioner would delete a
+ * Released volume whose policy is Delete.
  */
 export async function continueReturn(client: Client, name: string): Promise<boolean> {
   const volume = await readVolume(client, name);
@@ -98,7 +109,7 @@ async function finishReturn(client: Client, name: string, clock: Clock): Promise
   await poll(step, Boolean, { clock, timeoutMs: RETURN_MS_MAX });
 }
 
-/** Finishes what a command has left that was killed while it gave a volume back. */
+/** Finishes giving back the volumes that a killed command has left retained. */
 export async function finishReturns(client: Client, clock = systemClock): Promise<void> {
   for (const volume of (await listVolumes(client)) ?? []) {
     if (formerPolicyOf(volume) && volume.status?.phase !== 'Bound')

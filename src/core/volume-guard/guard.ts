@@ -1,4 +1,5 @@
-// The only requests that delete a PVC, or that decide whether its volume is deleted with it.
+// This file has the only API requests that delete a PVC, or that change whether a volume is deleted
+// with its PVC.
 import type { PersistentVolumeClaim, PersistentVolume } from '../api/generated/types.ts';
 import { namespacedName, uidOf } from '../api/meta/object.ts';
 import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
@@ -8,8 +9,8 @@ import { listAll } from '../client/list-all.ts';
 import { type LossReason, neverBound } from './plan/reason.ts';
 
 /**
- * Deletes this very PVC. Throws a conflict if it was replaced, or if it was empty for lack of a
- * volume and has changed since. With `ifUnchanged`, any change is a conflict.
+ * Deletes the PVC with this UID. Throws a conflict if the PVC was replaced, or if it counted as
+ * empty because it was unbound and has changed since. With `ifUnchanged`, any change is a conflict.
  */
 export async function deleteClaim(
   client: Client,
@@ -62,7 +63,10 @@ export const RETAIN = { persistentVolumeReclaimPolicy: 'Retain' };
 export const readVolume = (client: Client, name: string) =>
   client.resource(persistentVolumes).get({ name }).catch(ignoring(isNotFound));
 
-/** The volume that is bound to this very PVC. A tenant can name any other one in its spec. */
+/**
+ * The PersistentVolume whose `claimRef` has this PVC's UID. `spec.volumeName` alone is not trusted,
+ * because a tenant can name any volume there.
+ */
 export async function volumeOfClaim(client: Client, claim: PersistentVolumeClaim) {
   const name = claim.spec?.volumeName;
   const volume = name ? await readVolume(client, name) : undefined;
@@ -76,7 +80,7 @@ export async function keepVolume(client: Client, claim: PersistentVolumeClaim): 
   return volume !== undefined;
 }
 
-/** Undefined if the user may not list them. */
+/** Lists all PersistentVolumes. Returns undefined if the user may not list them. */
 export async function listVolumes(
   client: Client,
 ): Promise<readonly PersistentVolume[] | undefined> {

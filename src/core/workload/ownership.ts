@@ -43,9 +43,9 @@ export interface Claim<T extends KubernetesObject> extends Ownership<T> {
 const settled = new ListMemory<KubernetesObject, ReadonlySet<KubernetesObject>>();
 
 /**
- * The candidates that the owner has after adopting matching orphans and releasing what no longer
- * matches (SS-561 … SS-568). Candidates have this owner as controller, or none. Throws when any
- * adoption or release failed.
+ * Adopts the matching orphans, releases the dependents that no longer match, and returns the
+ * objects that the owner then controls (SS-561 … SS-568). Each candidate must be controlled by this
+ * owner or be an orphan. Throws if any adoption or release failed.
  */
 export async function claimDependents<T extends KubernetesObject>(
   candidates: readonly T[],
@@ -111,8 +111,8 @@ export async function adoptOrphans<T extends KubernetesObject>(
 }
 
 /**
- * SS-567: reads the owner uncached, once. Adoption fails if it is terminating, deleted or
- * recreated.
+ * SS-567: returns a check that reads the owner once, bypassing the cache. It makes adoption fail if
+ * the owner is terminating, deleted or recreated.
  */
 function adoptionGuard<T extends KubernetesObject>(ownership: Ownership<T>): () => Promise<void> {
   const { client, owner, ownerResource } = ownership;
@@ -132,7 +132,7 @@ function adoptionGuard<T extends KubernetesObject>(ownership: Ownership<T>): () 
   }
 }
 
-/** SS-566. Undefined when the object has vanished meanwhile. */
+/** Adopts one object (SS-566). Returns undefined if the object has been deleted in the meantime. */
 async function adopt<T extends KubernetesObject>(
   object: T,
   { client, owner, resource, finalizer, onAdopted }: Ownership<T>,

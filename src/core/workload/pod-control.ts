@@ -9,7 +9,10 @@ import type { EventRecorder } from '../client/controller-context.ts';
 import type { OwnWrites } from './own-writes.ts';
 
 export interface PodControl {
-  /** Throws the API server's error. A terminating namespace causes no event. */
+  /**
+   * Creates the pod, or throws the API server's error. No failure event is recorded if the
+   * namespace is terminating.
+   */
   create(owner: KubernetesObject, pod: Pod): Promise<Pod>;
   /** Succeeds also if the pod was already deleted or recreated. */
   delete(owner: KubernetesObject, pod: Pod): Promise<void>;

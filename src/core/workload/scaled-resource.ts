@@ -1,4 +1,4 @@
-// The resource behind a reference to something that can be scaled.
+// Finds the API resource that a scale target reference (apiVersion and kind) refers to.
 import { namesOfDefinition } from '../api/apiextensions/custom-kind.ts';
 import type { CustomResourceDefinition } from '../api/generated/types.ts';
 import { groupVersion, type ResourceDefinition } from '../api/resource-definition.ts';

@@ -1,4 +1,5 @@
-// Batches of 1, 2, 4 … concurrent calls: one failure costs one batch, not all (SS-304).
+// Runs calls in concurrent batches of 1, 2, 4 and so on. If all calls would fail, only the first
+// batch is sent (SS-304).
 
 const BATCH_MAX = 500;
 

@@ -12,7 +12,10 @@ export interface Owner {
   readonly uid: string;
 }
 
-/** Undefined for a version that is not a number: it can't be compared and never blocks (SS-803). */
+/**
+ * Parses a resourceVersion for comparison. Returns undefined if it is not a number, and such a
+ * version never blocks a sync (SS-803).
+ */
 function comparable(resourceVersion: string | undefined): bigint | undefined {
   return /^[0-9]+$/.test(resourceVersion ?? '') ? BigInt(resourceVersion ?? '0') : undefined;
 }

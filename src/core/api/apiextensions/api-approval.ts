@@ -36,7 +36,10 @@ export function approvalOf({ metadata }: CustomResourceDefinition): Approval {
   return { state: 'invalid', reason };
 }
 
-/** Validates the approval of a CRD in a protected group. An unchanged state passes. */
+/**
+ * Validates the approval annotation of a CRD in a protected group. An update passes if it does not
+ * change the approval state.
+ */
 export function checkApproval(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,

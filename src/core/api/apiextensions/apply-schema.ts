@@ -1,5 +1,5 @@
-// The schema of a custom resource as server-side apply sees it (API-1009): list types, map types,
-// and what is owned as a whole.
+// Converts the schema of a custom resource for server-side apply (API-1009): its list types, its
+// map types, and which values are atomic.
 import type { Json } from '../meta/object.ts';
 import { builtinSchema } from '../meta/apply/builtin-schema.ts';
 import { fieldElement } from '../meta/apply/path-element.ts';

@@ -19,7 +19,10 @@ export function isUnchanged({ value, old }: Correlation): boolean {
   return jsonEqual(value, old);
 }
 
-/** The pair of a member; undefined when there is nothing to compare it with. */
+/**
+ * Returns the old and new value of the property `name`. Undefined if either value or the property's
+ * schema is missing.
+ */
 export function memberPair(pair: Correlation | undefined, name: string): Correlation | undefined {
   if (!pair) return undefined;
   const { value, old } = pair;

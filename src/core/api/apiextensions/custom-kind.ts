@@ -137,7 +137,10 @@ function versionNamed({ spec }: CustomResourceDefinition, name: string) {
   return version;
 }
 
-/** API-1008: conversion None changes apiVersion; each version prunes by its own schema. */
+/**
+ * Returns the conversions between this version and the stored form (API-1008). The strategy None
+ * only changes apiVersion, and each version is pruned by its own schema.
+ */
 function storedForms(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,

@@ -100,7 +100,10 @@ function keepAllButStatus(object: Custom, old: Custom): void {
   else object.metadata.managedFields = managedFields;
 }
 
-/** With a wrong kind or apiVersion, only the validation of metadata and schema is skipped. */
+/**
+ * Returns the errors for a wrong kind or apiVersion, or else the result of `validate`, which checks
+ * metadata and schema. The caller's other checks run in both cases.
+ */
 function unlessWrongKind(
   object: KubernetesObject,
   options: CustomRulesOptions,

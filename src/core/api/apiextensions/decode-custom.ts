@@ -1,4 +1,4 @@
-// Bodies of custom resources: metadata is decoded as the type ObjectMeta, also in embedded
+// Decodes the body of a custom resource. Metadata is decoded as ObjectMeta, also in embedded
 // resources, and everything else is pruned by the schema (API-1003, API-921).
 import { DecodeError, pathText } from '../meta/decode-context.ts';
 import { decodeObject } from '../meta/decode.ts';

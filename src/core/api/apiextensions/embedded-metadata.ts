@@ -15,7 +15,10 @@ import type { Json, JsonObject } from '../meta/object.ts';
 import { isEmbedded, itemsOf, memberSchema } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
 
-/** Validates embedded resources at any depth. The value itself counts only if `path` is set. */
+/**
+ * Validates embedded resources at any depth. The top-level value is validated as an embedded
+ * resource only if `path` is set.
+ */
 export function validateEmbedded(value: Json, schema: Schema, path?: FieldPath): StatusCause[] {
   return [...checkBelow(value, schema, path)];
 }

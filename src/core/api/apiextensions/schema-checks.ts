@@ -25,7 +25,10 @@ const ROOT_FIELDS_SHOWN =
   'MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ' +
   'ExternalDocs Example XPreserveUnknownFields XValidations]';
 
-/** The total program size of a schema's patterns. Compiling this much takes about a second. */
+/**
+ * The limit on the total compiled size of a schema's regular expressions. Compiling this much takes
+ * about a second.
+ */
 const PATTERNS_SIZE_MAX = 300_000;
 
 function hasLargePatterns(schema: Schema): boolean {

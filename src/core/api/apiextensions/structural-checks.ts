@@ -119,7 +119,10 @@ function checkType(schema: Schema, level: Level, path: FieldPath): Causes {
   return causes;
 }
 
-/** In metadata, only names may be restricted, and only at the root. */
+/**
+ * Checks the schemas of `kind`, `apiVersion` and `metadata`. At the root, the schema of `metadata`
+ * may restrict only the object's name fields.
+ */
 function checkMeta(schema: Schema, level: Level, path: FieldPath): Causes {
   const hasMeta = level === 'root' || isEmbedded(schema);
   const properties = path.child('properties');

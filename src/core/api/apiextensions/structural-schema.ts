@@ -39,7 +39,7 @@ export function preservesUnknown(schema: Schema): boolean {
   return schema['x-kubernetes-preserve-unknown-fields'] === true;
 }
 
-/** True for an object with apiVersion, kind and metadata of its own inside of another. */
+/** True for an embedded resource: a nested object with its own apiVersion, kind and metadata. */
 export function isEmbedded(schema: Schema): boolean {
   return schema['x-kubernetes-embedded-resource'] === true;
 }
@@ -65,7 +65,10 @@ export function schemaHas(schema: Schema | undefined, test: (schema: Schema) => 
   return false;
 }
 
-/** The root schema as pruning sees it: every object has its metadata. */
+/**
+ * Marks the root schema as an embedded resource, so that pruning keeps the object's apiVersion,
+ * kind and metadata.
+ */
 export function asResourceRoot(schema: Schema): Schema {
   return isEmbedded(schema) ? schema : { ...schema, 'x-kubernetes-embedded-resource': true };
 }

@@ -102,7 +102,7 @@ function checkEnum(findings: Findings, place: Place, { value, schema }: Check<Js
 interface Enumeration {
   readonly texts: ReadonlySet<unknown>;
   readonly others: readonly unknown[];
-  /** The total length of all messages, which are reported for each invalid value. */
+  /** The total text length of the allowed values, which the error for each invalid value lists. */
   readonly length: number;
 }
 

@@ -64,7 +64,10 @@ export const apiServiceRules = simpleKind<APIService>({
   },
 });
 
-/** The status of a new or retargeted APIService. It is empty until a remote server is probed. */
+/**
+ * Returns the status of a new or retargeted APIService. A local APIService is Available at once.
+ * For a remote one, the status stays empty until its server has been probed.
+ */
 export function availability(spec: APIServiceSpec | undefined, now: string): APIServiceStatus {
   if (spec?.service) return {};
   const message = 'Local APIServices are always available';

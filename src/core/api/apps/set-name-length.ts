@@ -1,7 +1,10 @@
 // The API server accepts a set whose name is too long for the revision label of its pods (SS-122).
 import { nameOf, type KubernetesObject } from '../meta/object.ts';
 
-/** A label's value has 63 characters, and the revision label adds a dash and a hash of ten. */
+/**
+ * The maximum length of a set's name. A label value can have 63 characters, and the revision label
+ * adds a dash and a ten-character hash to the name.
+ */
 export const SET_NAME_LENGTH_MAX = 52;
 
 /**

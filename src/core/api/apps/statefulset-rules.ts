@@ -30,7 +30,7 @@ export const statefulSetRules = defineKind<StatefulSet>({
   warnings: statefulSetWarnings,
 });
 
-/** With its gate off a field is dropped, unless the stored set already has it. */
+/** Drops each field whose feature gate is off, unless the stored set already has that field. */
 function dropGatedFields(
   set: StatefulSet,
   old: StatefulSet | undefined,

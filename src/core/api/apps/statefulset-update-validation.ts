@@ -68,7 +68,10 @@ function immutablePart(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
 const REPLICAS = 'cannot be greater than status.replicas';
 const READY = 'cannot be greater than status.readyReplicas';
 
-/** Counts are not negative and bounded by each other; the collision count only grows. */
+/**
+ * Validates that the status counts are not negative and are consistent with each other, and that
+ * `collisionCount` does not decrease.
+ */
 export function validateStatefulSetStatus(set: StatefulSet, old: StatefulSet): Causes {
   return [
     ...validateCounts(

@@ -64,7 +64,10 @@ export function validateTemplateLabels(
   return [invalidValue(path.child('metadata', 'labels'), labels ?? null, message)];
 }
 
-/** SS-724, SS-725: workloads keep their pods running. */
+/**
+ * SS-724, SS-725: a workload's pod template must have `restartPolicy: Always` and no
+ * `activeDeadlineSeconds`.
+ */
 export function validateAlwaysRunning(
   template: PodTemplateSpec,
   path: FieldPath,

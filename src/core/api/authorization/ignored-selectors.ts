@@ -1,5 +1,6 @@
-// Selectors in access reviews that cannot be parsed. They are ignored, which asks for more
-// permissions rather than fewer, and the response reports that (API-1106).
+// Reports the selectors in an access review that cannot be parsed (API-1106). Ignoring such a
+// selector is safe, because the review then asks about broader access. The response says which
+// selectors were ignored.
 import type {
   FieldSelectorRequirement,
   LabelSelectorRequirement,

@@ -205,7 +205,10 @@ function validateSuccess({ job, status }: Change): Causes {
   return causes;
 }
 
-/** Rejects the reversal of final conditions and other progress. */
+/**
+ * Rejects status updates that undo progress, such as removing a terminal condition or decreasing a
+ * counter.
+ */
 function validateTransition({ job, status, old, changed }: Change): Causes {
   const { completions, parallelism, completionMode, suspend = false } = job.spec ?? {};
   const causes: StatusCause[] = [];

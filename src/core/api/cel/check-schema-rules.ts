@@ -31,7 +31,10 @@ interface Context {
    * limits it.
    */
   readonly count: number | undefined;
-  /** The path from which old and new values cannot be correlated. */
+  /**
+   * The path of the enclosing schema below which old and new values cannot be correlated, if there
+   * is one.
+   */
   readonly unknownOld: FieldPath | undefined;
 }
 

@@ -44,7 +44,7 @@ export type CelVariable =
       readonly optional?: boolean;
       /** The name of the type in errors. */
       readonly typeName?: string;
-      /** True when no name of a member has to be escaped. */
+      /** True if field names that are reserved words need no escaping. */
       readonly isPlain?: boolean;
     }
   /** A variable whose values are already CEL values and need no conversion. */
@@ -63,8 +63,9 @@ export interface CompileOptions {
   /** Macros in addition to the standard ones. */
   readonly macros?: ExtraMacros;
   /**
-   * The variable whose size the cost estimate assumes for values of unknown size, as upstream does
-   * for schema rules: the items of `self.split('@')` are as long as `self`.
+   * For values of unknown size, the cost estimate uses the size of this variable, as upstream does
+   * for schema rules. For example, each item of `self.split('@')` is assumed to be as long as
+   * `self`.
    */
   readonly sizesOf?: string;
 }

@@ -1,4 +1,5 @@
-// One rule of a schema, compiled: its test, its message, and where a failure is reported.
+// Compiles one CEL rule of a schema: its expression, its message, and the field path at which a
+// failure is reported.
 import type { ValidationRule } from '../generated/types.ts';
 import { schemaAtPath } from '../apiextensions/schema-path.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';

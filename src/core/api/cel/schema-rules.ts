@@ -64,7 +64,7 @@ interface Place {
 const OUT_OF_BUDGET =
   'validation failed due to running out of cost budget, no further validation rules will be run';
 
-/** One walk through an object; it ends when the budget is spent. */
+/** Evaluates the rules on one object, and stops when the cost budget is spent. */
 class RuleRun {
   readonly causes: StatusCause[] = [];
   readonly #rulesOf: (schema: Schema) => readonly CompiledRule[];
@@ -168,7 +168,7 @@ class RuleRun {
   }
 }
 
-/** A longer result of `messageExpression` is ignored. */
+/** The maximum length of the result of a `messageExpression`. A longer result is ignored. */
 const MESSAGE_MAX = 5 * 1024;
 
 export interface Values {

@@ -1,4 +1,5 @@
-// Reads a PKCS #10 request, as `spec.request` of a CertificateSigningRequest has it: base64 of PEM.
+// Parses a PKCS #10 request from the base64-encoded PEM in `spec.request` of a
+// CertificateSigningRequest.
 import { createPublicKey, verify } from 'node:crypto';
 import { contextTag, DER, partAt, partsOf, readDer, readOid, type DerValue } from './der.ts';
 
@@ -12,9 +13,15 @@ export interface CertificateRequest {
   readonly emailAddresses: readonly string[];
   readonly uris: readonly string[];
   readonly ipAddresses: readonly Buffer[];
-  /** The value of the extension with the names and addresses above, if there are any. */
+  /**
+   * The raw value of the subjectAltName extension, which holds the names and addresses above.
+   * Undefined if there are none.
+   */
   readonly alternativeNames: Buffer | undefined;
-  /** What is wrong with the signature by the request's own key, or undefined. */
+  /**
+   * Verifies the request's signature with the request's own public key. Returns the problem, or
+   * undefined if the signature is valid.
+   */
   signatureProblem(): string | undefined;
 }
 
@@ -90,7 +97,10 @@ function expectSequence(value: DerValue): DerValue {
   return partAt([value], 0, DER.sequence);
 }
 
-/** The values of an attribute in a name: a sequence of sets of pairs. */
+/**
+ * Returns the values of the attribute `oid` in an X.509 name. In DER, a name is a sequence of sets
+ * of (OID, value) pairs.
+ */
 function attributesOf(name: DerValue, oid: string): string[] {
   return partsOf(name)
     .flatMap(partsOf)

@@ -91,7 +91,7 @@ export function readOid({ content }: DerValue): string {
   return [first, both - first * 40, ...rest].join('.');
 }
 
-/** A value of a tag with the given contents one after the other. */
+/** Encodes a DER value with this tag, whose content is the concatenation of `contents`. */
 export function writeDer(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   return Buffer.concat([Buffer.from([tag, ...lengthBytes(content.length)]), content]);

@@ -66,7 +66,10 @@ export const signingApprovalRules = defineKind<CertificateSigningRequest>({
 
 type Conditions = readonly CertificateSigningRequestCondition[];
 
-/** Restores the old conditions of this type if their number is unchanged. */
+/**
+ * Replaces the request's conditions of this type with the stored ones, if the update has not
+ * changed how many there are.
+ */
 function keepVerdict(
   { status }: CertificateSigningRequest,
   { status: old }: CertificateSigningRequest,

@@ -79,7 +79,7 @@ function sameNamespace(event: Pick<Event, 'eventTime'>, namespace: string, about
   return newStyle ? namespace === 'kube-system' : namespace === '';
 }
 
-/** Events with an eventTime name their reporter and what it did. */
+/** Validates an event that has an `eventTime`, which must name its reporter, action and reason. */
 function validateNewStyle(event: EventTexts, reporterField: string): Causes {
   const reporter = event.reportingComponent ?? '';
   const reporterPath = fieldPath(reporterField);

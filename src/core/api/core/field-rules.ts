@@ -143,7 +143,10 @@ function percentValue(text: string): number | undefined {
   return validatePercent(text).length === 0 ? Number(text.slice(0, -1)) : undefined;
 }
 
-/** Entries in byte order of their keys: upstream's order is random, ours is stable. */
+/**
+ * Returns the entries sorted bytewise by key, so that our errors have a stable order. Upstream's
+ * order is random.
+ */
 export function sortedEntries<V>(map: Record<string, V> | undefined): [string, V][] {
   if (map === undefined) return [];
   return Object.entries(map).sort(([a], [b]) => compareBytewise(a, b));

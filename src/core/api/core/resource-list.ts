@@ -1,4 +1,5 @@
-// Names and amounts in resource lists: what is standard, what may be fractional, sums.
+// Helpers for resource lists: which resource names are standard, which amounts may be fractional,
+// and how lists are added up.
 import {
   addQuantities,
   compareQuantities,

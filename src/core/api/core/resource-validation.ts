@@ -107,7 +107,10 @@ export function validateContainerResourceName(name: string, path: FieldPath): Ca
   return causes;
 }
 
-/** An extended resource must still be a qualified name with the quota prefix `requests.`. */
+/**
+ * True for a valid extended resource name. It must remain a qualified name when ResourceQuota adds
+ * the prefix `requests.`.
+ */
 export function isExtendedResourceName(name: string): boolean {
   return isExtendedResource(name) && validateQualifiedName(`requests.${name}`).length === 0;
 }

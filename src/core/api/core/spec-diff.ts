@@ -1,11 +1,11 @@
-// The difference between two values as messages about immutable specs show it.
+// Formats the diff between two values for error messages about immutable specs.
 import { jsonText } from '../meta/exact-json.ts';
 
 const CONTEXT = 3;
 
 /**
- * A unified diff of one hunk between the two values as indented JSON, beginning and ending with
- * a line break.
+ * Returns a unified diff, with one hunk, of the two values as indented JSON. The text begins and
+ * ends with a line break.
  */
 export function specDiff(before: unknown, after: unknown): string {
   const old = lines(before);

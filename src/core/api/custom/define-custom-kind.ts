@@ -1,4 +1,5 @@
-// A custom kind written once: its type, its resource for clients and its CustomResourceDefinition.
+// Defines a custom kind in one place, and derives its TypeScript type, its client resource and its
+// CustomResourceDefinition.
 import { withDefaults } from '../apiextensions/schema-defaults.ts';
 import { defineResource, type CustomResourceNames } from '../define-resource.ts';
 import type {
@@ -62,7 +63,7 @@ type ObjectFor<Spec extends Field, Status extends Field> = CustomObject<
   ReadOf<Status>
 >;
 
-/** The resource of the version in which objects are stored. */
+/** A defined custom kind. Used as a resource, it refers to the storage version. */
 export interface DefinedKind<
   T extends AnyObject = AnyObject,
   Written = never,

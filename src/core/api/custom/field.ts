@@ -1,4 +1,5 @@
-// Fields of a custom kind: each is a schema for the server and a type for the compiler at once.
+// Declares the fields of a custom kind. Each declaration yields both a schema for the API server
+// and a TypeScript type.
 import { withDefaults } from '../apiextensions/schema-defaults.ts';
 import type { Condition, JSONSchemaProps, ValidationRule } from '../generated/types.ts';
 import type { Json } from '../meta/object.ts';
@@ -74,7 +75,8 @@ function make<Read, Written, O>(
 ): Field<Read, Written, PresenceOf<O>> {
   const { optional, rules, ...rest } = options;
   const schema = { ...base, ...rest, ...(rules && { 'x-kubernetes-validations': [...rules] }) };
-  // The API server validates a default without applying its nested defaults.
+  // Apply nested defaults to the default value here, because the API server validates a default
+  // without applying them.
   if (schema.default !== undefined) schema.default = withDefaults(schema.default as Json, schema);
   const presence = rest.default !== undefined ? 'defaulted' : optional ? 'optional' : 'required';
   return { schema, presence: presence as PresenceOf<O> };

@@ -1,4 +1,5 @@
-// JSON exactly as Go's encoder writes a map: revision data and their hashes depend on every byte.
+// Writes JSON exactly as Go's encoder writes a map, because the data and the hashes of
+// ControllerRevisions must match byte for byte.
 import { jsonText } from './exact-json.ts';
 
 const NEEDS_CARE = /[<>&\u2028\u2029\ud800-\udfff]/;
@@ -51,7 +52,10 @@ export function canonicalJson(value: unknown): string {
   return `{${encodeMembers(value, keys.length > 1 ? keys.sort(compareBytewise) : keys)}}`;
 }
 
-/** As `canonicalJson`, but keys keep the order they have: how Go prints a struct in an error. */
+/**
+ * Like `canonicalJson`, but keeps the order of keys, as Go does when it prints a struct in an
+ * error.
+ */
 export function orderedGoJson(value: unknown): string {
   const text = jsonText(value) ?? 'null';
   return text.replace(ESCAPED, escapeCharacter);

@@ -1,4 +1,4 @@
-// The difference between an object as it is and as it would be, field by field.
+// Lists the fields that differ between an object's current state and a proposed one.
 import { jsonEqual } from './json-equal.ts';
 import { isJsonObject, memberOf, type Json, type JsonObject } from './object.ts';
 import { LAST_APPLIED } from './patch/apply-patch.ts';

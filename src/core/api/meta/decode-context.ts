@@ -29,7 +29,10 @@ export interface DecodeContext {
   readonly path: (string | number)[];
   /** Paths of members the type does not have. */
   readonly unknown: (readonly (string | number)[])[];
-  /** Skips values of a wrong type, to find an error that aborts Go's decoder immediately. */
+  /**
+   * Skips values of a wrong type instead of failing, in order to look for a later error that would
+   * abort Go's decoder immediately.
+   */
   readonly isLenient?: boolean;
 }
 
@@ -60,7 +63,7 @@ export function plainMessage({ cause, path, message }: DecodeError): string {
 interface Location {
   /** Go's name of the struct whose field is decoded. */
   readonly struct: string;
-  /** Go's path to it: fields only, with the names of embedded structs. */
+  /** The Go path to the field. It has only field names, including the names of embedded structs. */
   readonly fields: readonly string[];
   readonly typeName: string;
   readonly type: TypeRef;

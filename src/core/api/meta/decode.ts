@@ -100,8 +100,8 @@ const SCHEMA_CHOICES = new Set([
 ]);
 
 /**
- * Decodes the schemas in such a keyword. Upstream's custom unmarshallers silently drop unknown
- * fields there.
+ * Decodes the schemas in one of the SCHEMA_CHOICES keywords. Unknown fields in these schemas are
+ * dropped silently, as by upstream's custom unmarshallers.
  */
 function schemaChoiceDecoder(type: TypeRef, model: TypeModel): Decoder {
   const schema = objectDecoder('JSONSchemaProps', model);
@@ -183,7 +183,10 @@ function filledMember(
   return { name, make: (context) => decode({}, context) };
 }
 
-/** Members to add where the value has none: the always present ones and required scalars. */
+/**
+ * Returns the fields that decoding adds if they are absent: required scalars, and fields that Go
+ * always serializes.
+ */
 function filledMembers(type: ObjectType, model: TypeModel): FilledMember[] {
   const filled = new Map<string, FilledMember>();
   for (const field of type.fields.values()) {
@@ -318,7 +321,10 @@ function branchesTo(paths: readonly (readonly (string | number)[])[]): Branch {
   return root;
 }
 
-/** Duplicates and unknown members as they follow each other in the text. */
+/**
+ * Returns the messages about duplicate and unknown fields, in the order in which the fields appear
+ * in the text.
+ */
 function orderedProblems(
   members: readonly Member[],
   unknown: readonly (readonly (string | number)[])[],

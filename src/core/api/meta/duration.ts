@@ -13,8 +13,8 @@ function pair(value: number, [large, small]: readonly [number, number], units: s
 }
 
 /**
- * Accepts the bigints that 64-bit fields can hold despite their type (exact-json.ts). A grace
- * period of 2^63 seconds is used to mean "forever".
+ * Converts seconds to milliseconds. `seconds` may be a bigint despite its type (see exact-json.ts),
+ * because some users set a grace period of 2^63 seconds to mean "forever".
  */
 export function secondsToMs(seconds: number): number {
   return Number(seconds) * SECOND;

@@ -1,7 +1,7 @@
-// JSON whose integers keep all their digits. A number of JavaScript is exact up to 2^53,
-// Kubernetes' integers have 64 bits: the larger ones are bigints in our values, all others plain
-// numbers. Objects without such integers, which is nearly all, are read and written by the fast
-// built-in JSON functions.
+// Reads and writes JSON without rounding integers. Kubernetes integers have 64 bits, but a
+// JavaScript number is exact only up to 2^53. So larger integers become bigints, and all others
+// stay numbers. Nearly all objects have no such integers, and are handled by the fast built-in JSON
+// functions.
 import { setMember, type Json, type JsonObject } from './object.ts';
 
 /** An integer that JSON.parse rounds has at least this many digits. */
@@ -16,7 +16,10 @@ function isInt64(digits: string, isNegative: boolean): boolean {
   return isNegative ? digits <= INT64_LIMIT : digits < INT64_LIMIT;
 }
 
-/** An integer from its decimal digits; one that 64 bits can't hold is floating, as in Go. */
+/**
+ * Parses a decimal integer. An integer that does not fit in 64 bits becomes a floating-point
+ * number, as in Go.
+ */
 export function integerOf(text: string): number | bigint {
   const rounded = Number(text);
   if (Number.isSafeInteger(rounded)) return rounded;
@@ -24,7 +27,7 @@ export function integerOf(text: string): number | bigint {
   return isInt64(digits, text.startsWith('-')) ? BigInt(text) : rounded;
 }
 
-/** The value of a JSON text from a source that writes no duplicates. Throws SyntaxError. */
+/** Parses JSON from a source that never writes duplicate keys. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   const value = JSON.parse(text) as Json;
   return MAY_BE_ROUNDED.test(text) ? readExact(text) : value;

@@ -72,12 +72,15 @@ function sortedMap(map: Record<string, string>): Record<string, string> {
 }
 
 /**
- * The total length of the reported errors. A body may be wrong in a hundred thousand places, and an
- * error may show a whole list: without a bound the answer would be larger than memory.
+ * The limit on the total length of the reported errors. A request body may have a hundred thousand
+ * errors, and each may print a whole list, so an unbounded response might not fit in memory.
  */
 const CAUSES_LENGTH_MAX = 1024 * 1024;
 
-/** The causes that are reported, in order: all of them, or the first of very many. */
+/**
+ * Returns the causes to report, in order. It stops once their total length exceeds
+ * CAUSES_LENGTH_MAX.
+ */
 export function firstCauses(causes: Iterable<StatusCause>): StatusCause[] {
   const first: StatusCause[] = [];
   let length = 0;

@@ -5,7 +5,10 @@ export function containsFinalizer({ metadata }: KubernetesObject, finalizer: str
   return metadata.finalizers?.includes(finalizer) === true;
 }
 
-/** The object with the finalizer. Write it before you create what the finalizer cleans up. */
+/**
+ * Returns the object with the finalizer added. Save the result before you create the resources that
+ * the finalizer cleans up.
+ */
 export function addFinalizer<T extends KubernetesObject>(object: T, finalizer: string): T {
   if (containsFinalizer(object, finalizer)) return object;
   const finalizers = [...(object.metadata.finalizers ?? []), finalizer];

@@ -11,7 +11,10 @@ const UNIT_NANOSECONDS: ReadonlyMap<string, bigint> = new Map([
   ['m', 60_000_000_000n],
   ['h', 3_600_000_000_000n],
 ]);
-/** Go's durations have 19 digits. Arithmetic on millions of digits would take seconds. */
+/**
+ * The limit on the digits of a duration. Go's durations need only 19, and arithmetic on millions of
+ * digits would take seconds.
+ */
 const DIGITS_MAX = 100;
 /** A number and whatever follows it, up to the next number. */
 const PART = /(?=\.?\d)(\d*)\.?(\d*)([^.\d]*)/gy;

@@ -1,4 +1,4 @@
-// Texts inside error messages look as Go prints them; this is Go's way to quote a string.
+// Quotes strings as Go does, so that our error messages match upstream's.
 
 // prettier-ignore
 const SHORT_ESCAPES: ReadonlyMap<string, string> = new Map([

@@ -11,7 +11,10 @@ const omitted: ReadonlySet<string> = new Set(table.omitted);
 const quantities: ReadonlySet<string> = new Set(table.quantities);
 const always = new Map(Object.entries(table.always as unknown as Record<string, Members>));
 
-/** True for optional scalars whose zero value is a value of its own, not the same as absent. */
+/**
+ * True for an optional scalar that is a pointer in Go, so that its zero value differs from an
+ * absent field.
+ */
 export function zeroCounts(type: string, field: string): boolean {
   return pointers.has(`${type}.${field}`);
 }

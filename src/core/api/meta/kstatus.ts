@@ -21,7 +21,8 @@ export function withKstatus<C extends Explained>(
   const { lastTransitionTime: _own, ...ready } = found;
   const active =
     found.status === 'True' ? undefined : options.isStalled ? 'Stalled' : 'Reconciling';
-  // The defaulted status has no real timestamp, so replacing it counts as a transition.
+  // The default Pending condition has no real timestamp. Treat its status as Unknown, so that
+  // replacing it counts as a transition and sets the time.
   const timed = conditions.map((one) =>
     one.type === 'Reconciling' && one.reason === PENDING ? { ...one, status: 'Unknown' } : one,
   );
@@ -31,7 +32,7 @@ export function withKstatus<C extends Explained>(
   }, timed);
 }
 
-/** The reason in the status that a new object has until its controller writes one. */
+/** The condition reason in a new object's default status, until its controller writes a status. */
 export const PENDING = 'Pending';
 
 /**
@@ -48,7 +49,9 @@ export const pendingConditions = () => [
   pendingCondition('Reconciling', 'True' as const),
 ];
 
-/** True when the controller of the object has seen its newest spec and cannot continue. */
+/**
+ * True if the object's controller has observed the newest spec and reports the Stalled condition.
+ */
 export function isStalled({ metadata, status }: Observed): boolean {
   const isCurrent = status?.observedGeneration === metadata.generation;
   return isCurrent && findCondition(status?.conditions, 'Stalled')?.status === 'True';

@@ -80,7 +80,10 @@ export function checkRequirement(requirement: LabelRequirement): LabelRequiremen
   throw new SelectorError(texts.length === 1 ? texts[0] : `[${texts.join(', ')}]`);
 }
 
-/** True when `labels` satisfy it; absent keys satisfy `!=`, `notin` and `!` (API-517). */
+/**
+ * True if `labels` satisfy the requirement. An absent key satisfies `!=`, `notin` and `!`
+ * (API-517).
+ */
 export function matchesRequirement(requirement: LabelRequirement, labels: Labels): boolean {
   const { key, operator, values } = requirement;
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined;

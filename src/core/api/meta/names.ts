@@ -265,7 +265,10 @@ export function validateCIdentifier(value: string): string[] {
   return check(value, cIdentifier);
 }
 
-/** A name that is allowed in a path; `prefix` for a generateName, which may be `.` or `..`. */
+/**
+ * Validates that a name can be a segment of a URL path. Pass `prefix` for a generateName, which may
+ * be `.` or `..`.
+ */
 export function validatePathSegmentName(value: string, prefix = false): string[] {
   if (!prefix && (value === '.' || value === '..')) return [`may not be '${value}'`];
   return ['/', '%']

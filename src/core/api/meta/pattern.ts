@@ -1,5 +1,6 @@
-// Users' regular expressions, with the syntax and the linear time of Go's (RE2). The caller must
-// provide the regex engine first, because it is loaded only with the first CRD.
+// Compiles users' regular expressions with RE2, which has Go's syntax and runs in linear time. The
+// caller must provide the regex engine first, because the engine is loaded only when the first CRD
+// needs it.
 import type * as Re2 from 're2js';
 
 type Engine = Pick<typeof Re2, 'RE2JS' | 'RE2JSSyntaxException'>;

@@ -135,7 +135,10 @@ export function canonicalQuantity(text: string | number): string {
   return keeps ? trimmed : formatQuantity(quantity);
 }
 
-/** The canonical text of a quantity: no fraction, no loss, the largest suffix. */
+/**
+ * Returns the canonical text of a quantity: an integer with the largest suffix that loses no
+ * precision.
+ */
 export function formatQuantity(quantity: Quantity): string {
   if (quantity.mantissa === 0n) return '0';
   const whole = quantity.format === 'BinarySI' ? integerValue(quantity) : undefined;

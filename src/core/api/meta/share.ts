@@ -11,7 +11,7 @@ export function shareOf(
   return round === 'up' ? Math.ceil(exact) : Math.floor(exact);
 }
 
-/** How many of `members` must be ready by the `minAvailable` of an OrdinalSet. */
+/** Returns how many of `members` must be ready, given an OrdinalSet's `minAvailable`. */
 export function quorumSize(asked: number | string | undefined, members: number): number {
   if (asked !== 'Majority') return shareOf(asked, members, 'up');
   // With two members, a majority is both of them, which would block every update. So at least one

@@ -1,5 +1,5 @@
-// The namespaces in which a linked cluster may run members of sets. A link has no such permissions
-// cluster-wide, because those would include the Secrets of the other links.
+// The namespaces in which a linked cluster may run members of sets. A link never gets these
+// permissions cluster-wide, because it could then read the Secrets of other links.
 import type { ClusterRoleBinding } from '../generated/types.ts';
 
 /** `all` leaves out the protected namespaces. An empty list shares Services only. */

@@ -57,7 +57,10 @@ export interface Link {
   readonly tunnel?: LinkTunnel;
 }
 
-/** The API of the other cluster, and the account that was made there for this one. */
+/**
+ * The address of the other cluster's API server, and the credentials of the account that this
+ * cluster has there.
+ */
 export interface LinkedApi {
   readonly server: string;
   readonly token: string;

@@ -1,7 +1,7 @@
 // The addresses of pods in linked clusters. If the pod networks overlap, they get NAT addresses
 // (stand-ins): 10.244.1.7 behind link number 3 is 242.3.1.7.
 
-/** A reserved range, so that it shadows no real address. */
+/** The range of the NAT addresses. It is reserved, so it cannot shadow a real address. */
 export const STAND_IN_NETWORK = '242.0.0.0/8';
 export const LINK_NUMBER_MAX = 254;
 
@@ -9,7 +9,9 @@ export const LINK_NUMBER_MAX = 254;
 export interface LinkedPods {
   /** The network in the linked cluster. */
   readonly network: string;
-  /** The network as seen from here: the same, or its NAT range. */
+  /**
+   * The network under which this cluster reaches those pods: `network` itself, or its NAT range.
+   */
   readonly knownAs: string;
 }
 

@@ -4,7 +4,10 @@ import type { Ingress } from '../generated/types.ts';
 const PREFIX = 'nginx.ingress.kubernetes.io/';
 export const BACKEND_PROTOCOL = `${PREFIX}backend-protocol`;
 
-/** Reports unsupported annotations, because users rely on them, and some restrict access. */
+/**
+ * Reports the ingress-nginx annotations that we ignore. Users need to know, because some of these
+ * annotations are meant to restrict access.
+ */
 export function ignoredAnnotations({ metadata }: Ingress): { reason: string; message: string }[] {
   const names = Object.keys(metadata.annotations ?? {}).filter(
     (name) => name.startsWith(PREFIX) && name !== BACKEND_PROTOCOL,

@@ -1,4 +1,5 @@
-// The certificate and key of a Secret that an Ingress or a Gateway names, or why it has none.
+// Reads the certificate and key from the Secret that an Ingress or a Gateway names, or reports why
+// the Secret is unusable.
 import { keyPairFault } from '../core/secret-warnings.ts';
 import type { Secret } from '../generated/types.ts';
 

@@ -1,5 +1,5 @@
-// The ClusterRoles that add one of our kinds to the built-in roles admin, edit and view, with the
-// same permissions that those have for StatefulSets.
+// The aggregated ClusterRoles that add one of our kinds to the built-in roles admin, edit and view.
+// Each role gets the same permissions for the kind as it has for StatefulSets.
 import type { ClusterRole, CustomResourceDefinition } from '../generated/types.ts';
 
 const READ = ['get', 'list', 'watch'];

@@ -1,6 +1,7 @@
 // The annotations that record injected faults (`ordinal break`), one for each kind of fault. A
-// client writes `asked` to inject the fault, or `mending` to heal it. The controller carries that
-// out, and then writes the time or removes the annotation.
+// client sets the value `asked` to inject the fault, or `mending` to heal it. The controller
+// replaces `asked` with the current time once the fault is in effect, and removes the annotation
+// once the fault is healed.
 import type { ObjectMeta } from '../generated/types.ts';
 
 /** Maps each fault to the kind that it applies to. */

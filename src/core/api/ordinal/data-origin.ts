@@ -32,7 +32,10 @@ export function dataOriginOf(claim: PersistentVolumeClaim): DataOrigin {
   };
 }
 
-/** The annotation for the PVC of `volume`, which now has the data of `old`. */
+/**
+ * Returns the data origin annotation for a new PVC that is bound to `volume` and now holds the data
+ * of the PVC `old`.
+ */
 export const originMark = (old: PersistentVolumeClaim, volume: string) => ({
   [DATA_ORIGIN]: JSON.stringify({ volume, ...dataOriginOf(old) }),
 });

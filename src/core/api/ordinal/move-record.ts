@@ -33,7 +33,10 @@ export const MOVED_GATE = 'ordinal.dev/moved';
 export const hasMovedGate = (spec: PodSpec | undefined) =>
   spec?.schedulingGates?.some(({ name }) => name === MOVED_GATE) === true;
 
-/** The spec fields that a move overrides in both sets, and restores in one of them at the end. */
+/**
+ * The spec fields that a move overrides in both the source and the target set. When the move ends,
+ * the set that keeps the members gets the original values back.
+ */
 export const HELD_FIELDS = [
   'replicas',
   'ordinals',
@@ -63,7 +66,10 @@ export interface MoveRecord {
    * side.
    */
   readonly specs?: Readonly<Record<Side, SpecHashes>>;
-  /** This many members, those with the lowest ordinals, have their data in the home cluster. */
+  /**
+   * The number of members whose data is in the home cluster. These are the members with the lowest
+   * ordinals.
+   */
   readonly atHome: number;
   /** Members that neither set runs for now, and the nodes that ran them. */
   readonly stopped?: { readonly ordinals: number[]; readonly nodes: string[] } | undefined;

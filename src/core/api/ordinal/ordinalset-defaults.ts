@@ -1,5 +1,6 @@
 // Applies a StatefulSet's defaults to an OrdinalSet when it is read, because the CRD cannot default
-// whole pod templates. A set that changes its kind thus keeps its revisions.
+// whole pod templates. Both kinds thus have identical templates, so a set keeps its revisions when
+// it is converted to the other kind.
 import { type Gates, statefulSetDefaults } from '../apps/statefulset-defaults.ts';
 import type { StatefulSet } from '../generated/types.ts';
 import { decodeObject } from '../meta/decode.ts';

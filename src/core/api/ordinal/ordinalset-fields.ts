@@ -31,7 +31,7 @@ const flag = optional<boolean>({ type: 'boolean' });
 export const int32 = optional<number>({ type: 'integer', format: 'int32' });
 const atLeast = (minimum: number) => optional<number>({ ...int32().schema, minimum });
 export const count = atLeast(0);
-/** An enum whose first value is the behaviour of a StatefulSet. */
+/** An optional enum field. Its first value must be the one that behaves like a StatefulSet. */
 export const oneOf = (...words: string[]) => optional<string>({ type: 'string', enum: words });
 const numberOr = (pattern: string) =>
   optional<number | string>({ 'x-kubernetes-int-or-string': true, pattern });
@@ -334,7 +334,7 @@ type OwnSpec = ValuesOf<typeof ownSpec> & {
     | undefined;
 };
 
-/** The paths of the fields by which a spec asks for something that a StatefulSet cannot do. */
+/** Returns the paths of the spec's fields that use a feature which a StatefulSet lacks. */
 export function ownFieldsInUse(spec: OwnSpec | undefined): string[] {
   const inUse = (path: string, fields: Readonly<Record<string, Field>>, values: object = {}) =>
     Object.entries(fields).flatMap(([name, { schema }]) => {

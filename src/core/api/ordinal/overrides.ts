@@ -1,4 +1,4 @@
-// Members of an OrdinalSet that differ from the others (OS-204): patches over the templates.
+// Per-member overrides of an OrdinalSet (OS-204), which are patches to its pod and claim templates.
 import type { Embedded, PersistentVolumeClaim, PodTemplateSpec } from '../generated/types.ts';
 import { compareBytewise } from '../meta/canonical-json.ts';
 import { fnv32 } from '../meta/fnv.ts';
@@ -8,7 +8,7 @@ import { builtinTypes, type TypeRef } from '../meta/type-model.ts';
 import type { AnySet, AnySetOverride } from './any-set.ts';
 import { parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
 
-/** The annotation of a pod that holds its `overrideMark`. */
+/** The pod annotation whose value is the member's `overrideMark`. */
 export const OVERRIDE = 'apps.ordinal.dev/override';
 
 /** Caches parsed ranges, because every plan looks them up for every member. */
@@ -88,8 +88,8 @@ function withSortedKeys(value: unknown): unknown {
 }
 
 /**
- * OS-206: a sentence for each field of an override that no template has. The API server cannot
- * report them, because a patch has no schema.
+ * OS-206: returns a message for each unknown field in an override. The API server cannot report
+ * these fields, because a patch has no schema.
  */
 export function unknownOverrideFields({ spec }: AnySet): string[] {
   return (spec?.overrides ?? []).flatMap(({ template, volumeClaimTemplates = [] }, at) => [

@@ -1,5 +1,6 @@
 // The annotations with which a restore records what it has written. Manifests and other tools copy
-// annotations to new objects, so a PVC counts as restored only if the record has its own UID.
+// annotations to new objects, so a PVC counts as restored only if the recorded UID is that PVC's
+// UID.
 import type { KubernetesObject } from '../meta/object.ts';
 
 /**

@@ -1,7 +1,8 @@
-// The schemas of pod and claim templates (OS-106). They name every field, so that the API server
-// reports unknown ones and `kubectl explain` finds them. They check only types and list keys, and
-// add no defaults: the controller does both as for a StatefulSet, and stored sets keep their
-// revisions. Server-side apply merges them as it does in a StatefulSet (OS-108).
+// The schemas of pod and claim templates (OS-106). They list every field, so that the API server
+// reports unknown fields and `kubectl explain` works. They check only types and list keys, and have
+// no defaults. The controller validates and defaults the templates as for a StatefulSet, so stored
+// sets keep their revisions. Server-side apply merges the templates as it does in a StatefulSet
+// (OS-108).
 import summaries from '../generated/template-docs.json' with { type: 'json' };
 import type { JSONSchemaProps } from '../generated/types.ts';
 import { holdsQuantity } from '../meta/go-shape.ts';
@@ -22,7 +23,8 @@ const SCALARS: Partial<Record<Scalar, JSONSchemaProps>> = {
 };
 
 /**
- * Large fields that templates do not need. They stay untyped, because every start reads the schema.
+ * Large fields that templates do not need. They stay untyped to keep the schema small, because the
+ * server reads it at every start.
  */
 const NOT_SPELLED_OUT = new Set([
   'PodSpec.ephemeralContainers',
@@ -32,8 +34,9 @@ const NOT_SPELLED_OUT = new Set([
 ]);
 
 /**
- * A pod may repeat a key in these lists, but a custom resource may not in a list of type `map`.
- * They stay atomic, as do the lists of type `set`, so that a StatefulSet's manifest is accepted.
+ * Lists in which a pod may repeat a key. A CRD list of type `map` would reject such duplicates, so
+ * these lists stay atomic in order to accept every StatefulSet manifest. Lists of type `set` stay
+ * atomic for the same reason.
  */
 const KEYS_MAY_REPEAT = new Set([
   'Container.env',

@@ -1,7 +1,7 @@
-// What a node of the embedded cluster answers at
-// `/api/v1/nodes/NODE/proxy/writtenFiles/NAMESPACE/POD`: the regular files in the places to which
-// the running containers of a pod can write. With `?stored=true`, up to a million files of each PVC
-// are listed and flushed to their disks, and SQLite databases among them come with their contents.
+// The response of an embedded node at `/api/v1/nodes/NODE/proxy/writtenFiles/NAMESPACE/POD`. It
+// lists the regular files in all locations that the pod's running containers can write to. With
+// `?stored=true`, the node lists up to a million files of each PVC, flushes them to disk, and
+// includes the contents of SQLite databases.
 
 export interface WrittenFile {
   /** The path of the file inside the container. */
@@ -12,7 +12,10 @@ export interface WrittenFile {
   readonly modifiedMs: number;
   /** Absent: the file system does not record it. */
   readonly createdMs?: number | undefined;
-  /** A consistent copy of a SQLite database, in base64 and by suffix: ``, `-wal`, `-journal`. */
+  /**
+   * A consistent copy of a SQLite database. The keys are the suffixes of its files (the empty
+   * string, `-wal` and `-journal`), and the values are their contents in base64.
+   */
   readonly sqlite?: Readonly<Record<string, string>> | undefined;
   /** `container` is the writable layer, and `imageVolume` an anonymous VOLUME of the image. */
   readonly storage: 'container' | 'emptyDir' | 'imageVolume' | 'claim';

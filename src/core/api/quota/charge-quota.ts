@@ -26,7 +26,10 @@ export type ChargeResult =
   /** `used` is the quota's new `status.used`; undefined if it does not change. */
   | { readonly used: ResourceList | undefined };
 
-/** Charges one quota. Only the limits in its status apply, because only their usage is tracked. */
+/**
+ * Charges a write to one quota. It uses the limits in `status.hard` and not those in the spec,
+ * because usage is tracked only for the former.
+ */
 export function chargeQuota(quota: ResourceQuota, charge: QuotaCharge): ChargeResult {
   const { evaluator, object, old, nowMs } = charge;
   const { hard = {}, used = {} } = quota.status ?? {};

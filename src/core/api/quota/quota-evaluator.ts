@@ -12,7 +12,7 @@ export interface QuotaOperation {
 
 /** How the objects of one resource are counted. */
 export interface QuotaEvaluator {
-  /** True when such a write may change what is used. */
+  /** True if a write of this type may change the quota usage. */
   handles(write: QuotaOperation): boolean;
   /** True for names of quota entries that this kind uses. */
   tracks(name: string): boolean;

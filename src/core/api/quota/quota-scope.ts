@@ -18,7 +18,7 @@ export function inScopesOf(
   return scopesOf(quota).every((scope) => evaluator.inScope(object, scope));
 }
 
-/** True when a value, or its absence, is what the scope asks for. */
+/** True if the value satisfies the scope requirement. Undefined stands for an absent value. */
 export function matchesScopeValue(
   { operator, values = [] }: ScopedResourceSelectorRequirement,
   value: string | undefined,

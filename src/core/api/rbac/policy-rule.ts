@@ -99,7 +99,10 @@ function coversResource(resources: readonly string[] | undefined, wanted: string
   return hasOrAll(resources, wanted) || (slash >= 0 && has(resources, `*${wanted.slice(slash)}`));
 }
 
-/** Rules as the text of a refused escalation shows them: sorted, verbs of a resource together. */
+/**
+ * Formats rules for the error about a refused privilege escalation. They are sorted, and the verbs
+ * of each resource are merged.
+ */
 export function describeRules(rules: readonly PolicyRule[]): string[] {
   return [...new Set(compactRules(rules).map(describeRule))].sort(compareBytewise);
 }

@@ -1,4 +1,5 @@
-// How much of a device one claim may have, where several share it.
+// Validates the capacities of a shared device, and the policies that limit how much one claim may
+// request.
 import type {
   CapacityRequestPolicy,
   CapacityRequestPolicyRange,

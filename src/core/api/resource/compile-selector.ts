@@ -7,7 +7,7 @@ const COST_MAX = 1_000_000;
 const DOMAIN_MAX = 63;
 const ID_MAX = 32;
 const VALUE_MAX = 64;
-/** Attributes and capacities that a device has at most. */
+/** The maximum number of attributes and capacities of a device. */
 const ATTRIBUTES_MAX = 32;
 
 const scalar = (type: t.CelType, sizeMax: number): DeclaredType => ({

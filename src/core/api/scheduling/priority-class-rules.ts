@@ -1,4 +1,4 @@
-// The API server's rules for priority classes, and the two that every cluster has.
+// The API server's rules for PriorityClasses, and the two system classes that every cluster has.
 import { addAll } from '../meta/add-all.ts';
 import type { PriorityClass, StatusCause } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';

@@ -106,7 +106,7 @@ function validateStatus({ attachmentMetadata, ...status }: VolumeAttachmentStatu
 
 function validateError(error: VolumeError | undefined, path: FieldPath): Causes {
   const { message = '', errorCode: code = 0 } = error ?? {};
-  // As upstream, the error names another limit than the one that is enforced.
+  // As upstream, the error message states METADATA_LIMIT, although MESSAGE_LIMIT is enforced.
   const causes: StatusCause[] = [];
   if (Buffer.byteLength(message) > MESSAGE_LIMIT)
     causes.push(tooLong(path.child('message'), METADATA_LIMIT));

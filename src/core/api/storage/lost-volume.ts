@@ -11,7 +11,7 @@ export const REPLACE = 'apps.ordinal.dev/replace';
  */
 const OF_ONE_NODE = /^metadata\.name$|(^|\/)(host|node)-?(name|id)?$/i;
 
-/** True if the volume is tied to single nodes, and none of them exists any more. */
+/** True if the volume's node affinity names specific nodes, and none of them exists any more. */
 export function isOnNoNode(volume: PersistentVolume, nodes: readonly Node[]): boolean {
   const required = volume.spec?.nodeAffinity?.required;
   if (!required || nodes.length === 0) return false;

@@ -26,7 +26,10 @@ export function omitsUnchangedSince(metadata: ObjectMeta | undefined): number | 
   return /^\d{1,11}$/.test(seconds) ? Number(seconds) : undefined;
 }
 
-/** The metadata of an object that is derived from a snapshot, with that snapshot's annotation. */
+/**
+ * Copies the snapshot's OMIT_UNCHANGED_SINCE annotation, if it has one, into the metadata of an
+ * object that is derived from the snapshot.
+ */
 export function withOmissionOf(snapshot: ObjectMeta, metadata: ObjectMeta): ObjectMeta {
   const since = omitsUnchangedSince(snapshot);
   if (since === undefined) return metadata;
@@ -61,7 +64,8 @@ export const isWorldWritable = ({ metadata }: { metadata: ObjectMeta }): boolean
   metadata.annotations?.[WORLD_WRITABLE] === 'true';
 
 /**
- * The host path provisioners of other local clusters, which we serve because manifests name them.
+ * The names of the host path provisioners of minikube and similar local clusters. Our provisioner
+ * answers to them too, because existing manifests use them.
  */
 export const LOCAL_ALIASES = [
   'k8s.io/minikube-hostpath',

@@ -56,8 +56,8 @@ const ROUNDING = { factor: 1.25, bytes: 8 * 2 ** 20 };
 
 /**
  * True for a volume that is a directory on a larger file system, such as a local path or an NFS
- * export. The usage that is reported for it is that of the whole file system, and a larger PVC
- * gives it no more room.
+ * export. Its reported usage is the whole file system's, and expanding the PVC does not add any
+ * space.
  */
 export function sharesFileSystem(
   claim: PersistentVolumeClaim,

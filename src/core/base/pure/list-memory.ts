@@ -50,7 +50,10 @@ interface Note<T, V> {
 export class ListMemory<T extends object, V> {
   readonly #notes = new WeakMap<T, { latest: Note<T, V> }>();
 
-  /** Returns the entry of an earlier list with this key that shares items with this one. */
+  /**
+   * Returns the cached entry of an earlier list that has the same key and shares items with
+   * `items`.
+   */
   recall(items: readonly T[], key: string): Note<T, V> | undefined {
     return this.#find(items, key)?.latest;
   }

@@ -6,7 +6,10 @@
  */
 const LETTERS_MIN = 4;
 
-/** Apart from case, at most one letter is added, missing, replaced or swapped with the next. */
+/**
+ * True if two words differ by at most one added, missing, replaced or swapped letter, ignoring
+ * case.
+ */
 export function isSpeltLike(written: string, known: string): boolean {
   const [left, right] = [written.toLowerCase(), known.toLowerCase()];
   if (left === right) return true;

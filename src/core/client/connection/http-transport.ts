@@ -111,7 +111,10 @@ function createSender(options: HttpTransportOptions) {
 export function createHttpTransport(options: HttpTransportOptions): Transport {
   const { dispatch, close } = createSender(options);
 
-  /** Returns a 2xx response. Retries on Retry-After (API-110), and reads that hit a dead socket. */
+  /**
+   * Returns a 2xx response. It retries a request that gets Retry-After (API-110), and also retries
+   * a read that hit a dead socket.
+   */
   const send = async (request: TransportRequest, watch?: WatchHandler): Promise<Response> => {
     const { signal, method, path } = request;
     let isRefused = false;
@@ -282,7 +285,10 @@ function decode(text: string, response: Response): Json {
   }
 }
 
-/** The Status that the server sent, or one made of its code and text. */
+/**
+ * Returns an error with the Status that the server sent, or else with a Status built from the HTTP
+ * code and the response body.
+ */
 async function failureOf(response: Response): Promise<StatusError> {
   const { statusCode } = response;
   const text = await response.body.text().catch(() => '');
@@ -334,7 +340,8 @@ function readWatch(
   };
   const finish = (error?: Error) => {
     if (over) return;
-    // Aborting the request's signal destroys the body: that is a stop, not an end.
+    // Aborting the request's signal also destroys the body. That counts as stop(), so the handler's
+    // `end` is not called.
     if (!signal?.aborted) handler.end(error);
     stop();
   };

@@ -46,7 +46,10 @@ export interface KubeconfigOptions {
   /** One or more file paths, or the text of a kubeconfig. */
   readonly path?: string | readonly string[];
   readonly context?: string;
-  /** Runs programs that give credentials; absent: users that need one are refused. */
+  /**
+   * The tools for running exec credential plugins. If absent, a kubeconfig user that needs a plugin
+   * is rejected.
+   */
   readonly exec?: ExecTools;
 }
 

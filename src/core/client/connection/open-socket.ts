@@ -11,7 +11,10 @@ const noMask = (mask: Buffer) => void mask.fill(0);
 /** Preloads the library for a caller that will open a socket later. */
 export const loadWebSocket = () => import('ws');
 
-/** Resolves before the socket is open: listen for `open` and `error` at once. */
+/**
+ * Resolves before the socket is open, so the caller must add its `open` and `error` listeners
+ * immediately.
+ */
 export async function openSocket(
   connection: HttpConnection,
   url: URL | string,
@@ -20,7 +23,8 @@ export async function openSocket(
   const { default: WebSocket } = await loadWebSocket();
   const { hostname, pathname } = new URL(url);
   const { server, proxyUrl, dial } = connection;
-  // Masks protect proxies from forged requests. Inside TLS on this machine they only cost CPU time.
+  // Skip WebSocket masking for TLS connections on this machine, where it only costs CPU time. Masks
+  // exist to protect proxies from forged requests.
   const isLocal = server.startsWith('https:') && isLoopback(hostname) && !proxyUrl && !dial;
   const options = {
     ...(await socketOptions(connection)),
@@ -32,7 +36,7 @@ export async function openSocket(
     const code = response.statusCode ?? 0;
     connection.onUpgrade?.(pathname, code);
     const fail = (reason: unknown) => {
-      // Terminating the handshake emits a second error, which says less.
+      // Ignore the second, less informative error that terminating the handshake emits.
       socket.on('error', () => {});
       socket.emit('error', new Error(`${errorMessage(reason)} (HTTP ${code})`));
       socket.terminate();

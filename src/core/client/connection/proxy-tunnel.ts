@@ -40,7 +40,8 @@ export function throughTunnel(
         socket,
       });
       secure.once('error', fail);
-      // Pass the socket on synchronously, because newer Node.js treats earlier data as an error.
+      // Pass the socket on synchronously, because newer Node.js fails if data arrives before the
+      // request has the socket.
       secure.once('secureConnect', () => {
         secure.off('error', fail);
         opened(null, secure);

@@ -1,5 +1,5 @@
 // Chooses the proxy for a registry or an API server. It follows Go's rules for HTTP_PROXY,
-// HTTPS_PROXY and NO_PROXY, for which users' settings are written.
+// HTTPS_PROXY and NO_PROXY, because users have set these variables for Go programs.
 import { BlockList, isIP } from 'node:net';
 import { unescape } from 'node:querystring';
 import { isLoopback } from '../../api/meta/ip-address.ts';

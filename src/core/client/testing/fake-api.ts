@@ -29,7 +29,10 @@ export interface FakeApi {
   readonly requests: TransportRequest[];
   /** Called before a request is carried out; what it throws is the answer. May delay. */
   beforeRequest: ((request: TransportRequest) => void | Promise<void>) | undefined;
-  /** Called after a request was carried out; what it throws is the answer: a lost reply. */
+  /**
+   * Called after a request was carried out. If it throws, the client gets that error, which
+   * simulates a lost reply.
+   */
   beforeReply: ((request: TransportRequest) => void | Promise<void>) | undefined;
   /** Ends all watches, as if connections were reset (with `error`) or timed out (without). */
   endWatches(error?: Error): void;

@@ -119,7 +119,7 @@ export function doomed(
   };
 }
 
-/** True when nothing keeps a terminating object any more. */
+/** True if no finalizer or grace period holds back the removal of a terminating object. */
 export function isRemovable(resource: ResourceDefinition, object: FakeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata;
   const held = object.spec?.['finalizers'];

@@ -4,8 +4,8 @@ import { constants, lstatSync, openSync, readSync } from 'node:fs';
 import { READ_PLAINLY } from './volumes.ts';
 
 /**
- * One changed database page costs a whole block. At this size, the hashes of a terabyte take 200
- * MB.
+ * The block size. Larger blocks would send more data for one changed database page, and smaller
+ * ones would need more hashes. At this size, the hashes of a terabyte take 200 MB.
  */
 export const BLOCK_BYTES = 256 * 1024;
 const NONCE = Buffer.alloc(12);
@@ -21,9 +21,9 @@ export const isEmpty = (bytes: Buffer) => bytes.equals(ZEROS.subarray(0, bytes.l
 export const newHashKey = () => randomBytes(16);
 
 /**
- * Uses GMAC, which is three times as fast as SHA-256, because a member is down while its changed
- * files are read. Two blocks collide once in 2^114 cases, unless their writer knows the key or the
- * hashes, which are private to one copy.
+ * Hashes a block with GMAC, which is three times as fast as SHA-256. Speed matters because a member
+ * is down while its changed files are read. Two blocks collide with a probability of 2^-114, unless
+ * whoever wrote them knows the key or the hashes. Both are private to one copy operation.
  */
 export function hashOf(block: Buffer, key: Buffer): string {
   if (isEmpty(block)) return String(block.length);
@@ -43,8 +43,9 @@ export function openToRead(place: Buffer): number {
 export type BlockReader = (descriptor: number, size: number | undefined) => Generator<Buffer>;
 
 /**
- * Each block is valid until the next one is read. A file that has become shorter than `size` is
- * filled up with zeros; without a size it is read to its end.
+ * Returns a function that reads a file block by block. Each block is valid only until the next one
+ * is read. A file that has become shorter than `size` is padded with zeros. Without `size`, the
+ * file is read to its end.
  */
 export function blockReader(): BlockReader {
   // Direct reads need page-aligned memory, which Node.js offers only through WebAssembly.

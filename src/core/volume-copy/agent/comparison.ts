@@ -10,14 +10,17 @@ import { placeOf } from './volumes.ts';
 /** The receiver's entry at a path. `stamp` and `inode` are those of the source file. */
 export interface Sent extends Entry, Partial<Pick<Found, 'inode' | 'stamp' | 'hasOtherNames'>> {
   readonly hashes?: readonly string[] | undefined;
-  /** The stamp is reliable: while it stays the same, the file is unchanged since it was sent. */
+  /**
+   * True if the stamp is reliable, meaning that an unchanged stamp proves that the file has not
+   * changed since it was sent.
+   */
   readonly isSure?: true | undefined;
 }
 
 export interface Row {
   readonly path: string;
   readonly sent?: Sent | undefined;
-  /** Present if the path has yet to be sent. */
+  /** The sender's entry for the path. Present only if the path still has to be sent. */
   readonly found?: Omit<Found, 'path'> | undefined;
   /** When the file's current stamp was first seen. */
   readonly sinceMs?: number | undefined;
@@ -29,15 +32,24 @@ export interface Comparison {
   /** Paths that only the receiver has. */
   readonly gone: Spool<string>;
   readonly renames: readonly { readonly from: string; readonly to: string; readonly sent: Sent }[];
-  /** The same as `stampsOf` for as long as nothing changes. */
+  /**
+   * A digest of all paths and stamps. `stampsOf` returns the same digest as long as no file
+   * changes.
+   */
   readonly stamps: string;
 }
 
-/** Smaller files are sent again after a rename, and so are those beyond the limit. */
+/**
+ * Rename detection is limited by file size and count. Renamed files that are smaller, or that
+ * exceed `RENAMES_MAX`, are sent again.
+ */
 const RENAMED_BYTES_MIN = 64 * 1024;
 const RENAMES_MAX = 50_000;
 
-/** A socket is created by the program that listens on it. */
+/**
+ * Lists the files to copy. Sockets are skipped, because the program that listens on one recreates
+ * it.
+ */
 function* copiedFiles(base: string): Generator<Found, void> {
   for (const found of scan(base)) if (found.type !== 'socket') yield found;
 }
@@ -59,7 +71,8 @@ export function compare(base: string, before: Spool<Row>, nowMs: () => number): 
       oldNames.set(sent.inode, [row.path, sent]);
     }
     if (!entry) {
-      // Entries that the receiver's storage has created stay, unless the sender has them too.
+      // Entries that the receiver's storage system has created, such as `.snapshot`, are not
+      // removed, unless the sender's volume has a top-level entry of the same name.
       const top = row.path.split('/', 2);
       const isOfStorage =
         STORAGE_ENTRIES.includes(top[1] ?? '') && !existsSync(placeOf(base, top.join('/')));

@@ -29,7 +29,10 @@ export interface PassResult {
   readonly unowned?: readonly string[];
 }
 
-/** Paths begin with the number of their volume, and have a character for each byte. */
+/**
+ * A message between sender and receiver. Each path begins with its volume's number, and stores one
+ * byte of the file name in each character.
+ */
 export type Message =
   // From the receiver.
   | { op: 'key'; key: string }

@@ -1,5 +1,6 @@
-// The program in the pods that copy volumes, as `send` or `receive` with the directory of the
-// volumes. `ordinal move` brings it along as one file, so their image needs only Node.js and tar.
+// The program that copies volumes inside helper pods. Its arguments are `send` or `receive`, and
+// the directory of the volumes. `ordinal move` uploads it as a single file, so the pods' image
+// needs only Node.js and tar.
 import { setTimeout as wait } from 'node:timers/promises';
 import { steadyMs, systemClock } from '../../base/clock.ts';
 import { errorMessage } from '../../base/errors.ts';
@@ -14,7 +15,8 @@ const send: Send = async (message, bytes) => {
   await new Promise((resolve) => process.stdout.once('drain', resolve));
 };
 const nowMs = () => steadyMs(systemClock);
-// A timer may fire slightly early by the monotonic clock.
+// The sender waits 20 ms longer than asked, because a timer may fire slightly early by the
+// monotonic clock.
 const work =
   role === 'send'
     ? runSender(frames, { base, send, nowMs, wait: (ms) => wait(ms + 20) })

@@ -55,8 +55,8 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
   for (const batch of inBatches(scan(base), BATCH_FILES)) {
     const pathsOf = (...types: string[]) =>
       batch.filter(({ type }) => types.includes(type)).map(({ path }) => path);
-    // An interrupted copy may have left files only in the page cache, and they will not be sent
-    // again.
+    // Flush the existing files. An interrupted copy may have left them only in the page cache, and
+    // the sender will not send them again.
     flush(base, pathsOf('file', 'raw', 'directory'));
     const marked = await withAttributes(base, pathsOf('file'));
     for (const { path, inode: _inode, stamp: _stamp, ...plain } of batch) {
@@ -114,7 +114,9 @@ class Receiver {
   }
 
   /**
-   * Unlike root, other users need write permission on their own files. Modes are sent afterwards.
+   * Applies a change, and after EACCES makes the affected paths writable and retries. Unlike root,
+   * other users need write permission even on their own files. The sender sends the correct modes
+   * afterwards.
    */
   #changeWithAccess(message: Message): void {
     try {
@@ -181,7 +183,10 @@ class Receiver {
     }
   }
 
-  /** The root directory belongs to the storage, which may not let even root change it. */
+  /**
+   * Sets a file's attributes, but ignores a refusal for the volume's root directory. Some storage
+   * does not let even root change that directory.
+   */
   #setStatIfAllowed(place: Buffer, message: Extract<Message, { op: 'stat' }>): void {
     try {
       this.#setStat(place, message);
@@ -194,7 +199,8 @@ class Receiver {
   #setStat(place: Buffer, { path, stat, isSymlink }: Extract<Message, { op: 'stat' }>): void {
     const { uid, gid } = lstatSync(place);
     const self = process.getuid?.();
-    // The root directory of a volume belongs to root; `fsGroup` makes it writable.
+    // A non-root receiver skips a volume's root directory that it does not own. Usually root owns
+    // that directory, and `fsGroup` only makes it writable.
     if (self !== 0 && uid !== self && !path.includes('/')) return;
     try {
       if (uid !== stat.uid || gid !== stat.gid) lchownSync(place, stat.uid, stat.gid);
@@ -203,8 +209,8 @@ class Receiver {
       this.unowned.push(path);
     }
     if (!isSymlink) chmodSync(place, stat.mode);
-    // Only a string can express a time before 1970. The added half microsecond prevents rounding
-    // down.
+    // Pass the time as a string, because Node.js accepts a time before 1970 only in that form. The
+    // added half microsecond prevents rounding down.
     const seconds = String((stat.mtimeUs + Math.sign(stat.mtimeUs % 1e6) / 2) / 1e6);
     lutimesSync(place, seconds, seconds);
   }

@@ -6,9 +6,12 @@ import { placeOf, unlessGone, volumeOf } from './volumes.ts';
 
 export interface Found extends Entry {
   readonly path: string;
-  /** The same for all names of a file. */
+  /** Identifies the file. It is the same for all hard links to that file. */
   readonly inode: string;
-  /** Changes with each write, because no program can set the change time that it contains. */
+  /**
+   * A fingerprint of the file's metadata. It changes with each write, because it includes the
+   * ctime, which no program can set.
+   */
   readonly stamp: string;
   readonly isSparse?: true | undefined;
   readonly hasOtherNames?: true | undefined;
@@ -18,7 +21,9 @@ export interface Found extends Entry {
 export const scanOrder = ({ path }: { path: string }) => path.replaceAll('/', '\0');
 
 export function* scan(base: string): Generator<Found, void> {
-  /** By inode, for files whose other names are yet to come. */
+  /**
+   * By inode, the first path of each hard-linked file whose other links have not been visited yet.
+   */
   const firstNames = new Map<string, { path: string; namesLeft: number }>();
   const asLink = (entry: Found, names: number): Found => {
     const first = firstNames.get(entry.inode);
@@ -47,7 +52,8 @@ export function* scan(base: string): Generator<Found, void> {
 
 /** `readdirSync` would hold all names of a huge directory at once. */
 function* namesIn(place: Buffer): Generator<string> {
-  // Where a file system reports no types, Node.js looks each name up, which needs its exact bytes.
+  // Read names as bytes. On a file system that reports no entry types, Node.js looks up each entry
+  // by name, and that needs the name's exact bytes.
   const options = { encoding: 'buffer' as BufferEncoding, bufferSize: 256 };
   const directory = unlessGone(() => opendirSync(place, options));
   if (!directory) return;

@@ -1,5 +1,5 @@
-// The sender of a copy. It gets the receiver's file list once and keeps that up to date itself, so
-// a pass is one stream of changes without round trips.
+// The sender of a copy. It gets the receiver's file list once and then updates its own copy of that
+// list, so each pass is one stream of changes without round trips.
 import { compare, stampsOf, type Row } from './comparison.ts';
 import type { Frame, Send } from './frames.ts';
 import { SendingPass, SETTLE_MS } from './sending-pass.ts';

@@ -11,9 +11,9 @@ import { pack, withAttributes } from './tar.ts';
 import { BATCH_FILES, flush, parentOf, placeOf, unlessGone, volumeOf } from './volumes.ts';
 
 /**
- * A write in the same tick of the file system's clock as the one before leaves the stamp as it is.
- * So a stamp counts only if it was seen this long before its file was read: a tick is a second at
- * most, and no two clocks are compared.
+ * How long before a file is read its stamp must have been seen to count as reliable. Two writes in
+ * the same tick of the file system's clock give the same stamp. A tick is at most a second, and
+ * waiting avoids comparing our clock with the file system's.
  */
 export const SETTLE_MS = 2000;
 /** On tmpfs, writes through mmap never change a file's times. */
@@ -53,14 +53,14 @@ export class SendingPass {
   totalBytes = 0;
   readonly #options: PassOptions;
   /**
-   * Renamed files, by new path. They wait under a temporary name, because the old path may be
-   * reused or removed.
+   * Renamed files, by their new path. The receiver keeps each under a temporary name until the pass
+   * reaches the new path, because the old path may be reused or removed before then.
    */
   readonly #arriving = new Map<string, { readonly from: string; readonly sent: Sent }>();
   readonly #vacated = new Set<string>();
   /** Directories from which the receiver has removed something before the first batch. */
   readonly #emptied = new Set<string>();
-  /** The targets of hard links that the receiver has replaced, or lacks. */
+  /** The hard link targets that were replaced on the receiver, or that are missing there. */
   readonly #linkTargets = new Map<string, 'replaced' | 'missing'>();
   /** The directories above the path that is being sent. */
   readonly #ancestors: Directory[] = [];
@@ -74,7 +74,8 @@ export class SendingPass {
   /** Returns what the receiver has afterwards. */
   async run({ rows, gone, renames }: Comparison): Promise<Spool<Row>> {
     const { send, key } = this.#options;
-    // The key is new in each copy, so no file has such a name.
+    // Derive the temporary names from the key, which is new for each copy, so that they cannot
+    // collide with existing files.
     const unique = createHash('sha256').update(key).digest('hex').slice(0, 16);
     for (const { from, to, sent } of renames) {
       const aside = `${volumeOf(from)}/.ordinal-move-${unique}-${this.#arriving.size}`;
@@ -83,7 +84,8 @@ export class SendingPass {
       this.#vacated.add(from);
       this.#emptied.add(parentOf(from)).add(volumeOf(from));
     }
-    // First, because the volume may have no room for both the old and the new files.
+    // Remove deleted files first, because the volume may have no room for both the old and the new
+    // files.
     for (const path of gone.drain()) await send({ op: 'remove', path });
     const after = new Spool<Row>();
     for (const batch of inBatches<Item>(rows.drain(), BATCH_FILES)) {

@@ -1,5 +1,5 @@
-// Lists with an item for each file of a volume. As objects, a million files would take gigabytes,
-// so the items are kept as compressed JSON and are only ever read in order.
+// Compact lists that hold one item for each file of a volume. As objects, a million files would
+// take gigabytes, so the items are stored as compressed JSON and can only be read in order.
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 
 const CHUNK_ITEMS = 500;
@@ -19,7 +19,8 @@ export class Spool<T> {
   *drain(): Generator<T> {
     for (let chunk = this.#chunks.shift(); chunk; chunk = this.#chunks.shift()) {
       const items = JSON.parse(brotliDecompressSync(chunk).toString()) as T[];
-      // An old buffer would keep its memory until a full collection, and a new one does not.
+      // Moves the memory into a new ArrayBuffer, which the next minor garbage collection frees. The
+      // old buffer would keep it until a full collection.
       structuredClone(chunk.buffer, { transfer: [chunk.buffer] });
       yield* items;
     }

@@ -54,12 +54,12 @@ function startWithPaths(base: string, paths: readonly string[], words: readonly 
 const CHANGED = 1;
 const FAILED = 2;
 
-/** Those of the paths that have extended attributes or access lists. */
+/** Returns the paths that have extended attributes or ACLs. */
 export async function withAttributes(base: string, paths: readonly string[]): Promise<Set<string>> {
   const marked = new Set<string>();
   if (paths.length === 0) return marked;
-  // With /dev/null as the archive, tar reads no file. Its listing marks attributes after the mode,
-  // as `ls` does.
+  // With /dev/null as the archive, tar does not read file contents. Its listing puts a mark after
+  // the mode of each file that has attributes, as `ls` does.
   const words = ['--file=/dev/null', '-vv', '--quoting-style=c', '--ignore-failed-read'];
   const tar = startWithPaths(base, paths, words);
   let begun = '';
@@ -106,7 +106,7 @@ export function startUnpacking(base: string): Unpacking {
   tar.child.stderr.on('data', (piece: Buffer) => (messages += piece.toString()));
   const unpacked = async () => {
     await tar.ended(0, FAILED);
-    // The last line only says that there were errors.
+    // Skip tar's last line, which only says that there were errors.
     const paths = messages
       .split('\n')
       .slice(0, -2)

@@ -35,14 +35,15 @@ export function flush(base: string, paths: readonly string[]): void {
     execFileSync('sync', ['-f', ...volumes]);
   }
   for (const path of paths) {
-    // `sync -f` of a device would flush the file system that has its name.
+    // After `sync -f`, only top-level paths still need fsync. They may be raw devices, for which
+    // `sync -f` flushes only the file system that contains the device node.
     if (paths.length > SINGLE_FLUSHES_MAX && path.includes('/')) continue;
     const descriptor = unlessGone(() => openSync(placeOf(base, path), READ_PLAINLY));
     if (descriptor === undefined) continue;
     try {
       fsyncSync(descriptor);
     } catch (error) {
-      // Pipes, and file systems that have nothing to flush.
+      // These errors come from pipes and from file systems that have nothing to flush.
       if (!/^(EINVAL|EROFS)$/.test(systemErrorCode(error) ?? '')) throw error;
     } finally {
       closeSync(descriptor);

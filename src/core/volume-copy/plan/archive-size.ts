@@ -1,7 +1,10 @@
 // Estimates the space that an archive takes when it is unpacked, from `tar --list --verbose
 // --block-number`.
 
-/** A name has at most 4,096 bytes, and only the start of a line matters. */
+/**
+ * How many characters of each line are kept. The file name can have 4,096 bytes, but only the
+ * fields before it are needed.
+ */
 const LINE_START_LENGTH = 200;
 const ENTRY = /^block (\d+): (?:(\S)\S+ \S+ +(\d+)|\*\*)/;
 

@@ -30,7 +30,7 @@ export interface HelperVolume {
   readonly readOnly?: boolean;
 }
 
-/** No helper can mount such a volume while its member runs. */
+/** True for a ReadWriteOncePod PVC, which no helper can mount while its member runs. */
 export const isForOnePod = ({ spec }: PersistentVolumeClaim) =>
   spec?.accessModes?.includes('ReadWriteOncePod') === true;
 
@@ -41,7 +41,7 @@ export interface HelperPodRequest {
   readonly container: Required<Pick<Container, 'name' | 'image' | 'command'>>;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
-  /** The next pods with these labels cannot be scheduled while this helper runs. */
+  /** New pods that match these selectors cannot be scheduled while this helper runs. */
   readonly blocks?: readonly LabelSelector[] | undefined;
   readonly memoryLimit?: string | undefined;
   /** How many helpers run in the namespace at the same time. Default: 1. */
@@ -99,8 +99,9 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
 }
 
 /**
- * Some drivers mount the device once for each pod, and Linux refuses to do that in two modes. The
- * helper therefore asks for the member's mode, and only its volumeMount is always read-only.
+ * Whether to request the PVC as read-only from the storage driver. Some drivers mount the device
+ * once for each pod, and Linux refuses to mount one device both read-only and read-write. So the
+ * helper requests the same mode as the member, and relies on a read-only volumeMount instead.
  */
 function isReadOnlyForDriver({ claim, readOnly, isRaw }: HelperVolume, member: Member): boolean {
   const { volumes = [] } = member.pod?.spec ?? member.template.spec ?? {};
@@ -159,13 +160,13 @@ function podSecurityOf(
   const common = {
     seccompProfile: { type: 'RuntimeDefault' },
     seLinuxOptions: own.seLinuxOptions,
-    // Admission may add an fsGroup, as it does on OpenShift.
+    // Avoid a recursive change of owners if admission adds an fsGroup, as it does on OpenShift.
     fsGroupChangePolicy: 'OnRootMismatch',
   };
   if (user === 'root') return { ...common, runAsUser: 0, runAsGroup: 0 };
   const { fsGroup, supplementalGroups = [] } = own;
-  // With fsGroup the kubelet changes owners and modes, which must not happen under a running
-  // member.
+  // Set fsGroup only if the helper writes. With fsGroup, the kubelet changes the owners and modes
+  // of files, which must not happen while the member is running.
   const writes = volumes.some(({ path, readOnly }) => path !== undefined && !readOnly);
   const groups =
     writes && fsGroup !== undefined

@@ -1,5 +1,5 @@
-// Requests and limits of a helper pod that the LimitRanges and ResourceQuotas of its namespace
-// admit.
+// Chooses a helper pod's requests and limits so that they satisfy the LimitRanges and
+// ResourceQuotas of its namespace.
 import type { LimitRange, ResourceQuota, ResourceRequirements } from '../../api/generated/types.ts';
 import { formatQuantity, milliQuantity, parseQuantity } from '../../api/meta/quantity.ts';
 import { quantityToNumber, wholeQuantity } from '../../api/meta/quantity.ts';

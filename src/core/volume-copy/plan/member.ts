@@ -31,14 +31,18 @@ export function memberOf(set: AnySet, ordinal: number, pod?: Pod): Member {
 /** The first container that mounts a PVC. Injected sidecars are not in the template. */
 export function dataContainerOf({ template: { spec } }: Member): Container | undefined {
   const others = (spec?.volumes ?? []).filter((volume) => !volume.persistentVolumeClaim);
-  // The volumes of claim templates are not listed in the template.
+  // The pod template does not list the volumes of `volumeClaimTemplates`, so a mount counts as a
+  // PVC unless it names another type of volume.
   const isClaim = (mount: { name: string }) => !others.some(({ name }) => name === mount.name);
   const mountsClaim = ({ volumeMounts = [], volumeDevices = [] }: Container) =>
     [...volumeMounts, ...volumeDevices].some(isClaim);
   return spec?.containers.find(mountsClaim) ?? spec?.containers[0];
 }
 
-/** Who the member runs as, as far as the API shows it. Otherwise its image decides. */
+/**
+ * Returns the UID and GID that the member runs as. Each is undefined if the API does not show it,
+ * because it comes from the image.
+ */
 export function userOf(member: Member): UserIds {
   const name = dataContainerOf(member)?.name;
   const spec = member.pod?.spec ?? member.template.spec;

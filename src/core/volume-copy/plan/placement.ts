@@ -14,7 +14,10 @@ type Labels = Readonly<Record<string, string>>;
 
 /** On helpers that take a member's place. */
 export const PLACED_AS_MEMBER = 'ordinal.dev/placed-as-member';
-/** On a member's pod that is about to be stopped. Its successor does not have the label. */
+/**
+ * The label on a member's pod that is about to be stopped. The pod that replaces it does not have
+ * the label.
+ */
 export const OUTGOING = 'ordinal.dev/outgoing';
 
 const SPREAD_KEYS = ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'];
@@ -23,7 +26,7 @@ export function placementOf(member: Member, placement: Placement): Partial<PodSp
   const spec: Partial<PodSpec> = member.template.spec ?? {};
   const { tolerations = [], priorityClassName, schedulerName, runtimeClassName } = spec;
   const node = member.pod?.spec?.nodeName;
-  // A member stays on a node that is cordoned, and so do its volumes.
+  // Tolerate a cordoned node, because a member and its volumes stay on such a node.
   const cordoned = { key: 'node.kubernetes.io/unschedulable', operator: 'Exists' };
   const common = {
     priorityClassName,
@@ -53,7 +56,10 @@ const onNode = (name: string) => ({
   matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
 });
 
-/** The scheduler spreads the members of a set by default, but not the pods of unrelated Jobs. */
+/**
+ * Adds a preferred anti-affinity that spreads helper pods like the members that they stand in for.
+ * The scheduler spreads a set's pods by default, but not the pods of separate Jobs.
+ */
 function spreadOut(affinity: PodSpec['affinity']): PodSpec['affinity'] {
   const labelSelector = { matchLabels: { [PLACED_AS_MEMBER]: 'true' } };
   const preferred = [
@@ -77,8 +83,9 @@ interface Constraint {
 }
 
 /**
- * The member's labels that its own affinity and spread constraints select by. Helpers need them to
- * repel each other. Services may select them too, so they are removed once all helpers have a node.
+ * Returns the member's labels that its own affinity and spread constraints select. Helper pods need
+ * these labels to be spread like the members. Services may select the same labels, so the labels
+ * are removed once all helpers have a node.
  */
 export function schedulingLabelsOf({ template }: Member): Labels {
   const { affinity, topologySpreadConstraints = [] } = template.spec ?? {};
@@ -103,8 +110,8 @@ function keysOf({ labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: 
 }
 
 /**
- * While a pod with this anti-affinity term runs, the member's next pod fits on no node. Unlike a
- * finalizer, that ends by itself when the helper is removed.
+ * An anti-affinity term that keeps the member's next pod off every node while the helper runs.
+ * Unlike a finalizer, it stops blocking as soon as the helper is removed.
  */
 export function termAgainstSuccessor(selector: LabelSelector): PodAffinityTerm {
   const isNew = { key: OUTGOING, operator: 'DoesNotExist' };
@@ -115,7 +122,10 @@ export function termAgainstSuccessor(selector: LabelSelector): PodAffinityTerm {
   return { labelSelector, topologyKey: 'kubernetes.io/os' };
 }
 
-/** For a cluster in which the member's own constraints cannot be met. */
+/**
+ * Returns the member without its scheduling constraints and resource requests, for a cluster that
+ * cannot meet them.
+ */
 export function withoutPlacement(member: Member): Member {
   const { containers = [], tolerations, securityContext, volumes } = member.template.spec ?? {};
   const { imagePullSecrets, serviceAccountName, hostUsers } = member.template.spec ?? {};

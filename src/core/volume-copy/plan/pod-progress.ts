@@ -21,7 +21,9 @@ const REFUSALS = new Set([
   'RunContainerError',
 ]);
 
-/** The scheduler also reports these while a volume is being provisioned. */
+/**
+ * Matches the scheduler messages that also appear, harmlessly, while a volume is being provisioned.
+ */
 const WAITS_FOR_VOLUME =
   /unbound immediate|persistentvolumeclaim ".*" (not found|is being deleted)/i;
 

@@ -1,4 +1,5 @@
-// Sorts the messages of `tar --extract` into errors, and metadata that the helper may not set.
+// Separates the real errors of `tar --extract` from its messages about metadata that the helper is
+// not allowed to set.
 import { STORAGE_ENTRIES } from '../../volume-guard/plan/storage-entries.ts';
 
 export interface ExtractionSummary {
@@ -12,13 +13,19 @@ interface Limitation {
   readonly warning: string;
 }
 
-/** EFS and NFS with `root_squash` refuse `chown` even to root. */
+/**
+ * The warning for files whose owner could not be restored. This can happen to root too, because EFS
+ * and NFS with `root_squash` refuse its `chown`.
+ */
 export const ownersWarning = (isRoot: boolean) =>
   isRoot
     ? 'the volume does not allow changing owners, so these files have another owner than before'
     : "the helper pod may not run as root, so these files now belong to the member's user";
 
-/** How storage refuses a `chown`. NFSv4 calls an owner that it cannot map invalid. */
+/**
+ * Matches the errors with which storage refuses a `chown`. NFSv4 returns "Invalid argument" for an
+ * owner that it cannot map.
+ */
 export const CHOWN_REFUSALS =
   '([Oo]peration not (permitted|supported)|[Ii]nvalid argument|[Pp]ermission denied)';
 
@@ -42,11 +49,14 @@ const limitationsOf = (isRoot: boolean): readonly Limitation[] => [
 ];
 
 const SUMMARY = /^tar: Exiting with failure status due to previous errors$/;
-/** The kubelet labels the files of a volume itself. */
+/**
+ * Matches a failure to set an SELinux label. That is harmless, because the kubelet labels the files
+ * of a volume.
+ */
 const SELINUX = /^tar: \w+: Cannot set 'security\.selinux'/;
 /** Captures a file whose attributes were not set. */
 const OF_ATTRIBUTES = /^tar: (?:(.*): Cannot (?:utime|change)|\w+: Cannot .* for file '(.*)')/;
-/** These paths belong to the storage, which need not let anybody change their attributes. */
+/** The paths that the storage system manages. It may refuse any change to their attributes. */
 const OF_STORAGE = new Set(['.', ...STORAGE_ENTRIES.map((name) => `./${name}`)]);
 
 const isOfStorage = (line: string) =>

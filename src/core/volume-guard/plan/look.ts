@@ -1,5 +1,5 @@
-// The look at a volume before its first write. The scripts also work with BusyBox, and read no more
-// of a large volume than of a small one.
+// Checks whether a volume is empty before anything is written to it. The scripts also work with
+// BusyBox, and read only a bounded amount, however large the volume is.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { namespacedName, keyOf } from '../../api/meta/object.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
@@ -10,17 +10,24 @@ const NAMES_MAX = 5;
 const FOUND = 'ordinal-found:';
 const UNREADABLE = 'it cannot be read';
 const NOISE = 'random bytes on its device';
-/** The virtual files of JuiceFS. Elsewhere, `.config` is somebody's data. */
+/**
+ * The virtual files in the root of a JuiceFS volume. They are ignored only on JuiceFS, because on
+ * other volumes a name like `.config` is user data.
+ */
 const OF_JUICEFS = ['.accesslog', '.stats', '.config', '.trash', '.oplog', '.ophistory'];
 
-/** An error of `find` is output too, so a volume that cannot be read is not empty. */
+/**
+ * Lists the volume's files. Errors of `find` count as output, so that an unreadable volume is never
+ * taken for an empty one.
+ */
 const lookAtFiles = (path: string) => `set --
 [ -f ${path}/.accesslog ] && [ -f ${path}/.stats ] && set -- ${noneNamed(OF_JUICEFS)}
 found=$({ cd ${path} && ${dataEntries('.')} "$@" || echo '${UNREADABLE}'; } 2>&1 | head -n ${NAMES_MAX}) || exit`;
 
 /**
- * Reads the first 64 MiB, and 32 further MiB that are spread up to the end. In noise, one byte in
- * 256 is zero, and the header of any format has far more.
+ * Checks whether a raw device is empty by reading its first 64 MiB and 32 further samples of 1 MiB
+ * up to its end. Random noise is recognized by its share of zero bytes, one in 256; the header of
+ * any real format has far more.
  */
 const lookAtDevice = (path: string) => `size=$(blockdev --getsize64 ${path}) || exit
 part() { dd if=${path} bs=65536 skip=$1 count=$2 2>/dev/null || echo unreadable; }
@@ -42,7 +49,10 @@ ${isBlock(claim) ? lookAtDevice(path) : lookAtFiles(path)}
 
 export interface SeenData {
   readonly is: 'data';
-  /** For messages: some of its files, or why it cannot be read. */
+  /**
+   * The text for messages: the names of some of the volume's files, or why the volume cannot be
+   * read.
+   */
   readonly found: string;
   readonly isReadable: boolean;
 }
@@ -51,7 +61,8 @@ export type Look = SeenEmpty | SeenData;
 
 /** `failure` is the output of a script that has not succeeded. */
 export function judgeLook(claim: PersistentVolumeClaim, failure: string | undefined): Look {
-  // The unwritten blocks of a new encrypted disk read as noise.
+  // A newly provisioned disk that reads as random bytes counts as empty, because that is how the
+  // unwritten blocks of an encrypted disk look.
   const isNewDisk = failure?.trim() === FOUND + NOISE && isProvisioned(claim);
   if (failure === undefined || isNewDisk) return { is: 'empty' } as SeenEmpty;
   const text = hasLooked(failure) ? failure.slice(FOUND.length) : `${UNREADABLE}: ${failure}`;
@@ -60,7 +71,7 @@ export function judgeLook(claim: PersistentVolumeClaim, failure: string | undefi
   return { is: 'data', found: names.join(', '), isReadable: !text.includes(UNREADABLE) };
 }
 
-/** False if the script has failed before it could judge. */
+/** False if the script failed before it could tell whether the volume is empty. */
 export const hasLooked = (failure: string) => failure.startsWith(FOUND);
 
 export const notEmptyText = (claim: PersistentVolumeClaim, { found }: Pick<SeenData, 'found'>) =>

@@ -1,10 +1,14 @@
-// Why the contents of a volume may be lost. Whatever writes into a volume, empties one or has one
-// deleted takes one of these reasons; test/volume-guard.test.ts finds code that does not.
+// The reasons for which it is acceptable to lose a volume's contents. Every function that
+// overwrites, empties or deletes a volume must take such a reason, and test/volume-guard.test.ts
+// finds code that does not.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 
 declare const guarded: unique symbol;
 
-/** Only this module can make one, from a look at the volume or from a PVC that has none. */
+/**
+ * Proof that a volume is empty. Only this module creates such a value, after examining the volume
+ * or for a PVC that has none.
+ */
 export interface SeenEmpty {
   readonly is: 'empty';
   readonly [guarded]: true;
@@ -12,7 +16,7 @@ export interface SeenEmpty {
 
 export type LossReason =
   | SeenEmpty
-  /** It holds only what this operation has put there. */
+  /** The volume holds only data that this operation has written. */
   | { readonly is: 'own-copy'; readonly of: string }
   | { readonly is: 'stored'; readonly at: string }
   /** `by` is the option, field or command with which the user has asked for this loss. */
@@ -26,25 +30,40 @@ export const writable = (path: string, _reason: LossReason) => path as WritableP
 /** Marks what is deleted outside the API client: a cluster's disks, or the operands of kubectl. */
 export const discarded = <Target>(target: Target, _reason: LossReason) => target;
 
-/** An owner of a PVC is a deferred deletion: the garbage collector deletes the PVC with it. */
+/**
+ * Returns `owner` for use as a PVC's owner. This requires a reason, because the garbage collector
+ * deletes the PVC when its owner is deleted.
+ */
 export const deletedWith = <Owner>(owner: Owner, _reason: LossReason) => owner;
 
-/** The spec with which a volume is reclaimed as soon as it has no PVC. */
+/**
+ * Returns the PersistentVolume spec that sets a reclaim policy. This requires a reason, because the
+ * policy applies as soon as the volume's PVC is gone.
+ */
 export const reclaimedBy = (policy: string, _reason: LossReason) => ({
   persistentVolumeReclaimPolicy: policy,
 });
 
-/** Undefined if the PVC has a volume, or names one. */
+/**
+ * Returns proof of emptiness for a PVC without a volume. Undefined if the PVC is bound or names a
+ * volume.
+ */
 export const neverBound = ({ spec }: PersistentVolumeClaim) =>
   spec?.volumeName ? undefined : ({ is: 'empty' } as SeenEmpty);
 
-/** On a new PVC until its volume was seen to be empty. The value names who has created it. */
+/**
+ * The annotation that a new PVC has until its volume was verified to be empty. The value names the
+ * PVC's creator.
+ */
 export const UNEXAMINED = 'ordinal.dev/unexamined';
 
 export const isUnexamined = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[UNEXAMINED] !== undefined;
 
-/** A provisioner was asked for its volume. That may still be a folder with old files. */
+/**
+ * True if the PVC's volume was requested from a provisioner. Such a volume may still be a reused
+ * directory with old files.
+ */
 export const isProvisioned = ({ metadata }: PersistentVolumeClaim) =>
   Object.keys(metadata.annotations ?? {}).some((key) =>
     /^volume\.(beta\.)?kubernetes\.io\/storage-provisioner$/.test(key),

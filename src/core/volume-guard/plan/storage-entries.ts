@@ -25,10 +25,10 @@ export const STORAGE_ENTRIES: readonly string[] = [
   '.@__thumb',
 ];
 
-/** Tests of `find`. */
+/** The `find` tests that exclude entries with these names. */
 export const noneNamed = (names: readonly string[]) =>
   names.map((name) => `! -name '${name}'`).join(' ');
 
-/** A `find` of all other entries in the root of a volume. */
+/** A `find` command that lists the root directory of a volume, without `STORAGE_ENTRIES`. */
 export const dataEntries = (path: string) =>
   `find ${path} -mindepth 1 -maxdepth 1 ${noneNamed(STORAGE_ENTRIES)}`;

@@ -44,7 +44,8 @@ const ORDER: readonly Compare[] = [
   by((pod) => PHASES.indexOf(pod.status?.phase ?? 'Pending')),
   by((pod) => (isReady(pod) ? 1 : 0)),
   by(deletionCost),
-  // Upstream lacks this criterion, and can leave a Deployment with too few available pods.
+  // Delete unavailable pods before available ones. Upstream lacks this criterion, and so can leave
+  // a Deployment with too few available pods.
   by((pod, { nowMs, minReadySeconds = 0 }) =>
     nowMs !== undefined && isAvailable(pod, { minReadySeconds, nowMs }) ? 1 : 0,
   ),

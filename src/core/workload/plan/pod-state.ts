@@ -1,4 +1,5 @@
-// The predicates on pods that all rules are written in (section 0 of the rules).
+// The pod state predicates, such as ready and available, that all controller rules use (section 0
+// of the rules).
 import type { Pod } from '../../api/generated/types.ts';
 import { isTerminating } from '../../api/meta/object.ts';
 import { liesAhead, parseTime } from '../../base/pure/time.ts';
@@ -31,7 +32,7 @@ export interface Availability {
   nowMs: number;
 }
 
-/** The inputs of availability, for callers that cache them. */
+/** The values that determine whether a pod is available, for callers that cache them. */
 export interface Readiness {
   readonly isReady: boolean;
   readonly readySinceMs: number | undefined;

@@ -1,4 +1,4 @@
-// Taints keep pods off a node unless they tolerate them.
+// Finds the taints of a node that a pod does not tolerate.
 import { tolerates } from '../../api/core/node/taint.ts';
 import type { Node, Pod, Taint } from '../../api/generated/types.ts';
 

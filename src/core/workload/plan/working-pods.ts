@@ -1,5 +1,6 @@
-// Decides whether an application works: its pods are ready, and stay so without a restart. One
-// moment of readiness proves nothing, because a container without a probe is ready while it runs.
+// Decides whether an application works, meaning that its pods are ready and stay ready without a
+// restart. Being ready once is not enough, because a container without a probe counts as ready
+// whenever it runs, even just before a crash.
 import type { Pod } from '../../api/generated/types.ts';
 import { isTerminating, uidOf } from '../../api/meta/object.ts';
 import { parseTime } from '../../base/pure/time.ts';

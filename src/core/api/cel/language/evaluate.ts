@@ -1,5 +1,5 @@
-// Evaluates a checked expression: each node becomes a function of the state of one evaluation,
-// which also counts the cost.
+// Evaluates a type-checked expression. Each node is compiled to a function that takes the
+// evaluation's state, in which the cost is also counted.
 import { callCost } from './call-cost.ts';
 import { TYPE_NAMES } from './check.ts';
 import type { FunctionTable, Overload } from './declarations.ts';
@@ -17,7 +17,10 @@ export class CelCostError extends Error {
   override name = 'CelCostError';
 }
 
-/** An error held as a value, because a later step may still decide the result. */
+/**
+ * An evaluation error that is held as a value instead of being thrown, because a later operand may
+ * still determine the result, as in `error || true`.
+ */
 class Failure {
   readonly error: CelRunError;
 
@@ -221,7 +224,10 @@ function dispatch(overloads: readonly Overload[], values: readonly unknown[]): u
   throw new CelRunError('no such overload');
 }
 
-/** Evaluates `&&` and `||`. A deciding operand wins even if the other one fails. */
+/**
+ * Evaluates `&&` and `||`. If either operand equals `deciding` (false for `&&`, true for `||`),
+ * that is the result even if the other operand fails.
+ */
 function logical(first: Step, second: Step, deciding: boolean): Step {
   return (run) => {
     const left = attempt(() => first(run));

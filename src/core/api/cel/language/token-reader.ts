@@ -85,7 +85,8 @@ export class TokenReader {
   }
 
   /**
-   * Consumes a symbol. With `follows`, it may be assumed missing if the next token ends an operand.
+   * Consumes the expected symbol. With `follows`, if the symbol is absent and the next token ends
+   * an operand, it reports the symbol as missing and continues.
    */
   expect(symbol: string, follows = false): Token {
     if (this.is(symbol)) return this.take();

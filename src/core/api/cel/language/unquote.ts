@@ -27,7 +27,10 @@ function codePoint(code: number): string | undefined {
   return String.fromCodePoint(code);
 }
 
-/** The text of a string literal; undefined when it has a character that does not exist. */
+/**
+ * Returns the value of a string literal, or undefined if an escape sequence names an invalid code
+ * point.
+ */
 export function unquoteText(literal: string): string | undefined {
   const { body, isRaw } = bodyOf(literal);
   if (isRaw) return body;

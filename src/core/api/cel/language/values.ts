@@ -249,7 +249,7 @@ export function typeOfValue(value: unknown): CelType {
   }
 }
 
-/** True when a value can be an argument of a type. */
+/** True if the value can be passed to a parameter of this type. */
 export function isOfType(value: unknown, type: CelType): boolean {
   if (type.kind === 'dyn' || type.kind === 'param') return true;
   const own = typeOfValue(value);
@@ -267,7 +267,7 @@ export function isNumeric(value: unknown): value is Numeric {
   return typeof value === 'bigint' || typeof value === 'number' || value instanceof CelUint;
 }
 
-/** Less than, equal to, or greater than zero; NaN when there is no order. */
+/** Compares two numbers, and returns -1, 0 or 1. Returns NaN if either is NaN. */
 export function compareNumbers(left: Numeric, right: Numeric): number {
   const [a, b] = [plainNumber(left), plainNumber(right)];
   if (Number.isNaN(a) || Number.isNaN(b)) return Number.NaN;

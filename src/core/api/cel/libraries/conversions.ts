@@ -41,7 +41,7 @@ function toDouble(text: string): number {
   throw new CelRunError(`type conversion error from 'string' to 'double'`);
 }
 
-/** As Go writes a float with as few digits as it needs. */
+/** Formats a float as Go does, with as few digits as possible. */
 export function doubleText(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';

@@ -13,7 +13,7 @@ import { durationText, timestampText } from './times.ts';
 const PRECISION = 6;
 const PRECISION_MAX = 1000;
 
-/** The template with the values in the places of its clauses. Throws CelRunError. */
+/** Replaces the template's format clauses, such as `%s`, with the values. Throws CelRunError. */
 export function formatText(template: string, values: readonly unknown[]): string {
   let next = 0;
   return template.replace(

@@ -108,7 +108,10 @@ const arithmetic: readonly Declaration[] = [
   ['_-_', 'subtract_uint64', '(uint, uint) -> uint', minus.uint],
 ]; // prettier-ignore
 
-/** Less than, equal to, or greater than zero; NaN when there is no order. Throws CelRunError. */
+/**
+ * Compares two values, and returns a negative number, zero or a positive number, or NaN if they are
+ * unordered. Throws CelRunError.
+ */
 export function compareValues(left: unknown, right: unknown): number {
   if (isNumeric(left) && isNumeric(right)) return compareNumbers(left, right);
   if (typeof left === 'string' && typeof right === 'string') return compareTexts(left, right);

@@ -13,7 +13,7 @@ export const SHUTDOWN = {
   message: 'Pod was terminated in response to imminent node shutdown.',
 };
 
-/** True for a pod that its node ended, or was about to end, when it shut down. */
+/** True for a pod that was terminated, or was about to be, because its node shut down. */
 export function isEndedByNode({ status }: Pod): boolean {
   const condition = findCondition(status?.conditions, 'DisruptionTarget');
   const isMarked = condition?.status === 'True' && condition.reason === BY_NODE;

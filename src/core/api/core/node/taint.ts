@@ -1,5 +1,5 @@
-// Taints of nodes and which tolerations of pods cover them: scheduling, eviction and the node
-// lifecycle read them the same way.
+// Matches node taints against pod tolerations. The scheduler, eviction and the node lifecycle
+// controller all use these functions.
 import type { Taint, Toleration } from '../../generated/types.ts';
 
 /** Keys of the taints that the control plane sets itself. */
@@ -14,12 +14,15 @@ export const TAINT = {
   outOfService: 'node.kubernetes.io/out-of-service',
 } as const;
 
-/** Two taints are the same one if key and effect are; values and times may differ. */
+/** True if two taints have the same key and effect. Their values and times may differ. */
 export function isSameTaint(left: Taint, right: Taint): boolean {
   return left.key === right.key && left.effect === right.effect;
 }
 
-/** True when the toleration covers the taint; an empty key or effect covers all of them. */
+/**
+ * True if the toleration matches the taint. An empty key matches every key, and an empty effect
+ * matches every effect.
+ */
 export function tolerates(toleration: Toleration, taint: Taint): boolean {
   const { key = '', operator = 'Equal', value = '', effect = '' } = toleration;
   if (effect !== '' && effect !== taint.effect) return false;

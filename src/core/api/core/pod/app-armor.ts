@@ -1,4 +1,5 @@
-// AppArmor profiles of containers: fields now, annotations before (both are still in use).
+// The AppArmor profiles of containers, which can be set in fields or in the older annotations. Both
+// forms are still in use.
 import type { AppArmorProfile, Pod, PodSpec } from '../../generated/types.ts';
 import { fieldPath } from '../../meta/field-errors.ts';
 import { semanticEqual } from '../../meta/json-equal.ts';
@@ -25,10 +26,16 @@ function containersOf(spec: PodSpec) {
   return [...initContainers, ...(containers ?? []), ...ephemeralContainers];
 }
 
-/** Contexts whose profile came from the annotation. The client is warned about them. */
+/**
+ * The security contexts whose AppArmor profile was copied from an annotation. The client gets a
+ * warning for each.
+ */
 const filled = new WeakSet<object>();
 
-/** Fills the fields of a new pod from its annotations (pods of Windows have neither). */
+/**
+ * Sets the `appArmorProfile` fields of a new pod from its AppArmor annotations. Windows pods are
+ * skipped.
+ */
 export function fillAppArmorProfiles({ metadata, spec }: Pod): void {
   if (spec === undefined || spec.os?.name === 'windows') return;
   for (const container of containersOf(spec)) {

@@ -23,7 +23,10 @@ function isTooLong(image: string): boolean {
   return path.length > NAME_MAX;
 }
 
-/** The tag: `latest` without tag and digest, empty for a digest or a bad reference. */
+/**
+ * Returns the image's tag. It is `latest` if the reference has neither tag nor digest, and empty if
+ * the reference has only a digest or is invalid.
+ */
 function imageTag(image: string): string {
   const match = REFERENCE.exec(image);
   if (match === null || isTooLong(image)) return '';

@@ -13,7 +13,10 @@ export function templateDefaults(template: PodTemplateSpec): void {
   podSpecDefaults(template.spec);
 }
 
-/** Fills the defaults of a pod in place: those of a template and what only real pods get. */
+/**
+ * Applies a pod's defaults in place: the defaults of a pod template, plus those that apply only to
+ * actual pods.
+ */
 export function podDefaults(pod: Pod): void {
   pod.spec ??= { containers: [] };
   const { spec } = pod;

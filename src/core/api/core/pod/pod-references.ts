@@ -1,5 +1,5 @@
-// Finds the objects that a pod refers to. Its kubelet may read them, and a mirror pod must have
-// none.
+// Finds the objects that a pod refers to. The pod's kubelet is allowed to read these objects, and a
+// mirror pod must not refer to any.
 import type { Container, Pod, Volume } from '../../generated/types.ts';
 
 export interface PodReferences {

@@ -7,8 +7,8 @@ import { addResources, isHugePages, isOvercommitAllowed, maxResources } from '..
 type Side = 'requests' | 'limits';
 
 /**
- * The effective sum over all containers: the running ones with their sidecars, or the largest
- * init container if that is more.
+ * Returns the pod's effective requests or limits: the sum over its regular containers and sidecars,
+ * or the peak while an init container runs, whichever is larger.
  */
 export function aggregateResources(spec: PodSpec, side: Side): ResourceList {
   let running: ResourceList = {};
@@ -33,7 +33,10 @@ export function isPodLevelResource(name: string): boolean {
   return name === 'cpu' || name === 'memory' || isHugePages(name);
 }
 
-/** Completes pod-level resources that are partly given, from the containers and the limits. */
+/**
+ * If pod-level resources are only partly set, fills in the rest from the containers' resources and
+ * the pod-level limits.
+ */
 export function defaultPodLevelResources(spec: PodSpec): void {
   const { resources } = spec;
   if (resources === undefined) return;

@@ -1,5 +1,5 @@
-// The spec of a pod or template as a whole; the parts have files of their own. The order of the
-// checks is upstream's, since it is the order of the causes.
+// Validates the spec of a pod or template as a whole. Other files validate its parts. The checks
+// run in upstream's order, so that errors are listed in the same order.
 import { addAll } from '../../meta/add-all.ts';
 import type {
   PodDNSConfig,
@@ -184,7 +184,10 @@ function validateResourceClaims(claims: readonly PodResourceClaim[], path: Field
   return causes;
 }
 
-/** A user namespace excludes the host's PID and IPC namespaces and block devices. */
+/**
+ * A pod with `hostUsers: false` must not use the host's network, PID or IPC namespace, or block
+ * devices.
+ */
 function validateHostUsers(spec: PodSpec, path: FieldPath): Causes {
   if (spec.hostUsers !== false) return [];
   const message = 'when `hostUsers` is false';

@@ -1,4 +1,4 @@
-// Warnings about pods and pod templates: accepted, yet probably not what was meant.
+// Warnings about settings in pods and pod templates that are valid but probably mistakes.
 import { addAll } from '../../meta/add-all.ts';
 import type { ContainerPort, Pod, PodSpec, PodTemplateSpec } from '../../generated/types.ts';
 import { fieldPath, type FieldPath } from '../../meta/field-errors.ts';

@@ -6,7 +6,10 @@ type Resources = ResourceRequirements | undefined;
 const AMOUNTS = ['requests', 'limits'] as const;
 const COMPUTE: ReadonlySet<string> = new Set(['cpu', 'memory']);
 
-/** Returns which of requests and limits have lost an entry, which a resize does not allow. */
+/**
+ * Returns the names of the lists (`requests`, `limits`) that have lost an entry. A resize must not
+ * remove entries.
+ */
 export function removals(now: Resources, before: Resources): (typeof AMOUNTS)[number][] {
   return AMOUNTS.filter((field) =>
     Object.keys(before?.[field] ?? {}).some((name) => now?.[field]?.[name] === undefined),

@@ -130,7 +130,9 @@ export function validateCanonicalCidr(text: string, path: FieldPath): Causes {
   return found;
 }
 
-/** The address of a network interface with the length of its prefix, in its shortest form. */
+/**
+ * Validates an interface address in CIDR form, such as `10.9.8.7/24`. It must be in canonical form.
+ */
 export function validateInterfaceAddress(text: string, path: FieldPath): Causes {
   const example = '(e.g. 10.9.8.7/24 or 2001:db8::1/64)';
   if (!parsesAsCidr(text)) {
@@ -143,7 +145,7 @@ export function validateInterfaceAddress(text: string, path: FieldPath): Causes 
   return [invalidValue(path, text, `must be in canonical form ("${canonical}")`)];
 }
 
-/** True when the first of two well-formed ranges is a strict part of the second. */
+/** True if the CIDR `inner` is a strict subset of `outer`. Both must be well-formed. */
 export function isWithin(inner: string, outer: string): boolean {
   const [innerIp = '', innerBits] = inner.split('/');
   const [outerIp = '', outerBits] = outer.split('/');

@@ -94,7 +94,7 @@ function validateConfigured(spec: ServiceSpec): Causes {
   return causes;
 }
 
-/** Addresses agree with each other and with the families. */
+/** Validates that `clusterIP`, `clusterIPs` and `ipFamilies` are consistent with each other. */
 export function validateClusterIps(spec: ServiceSpec, old?: ServiceSpec): Causes {
   if (spec.type === 'ExternalName') return [];
   const list = spec.clusterIPs ?? [];

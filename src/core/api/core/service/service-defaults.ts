@@ -47,7 +47,10 @@ export function isExternallyAccessible(spec: ServiceSpec): boolean {
   );
 }
 
-/** A load balancer that keeps to local endpoints needs a port for health checks. */
+/**
+ * True for a LoadBalancer Service with `externalTrafficPolicy: Local`, which needs a health check
+ * node port.
+ */
 export function needsHealthCheck(spec: ServiceSpec): boolean {
   return spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 }
@@ -126,7 +129,8 @@ function needsNodePorts(spec: ServiceSpec): boolean {
 }
 
 /**
- * A port without a nodePort keeps the stored nodePort of the same port name, unless that is in use.
+ * If an update omits a port's nodePort, restores it from the stored port of the same name, unless
+ * another port now uses that number.
  */
 function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
   const used = new Set(spec.ports?.map((port) => port.nodePort));

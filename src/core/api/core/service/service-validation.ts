@@ -299,7 +299,7 @@ function validateTraffic(spec: ServiceSpec): Causes {
   return causes;
 }
 
-/** The server allocates the port of health checks, so an absent one is no error here. */
+/** Validates `healthCheckNodePort`. It may be absent, because the server allocates it. */
 function validateHealthCheck(spec: ServiceSpec): Causes {
   const port = spec.healthCheckNodePort ?? 0;
   if (port === 0) return [];

@@ -258,8 +258,9 @@ function validateClassAnnotation(claim: PersistentVolumeClaim, old: PersistentVo
 }
 
 /**
- * An expansion may be reduced, but not down to the current capacity, because it may be partly done.
- * A refused expansion has not begun, so it may be reverted completely.
+ * A PVC's requested size may be lowered during an expansion, but must stay above the current
+ * capacity, because the expansion may be partly done. An expansion that the driver refused has not
+ * begun, so it may be reverted completely.
  */
 function validateShrinking(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): Causes {
   const size = parseQuantity(claim.spec?.resources?.requests?.['storage'] ?? '0');

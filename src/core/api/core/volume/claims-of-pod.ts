@@ -12,7 +12,10 @@ export function claimNames(pod: Pod): string[] {
   return (pod.spec?.volumes ?? []).flatMap((volume) => claimNameOf(pod, volume) ?? []);
 }
 
-/** Why a pod may not use the PVC that has the name of one of its generic ephemeral volumes. */
+/**
+ * Returns an error message if the PVC has the name of one of the pod's generic ephemeral volumes
+ * but is not controlled by the pod.
+ */
 export function foreignClaimFault(pod: Pod, claim: PersistentVolumeClaim): string | undefined {
   const isOfClaim = (volume: Volume) =>
     volume.ephemeral && claimNameOf(pod, volume) === nameOf(claim);

@@ -31,8 +31,8 @@ export class FileTree {
   #left = OVERLAPS_MAX;
 
   /**
-   * Adds a file. Returns the earlier files that are above it, below it or at its path, in order,
-   * until the limit of reports for this volume is reached.
+   * Adds a file, and returns the earlier files whose path is the same, an ancestor or a descendant,
+   * in order. Stops returning overlaps once the volume has reached its limit.
    */
   add(file: VolumeFile): VolumeFile[] {
     const limit = this.#left;

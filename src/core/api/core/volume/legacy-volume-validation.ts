@@ -1,5 +1,5 @@
-// Volume sources of particular storage systems, in pods and in persistent volumes: what they
-// require and the few ranges they have. Order and paths are upstream's.
+// Validates the volume sources of specific storage systems, in pods and in PersistentVolumes: their
+// required fields and a few value ranges. The order and the field paths of errors are upstream's.
 import { addAll } from '../../meta/add-all.ts';
 import type { PersistentVolumeSpec, Volume, StatusCause } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
@@ -51,7 +51,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   storageos: validateStorageOs,
 };
 
-/** The rules of the source `kind` of a volume; the source stands at `path`. */
+/** Validates a volume's source of the type `kind`. `path` is the field path of the source. */
 export function validateLegacySource(
   volume: Volume | PersistentVolumeSpec,
   kind: string,

@@ -42,7 +42,7 @@ export const persistentVolumeRules = defineKind<PersistentVolume>({
   hasStatus: true,
   initialStatus: (_volume, { now }) => ({ phase: 'Pending', lastPhaseTransitionTime: now }),
   applyDefaults: persistentVolumeDefaults,
-  /** The time of the last change of phase is kept by the server, unless the writer gives it. */
+  /** The server maintains `lastPhaseTransitionTime`, unless the client sets it. */
   prepareForStatusUpdate({ status }, old, { now }) {
     if (status === undefined) return;
     const before = old.status?.lastPhaseTransitionTime;

@@ -1,4 +1,5 @@
-// Projected volumes: several sources in one directory, no file twice.
+// Validates projected volumes, which combine several sources in one directory. No file path may
+// occur twice.
 import { addAll } from '../../meta/add-all.ts';
 import type {
   ClusterTrustBundleProjection,

@@ -37,7 +37,8 @@ const HOST_PATH_TYPES = [
 const DRIVER_LIMIT = 63;
 
 /**
- * Upstream's irregular field names, in a source's own errors and in the error for an extra source.
+ * Field names that upstream spells irregularly in errors. `own` is used in the errors of the source
+ * itself, and `extra` in the error for a volume with more than one source.
  */
 export const ODD_PATHS: Readonly<Record<string, { own?: string; extra?: string }>> = {
   gcePersistentDisk: { own: 'persistentDisk' },

@@ -43,7 +43,10 @@ function scalarSchema(scalar: ScalarSchema): TypeSchema {
   return scalarSchemas.get(scalar) ?? anyValue;
 }
 
-/** The schema of a type of the model; a name the model lacks stands for any value. */
+/**
+ * Returns the apply schema of a built-in type. For an unknown type name, it returns a schema that
+ * accepts any value.
+ */
 export function builtinSchema(typeName: string, { granular = false } = {}): TypeSchema {
   const key = granular ? `${typeName} granular` : typeName;
   const known = objectSchemas.get(key);
@@ -100,7 +103,7 @@ function listSchema(item: TypeRef, place: Place): TypeSchema {
   return { list: { atomic, keys, element } };
 }
 
-/** The item type with the defaults that its keys have in this list. */
+/** Returns the item schema, with the default that each key field has in this list. */
 function withKeyDefaults(
   schema: TypeSchema,
   keys: readonly string[],
@@ -143,7 +146,10 @@ export function emptyObject(typeName: string): JsonObject {
   return empty;
 }
 
-/** Adds required lists and similar fields as null. */
+/**
+ * Returns a copy in which each absent field that Go always serializes, such as a required list, is
+ * null.
+ */
 function withRequired(object: JsonObject, typeName: string): JsonObject {
   const result: JsonObject = { ...object };
   const always = new Map<string, Json>(alwaysPresent(typeName));

@@ -157,8 +157,8 @@ class Comparer implements Comparison {
   }
 
   /**
-   * Compares the items of one key. A change between duplicates and a single item is a removal and
-   * an addition.
+   * Compares the list items that share one key. Going from duplicate items to a single item, or
+   * back, counts as a removal and an addition.
    */
   #groups({ element }: ListSchema, before: readonly Json[], after: readonly Json[]): void {
     if (before.length <= 1 && after.length <= 1) {

@@ -70,7 +70,7 @@ export function managedByUpdate(
   { live, object, manager }: UpdateRequest,
 ): Entries {
   const stored = live?.metadata.managedFields;
-  // A client can set the list itself, but not through a subresource.
+  // A client can set managedFields directly, but not through a subresource.
   const sent = management.subresource === '' ? object.metadata.managedFields : undefined;
   const managers = startingManagers(stored, sent);
   // An object without managedFields stays untracked until its first apply.
@@ -108,7 +108,10 @@ function withoutEmpty(managers: Map<string, Manager>): Map<string, Manager> {
   return managers;
 }
 
-/** Replaces the entries that a client sent back unchanged with the stored objects. */
+/**
+ * For each entry that a client sent back unchanged, substitutes the stored entry object, so that
+ * later code can recognize it by identity.
+ */
 function knownEntries(sent: ManagedFieldsEntry[], stored: Entries): ManagedFieldsEntry[] {
   return sent.map((entry, index) => {
     const same = stored?.[index];
@@ -207,7 +210,10 @@ function applyTakingOver(
   }
 }
 
-/** Strips unowned fields from the applier's entry, and updates its time if anything changed. */
+/**
+ * Removes the fields that no manager may own from the applier's entry, and updates the entry's time
+ * if the object changed.
+ */
 function stamped(management: FieldManagement, applied: Applied, manager: string): Managers {
   const { managers } = applied;
   const { apiVersion, subresource, now } = management;

@@ -43,8 +43,8 @@ function parentNode(set: FieldSetBuilder, path: readonly string[]): FieldSetBuil
 }
 
 /**
- * Adds the field at `path`, but not its parents. Leaves are recognized by identity, because testing
- * an object for emptiness takes linear time.
+ * Adds the field at `path`, but not its parents. It recognizes a leaf by comparing with LEAF,
+ * because testing an object for emptiness takes linear time.
  */
 export function addField(set: FieldSetBuilder, path: readonly string[]): void {
   const element = path.at(-1);
@@ -69,7 +69,7 @@ export function fieldSetOf(...paths: readonly (readonly string[])[]): FieldSet {
   return set;
 }
 
-/** Decides whether a member is in the result, from the operands that contain it. */
+/** Decides whether a member belongs in the result, given which of the two operands contain it. */
 type Keep = (inLeft: boolean, inRight: boolean) => boolean;
 
 function combineNodes(
@@ -145,7 +145,10 @@ export function differenceBelow(left: FieldSet, right: FieldSet): FieldSet {
   return result;
 }
 
-/** The members on the paths of `pattern`, and all descendants of its leaves. */
+/**
+ * Returns the members of `set` that lie on a path of `pattern` or below one of the pattern's
+ * leaves.
+ */
 export function matching(set: FieldSet, pattern: FieldSet): FieldSet {
   if (isEmptySet(pattern)) return set;
   const result: Record<string, FieldSet> = {};
@@ -191,7 +194,10 @@ export function sameFields(left: FieldSet, right: FieldSet): boolean {
   });
 }
 
-/** The members as paths: those of a level before those below it, each level in order. */
+/**
+ * Returns the set's members as paths. At each node, its direct members come first, in sorted order,
+ * and then the deeper ones.
+ */
 export function fieldPaths(set: FieldSet): string[][] {
   const elements = elementsOf(set);
   const own = elements.filter((element) => isMember(set[element])).map((element) => [element]);
@@ -259,7 +265,8 @@ export function sortTexts(texts: string[]): string[] {
  * Canonicalizes a client's FieldsV1; undefined if it is invalid. Unknown element kinds are dropped.
  */
 export function parseFieldSet(value: unknown): FieldSet | undefined {
-  // The common case, because clients send back what we have encoded.
+  // The value is usually canonical already, because clients send back the field sets that we
+  // encoded.
   const isDone = isJsonObject(value) && !(SELF in value) && isCanonical(value);
   return isDone ? (value as FieldSet) : canonicalSet(value);
 }

@@ -25,7 +25,7 @@ function annotationsOf(object: Json): JsonObject {
   return isJsonObject(annotations) ? annotations : {};
 }
 
-/** Fields of the last client-side apply that are still as it left them. */
+/** Returns the fields of the last client-side apply whose values have not changed since. */
 export function lastAppliedFields({ schema, apiVersion }: Typing, live: Json): FieldSet {
   const config = parsed(annotationsOf(live)[LAST_APPLIED]);
   if (!config || config['apiVersion'] !== apiVersion) return EMPTY_SET;

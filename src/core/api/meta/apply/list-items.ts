@@ -1,4 +1,5 @@
-// Items of lists that merge, and how they are told apart: by keys, or by value (API-651).
+// Identifies the items of lists that server-side apply merges, by their keys or by their value
+// (API-651).
 import { isJsonObject } from '../object.ts';
 import type { Json, JsonObject } from '../object.ts';
 import { keyElement, valueElement } from './path-element.ts';
@@ -48,7 +49,10 @@ function memberElement(item: Json): string {
   return valueElement(item);
 }
 
-/** The items of a list by their element; several where the list holds duplicates. */
+/**
+ * Groups the items of a list by their path element. A group has several items if the list has
+ * duplicates.
+ */
 export function groupItems(schema: ListSchema, list: readonly Json[]): Map<string, Json[]> {
   const groups = new Map<string, Json[]>();
   list.forEach((item, index) => {

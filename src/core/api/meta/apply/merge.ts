@@ -8,7 +8,10 @@ import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
 type Value = Json | undefined;
 
-/** `live` with everything that `applied` mentions. Neither is changed; they share parts. */
+/**
+ * Returns `live` merged with the fields of `applied`. Neither input is modified, and the result
+ * shares unchanged parts with them.
+ */
 export function mergeTyped(schema: TypeSchema, live: Value, applied: Value): Value {
   if (applied === undefined) return live;
   const form = formOf(schema, applied === null ? live : applied);

@@ -45,7 +45,10 @@ const statusKeeps = new Map<string, FieldSet>([
 
 /** The fields that a pod subresource may own. */
 const ephemeralContainers = fieldSetOf(['f:spec', 'f:ephemeralContainers']);
-/** Subresources that take ownership of whatever is sent, as upstream. */
+/**
+ * The subresources whose writes are not filtered, so that the writer owns every field that it
+ * sends, as upstream.
+ */
 const unfiltered: ReadonlySet<string> = new Set(['scale', 'resize']);
 const filters = new Map<string, FieldFilter>();
 

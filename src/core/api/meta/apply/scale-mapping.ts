@@ -30,8 +30,8 @@ export function ownersOfScale(
 }
 
 /**
- * The owners of a workload after a write to its Scale, whose owners are `scale`. New owners of the
- * replicas get no timestamp, as upstream.
+ * Returns a workload's managedFields after a write to its Scale. `scale` is the Scale's
+ * managedFields. As upstream, a manager that newly owns the replicas gets no timestamp.
  */
 export function ownersOfParent(
   parent: Entries,

@@ -5,7 +5,10 @@ import { isJsonObject, type Json } from '../object.ts';
 
 export type ScalarSchema = 'string' | 'numeric' | 'boolean' | 'untyped';
 
-/** The forms that a value may have; a type that is known has just one of them. */
+/**
+ * The forms that a value may have. A typed value has exactly one form, and an untyped value may
+ * have several.
+ */
 export interface TypeSchema {
   readonly map?: MapSchema;
   readonly scalar?: ScalarSchema;
@@ -25,7 +28,7 @@ export interface FieldSchema {
   readonly type: TypeSchema;
   /** The member's path element, `f:name`. */
   readonly element: string;
-  /** The value of this field in a list key if it is absent. */
+  /** The value to assume if this field is part of a list item's key and the item omits it. */
   readonly default?: Json;
 }
 
@@ -39,7 +42,10 @@ export interface ListSchema {
 
 export type Form = 'map' | 'scalar' | 'list';
 
-/** Classifies a value as list, map or scalar. A mismatch falls back to a form of the schema. */
+/**
+ * Classifies a value as a list, map or scalar. If the schema does not allow the value's form,
+ * returns a form that the schema allows.
+ */
 export function formOf({ map, scalar, list }: TypeSchema, value: Json | undefined): Form {
   if (Array.isArray(value) && list) return 'list';
   if (isJsonObject(value) && map) return 'map';

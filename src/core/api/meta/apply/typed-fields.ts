@@ -54,7 +54,7 @@ function addItems(walk: Walk, schema: ListSchema, list: readonly Json[]): void {
   }
 }
 
-/** The value without the fields of the set; containers that get empty stay. */
+/** Returns the value without the fields in `gone`. Lists and maps that become empty are kept. */
 export function removeFields(schema: TypeSchema, value: Json, gone: FieldSet): Json | undefined {
   const form = formOf(schema, value);
   if (form === 'map' && schema.map) return removeMembers(schema.map, value, gone);

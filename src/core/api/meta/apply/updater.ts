@@ -13,7 +13,9 @@ import type { FieldFilter } from './reset-fields.ts';
 import { fieldsOf, removeFields, withDeclaredParents } from './typed-fields.ts';
 import type { TypeSchema } from './type-schema.ts';
 
-/** The type of an object, and how it is written to. */
+/**
+ * The schema and API version of an object, and the filter for the fields that this write may own.
+ */
 export interface Typing {
   readonly schema: TypeSchema;
   readonly apiVersion: string;
@@ -134,8 +136,8 @@ export function applyConfiguration(
 }
 
 /**
- * Removes what the applier applied last time and no longer does, unless another manager (or its own
- * new configuration) owns it.
+ * Removes the fields that were in the applier's previous configuration but are not in its new one,
+ * unless another manager owns them.
  */
 function prune(
   { schema, versions }: Typing,

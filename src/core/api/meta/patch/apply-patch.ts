@@ -1,5 +1,5 @@
-// Computes the patch of `kubectl apply`: the manifest, plus deletions of fields that were only in
-// the last applied one. Fields that others have set are kept.
+// Computes the patch that `kubectl apply` sends: the manifest, plus deletions of the fields that
+// only the last applied manifest had. Fields that other clients have set are kept.
 import { mergeRule } from '../merge-keys.ts';
 import {
   isJsonObject,
@@ -73,7 +73,10 @@ function mergedList(
   return { [key]: [...merged, ...deletions], [`$setElementOrder/${key}`]: order };
 }
 
-/** The manifest as kubectl compares it: with the annotation that it is about to write. */
+/**
+ * Ensures that the manifest has an `annotations` map. kubectl compares the manifest in this form,
+ * because it is about to add the last-applied annotation.
+ */
 export function withAnnotations(manifest: KubernetesObject): JsonObject {
   const { metadata } = manifest;
   const annotations = metadata.annotations ?? {};

@@ -10,7 +10,8 @@ import { inapplicablePatch, jsonKind, malformedPatch } from './patch-error.ts';
 const OPERATIONS_MAX = 10_000;
 
 /**
- * The total size that copy operations may add, as upstream. Repeated doubling would fill memory.
+ * The limit on the total size that copy operations may add, as upstream. Without it, a patch that
+ * repeatedly doubles a value would fill memory.
  */
 const COPIED_MAX = 3 * 1024 * 1024;
 /** The total number of list items that a patch may shift. One insertion can shift a whole list. */
@@ -165,7 +166,7 @@ class Patcher {
     if (operation !== undefined) this.#perform(operation);
   }
 
-  /** Throws 422 for a document that is too deep now. */
+  /** Returns the patched document. Throws 422 if the patch has nested it too deeply. */
   result(): Json {
     if (isDeeper(this.#document, DEPTH_MAX)) throw inapplicablePatch();
     return this.#document;

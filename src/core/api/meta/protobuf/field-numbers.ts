@@ -1,6 +1,6 @@
 // The protobuf field numbers of the built-in types (API-1210). In the group facts, a field without
-// a number follows its predecessor. `hostPath=2.1` is field 1 of the message in field 2, which JSON
-// inlines (API-1207).
+// an explicit number gets the previous field's number plus one. `hostPath=2.1` means field 1 of the
+// message in field 2, a message that JSON inlines (API-1207).
 import table from '../../generated/field-numbers.json' with { type: 'json' };
 
 /** The meaning of a field number: a field, or an inlined message. */

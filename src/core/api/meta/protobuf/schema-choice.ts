@@ -3,7 +3,9 @@ import type { Json } from '../object.ts';
 import { isTrue } from './read-scalar.ts';
 import { expectBytes, expectVarint, wireFields } from './wire-reader.ts';
 
-/** Reads a choice; `schema` reads a schema inside it. */
+/**
+ * Reads a value of a union type. The `schema` callback reads a schema that is nested in the value.
+ */
 export type SchemaChoice = (bytes: Buffer, schema: (bytes: Buffer) => Json) => Json;
 
 const schemaOrList: SchemaChoice = (bytes, schema) => {
@@ -44,7 +46,7 @@ const CHOICES: ReadonlyMap<string, SchemaChoice> = new Map([
   ['JSONSchemaProps.dependencies', schemaOrTexts],
 ]);
 
-/** The reader of a field that is a choice; undefined for all other fields. */
+/** Returns the reader for a field of a union type, or undefined for any other field. */
 export function schemaChoice(type: string, field: string): SchemaChoice | undefined {
   return CHOICES.get(`${type}.${field}`);
 }

@@ -1,4 +1,4 @@
-// Makes a JSON value of the tokens of a YAML document: lists and maps, aliases, merges.
+// Builds a JSON value from the tokens of a YAML document, resolving aliases and merge keys.
 import { jsonText } from '../exact-json.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from '../object.ts';
 import { YamlSyntaxError } from './cursor.ts';
@@ -66,7 +66,10 @@ export class Composer {
     return value;
   }
 
-  /** Interprets a value. An error in that is reported only after the whole text has been parsed. */
+  /**
+   * Calls `read` to interpret a value. If that fails, returns `otherwise` and defers the error
+   * until the whole text has been parsed.
+   */
   #understand<Value>(read: () => Value, otherwise: Value): Value {
     try {
       return read();
@@ -251,7 +254,7 @@ export class Composer {
     return items;
   }
 
-  /** A map of one member that is written in a list without braces. */
+  /** Reads a single-pair map that is written without braces inside a flow list, as in `[a: 1]`. */
   #pair(): JsonObject {
     this.#tokens.take();
     const map: JsonObject = {};

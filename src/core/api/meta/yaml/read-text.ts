@@ -6,7 +6,7 @@ const TAB = 9;
 
 /** The context of a scalar. */
 export interface Surroundings {
-  /** Column of the collection around it; -1 at the top. */
+  /** The column of the enclosing collection, or -1 at the top level. */
   readonly indent: number;
   /** Between brackets or braces. */
   readonly isFlow: boolean;

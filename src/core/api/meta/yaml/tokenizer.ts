@@ -48,7 +48,7 @@ export class Tokenizer {
   #next = 0;
   /** Number of the first token in the queue. */
   #base = 0;
-  /** The candidate of each level of brackets, the outermost first. */
+  /** The key candidate at each level of brackets, the outermost first. */
   readonly #candidates: (KeyCandidate | undefined)[] = [undefined];
   readonly #indents: number[] = [];
   #indent = -1;

@@ -120,7 +120,8 @@ function findPrivileged(pod: CheckedPod): Finding | undefined {
 }
 
 /**
- * Allows only the default /proc mount. The restricted level applies this to user namespaces too.
+ * Allows only the default /proc mount. The restricted level applies this check even to pods in a
+ * user namespace.
  */
 export function findProcMount(pod: CheckedPod): Finding | undefined {
   const bad = containersWhere(pod, ({ procMount = 'Default' }) => procMount !== 'Default');

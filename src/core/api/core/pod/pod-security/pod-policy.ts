@@ -4,7 +4,10 @@ import type { StatusCause } from '../../../meta/status-error.ts';
 
 export type SecurityLevel = 'privileged' | 'baseline' | 'restricted';
 
-/** A level as of a minor version of Kubernetes 1; Infinity is the latest. */
+/**
+ * A Pod Security level, as defined in Kubernetes 1.`minor`. A `minor` of Infinity means the latest
+ * version.
+ */
 export interface PodPolicy {
   readonly level: SecurityLevel;
   readonly minor: number;
