@@ -193,7 +193,10 @@ async function writeIdentity(pod: Pod, context: ApplyContext): Promise<void> {
   }
 }
 
-/** All templates are tried and the errors joined (SS-208, SS-210, SS-211). */
+/**
+ * Creates the missing PVCs. It tries all of them even if some fail, and combines the errors
+ * (SS-208, SS-210, SS-211).
+ */
 async function createClaims(claims: ClaimChanges, context: ApplyContext): Promise<void> {
   const errors: unknown[] = claims.terminating.map(
     (name) => new Error(`pvc ${name} is being deleted`),
@@ -288,7 +291,7 @@ async function deletePod(action: DeletePod, context: ApplyContext): Promise<void
   events.pod('Delete', name);
 }
 
-/** The pod as it is after the eviction was granted. */
+/** Evicts the pod, and returns its state after the eviction was granted. */
 async function evict(
   api: ResourceClient<Pod>,
   pod: { namespace: string; name: string },

@@ -41,11 +41,14 @@ export interface SetCaches {
   revisions(set: AnySet): ControllerRevision[];
   /** The other sets of its rollout group. */
   group(set: AnySet): AnySet[];
-  /** The new claims of members that get another storage class. */
+  /** The temporary `-next` PVCs of the set's storage class migrations. */
   copies(set: AnySet): PersistentVolumeClaim[];
   /** PVCs of its namespace whose file systems grow when their pods are recreated. */
   heldGrowth(set: AnySet): PersistentVolumeClaim[];
-  /** PVCs with the names that its templates give, of any ordinal, that Argo CD might prune. */
+  /**
+   * The PVCs whose names match the set's claim templates, for any ordinal, and that Argo CD might
+   * prune.
+   */
   unmarkedClaims(set: AnySet): PersistentVolumeClaim[];
   /** Pods controlled by the set's uid, and pods of its namespace that nobody controls (SS-561). */
   candidatePods(set: AnySet): Pod[];

@@ -18,7 +18,10 @@ export interface SetKind {
   readonly hasBudgets?: boolean;
   /** Runs hooks. Without it, hooks are unavailable. */
   readonly runInPod?: RunInPod;
-  /** Without it, volume usage is measured inside the running members. */
+  /**
+   * Measures a pod's volume usage. If absent, usage is measured by running a command inside the
+   * members.
+   */
   readonly measureVolumes?: MeasureVolumes;
 }
 

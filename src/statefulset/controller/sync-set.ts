@@ -116,8 +116,8 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
     context.onGone(key);
     return;
   }
-  // New pods of a deleted set would be garbage-collected at once. The cache's event requeues the
-  // key.
+  // Skip a set that is deleted but still cached, because its new pods would be garbage-collected at
+  // once. The cache's delete event requeues the key.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
   if (isDivided(set)) return await context.onDivided(set);
   const faults = [...context.kind.faultsOf(set), ...guardFaults(set, context.options)];
@@ -159,7 +159,7 @@ async function syncSelected(
     observed = await observe(set, selector, context);
   } catch (error) {
     const failure = context.failures.note(set, error);
-    // A failure to report is ignored, because the original error is more useful.
+    // Ignore an error from reporting the failure, because the original error is more useful.
     if (failure !== undefined) await reportFailedSync(set, failure, context).catch(() => {});
     throw error;
   }
@@ -195,7 +195,7 @@ async function syncSelected(
   return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
 }
 
-/** Claims the set's pods and revisions, and reads all else that a plan needs. */
+/** Adopts or releases the set's pods and revisions, and reads everything else that a plan needs. */
 async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { client, caches, writes, clock, options, decide } = context;
   const isCordoned = handsOver(set) ? await context.nodes.look() : undefined;
@@ -383,8 +383,8 @@ export async function truncate(
 ): Promise<void> {
   const ofLostPods = set.status?.rollout?.previous?.map(({ revision }) => revision) ?? [];
   const current = new Set([...history.live.map(nameOf), ...ofLostPods]);
-  // Pods can only keep more revisions alive, so scanning them is skipped if nothing would be
-  // deleted.
+  // Skip scanning the pods if no revision would be deleted even without them. Pods can only add to
+  // the revisions that must be kept.
   if (revisionsToTruncate(set, history.sorted, current).length === 0) return;
   const live = new Set([...current, ...history.pods.map(revisionOf)]);
   for (const revision of revisionsToTruncate(set, history.sorted, live)) {

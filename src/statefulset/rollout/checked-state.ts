@@ -1,5 +1,5 @@
-// The state of a rollout, checked against the pods: without a controller, a set keeps its last
-// status whatever happens to them.
+// Checks a rollout's reported state against the actual pods. If no controller is running, a set
+// keeps its last status whatever happens to its pods.
 import { formatSelector, selectorFromObject } from '../../core/api/meta/labels.ts';
 import { isControlledBy, isTerminating, namespaceOf } from '../../core/api/meta/object.ts';
 import { ignoring, isForbidden } from '../../core/api/meta/status-error.ts';

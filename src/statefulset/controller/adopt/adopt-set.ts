@@ -81,7 +81,10 @@ function refuseOwned(set: AnySet): void {
   });
 }
 
-/** OS-505: the old set stays in charge unless a controller has accepted the new one. */
+/**
+ * OS-505: waits until a controller has accepted the new set. If none does, it deletes the new set
+ * and throws, so that the old set stays in charge.
+ */
 async function requireController(
   adopter: AnySet,
   resource: ResourceDefinition<AnySet>,
@@ -143,8 +146,9 @@ async function createAdopter(
 }
 
 /**
- * Copies the old set's field managers, or their next server-side apply would conflict. This is a
- * separate write, because `managedFields` is not stored verbatim on creation.
+ * Copies the old set's field managers to the new set, because their next server-side apply would
+ * otherwise conflict. This is a separate write, because `managedFields` is not stored verbatim on
+ * creation.
  */
 async function keepOwners(
   { metadata }: AnySet,

@@ -1,5 +1,6 @@
-// Maintains the copies of a multi-cluster set in its other clusters. A copy owns the local members,
-// records the ordinal assignment, and can become the home cluster, which makes the decisions.
+// Maintains the copies of a multi-cluster set in its other clusters. Each copy owns the members in
+// its cluster and records the ordinal assignment. If its cluster becomes the home cluster, the copy
+// takes over the decisions.
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
   controllerOf,
@@ -149,8 +150,8 @@ async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync)
 }
 
 /**
- * Deletes misplaced pods without their usual grace period, because their ordinals may be running
- * twice.
+ * Deletes misplaced pods without their usual grace period, because a pod with the same ordinal may
+ * be running in another cluster.
  */
 export async function removeStrays(
   { observation, memory }: MultiClusterSync,

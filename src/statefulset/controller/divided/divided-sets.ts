@@ -118,7 +118,8 @@ async function look(
   const answers = await Promise.all(
     others.map((context) => peers.ask(context, (there) => readCluster(there, key))),
   );
-  // The local cluster is read last, because the others may have been slow.
+  // Read the local cluster last, so that its data is fresh even if the other clusters were slow to
+  // answer.
   const own = await readCluster(client, key);
   if (!own.set || uidOf(own.set) !== memory.uid || !isDivided(own.set)) return undefined;
   const set = kind.read(own.set);

@@ -32,7 +32,10 @@ export async function readCluster(client: Client, key: string): Promise<Seen> {
   };
 }
 
-/** A link from an earlier version has no permission to list PDBs, so only the set's own is read. */
+/**
+ * Lists the namespace's PDBs. A link from an earlier release lacks the permission to list them, and
+ * then only the set's own PDB is read.
+ */
 async function readBudgets(client: Client, place: { namespace: string; name: string }) {
   const api = client.resource(podDisruptionBudgets);
   const listed = await listAll(api, { namespace: place.namespace }).catch(ignoring(isForbidden));

@@ -20,8 +20,8 @@ export const storedSet = ({ seen, self, set }: ClusterObservation): AnySet =>
   seen.get(self)?.set ?? set;
 
 /**
- * Writes only over the version that was read, without retries, because the status records which
- * cluster decides. `troubles` has the errors by cluster.
+ * Writes the status only if the set is unchanged since it was read, and never retries, because the
+ * status records which cluster makes the decisions. `troubles` has the errors by cluster.
  */
 export async function reportStatus(
   { observation, engine, memory }: MultiClusterSync,

@@ -1,5 +1,6 @@
-// The connections to the other clusters, which all sets of a controller share. No request waits for
-// long, and none waits for a lost cluster, which is polled outside the syncs until it answers.
+// The connections to the other clusters, which all sets of a controller share. Requests have short
+// timeouts. Syncs do not wait for a lost cluster at all, and it is polled in the background until
+// it answers.
 import { isForbidden, StatusError } from '../../../core/api/meta/status-error.ts';
 import { type Clock, steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -12,7 +13,10 @@ import type { Unreachable } from '../plan/divided/observation.ts';
 const ANSWER_MS = 10_000;
 /** How long to wait for a link to appear, because no event reports that it is missing. */
 const LINK_MS = 2000;
-/** A link's permissions are RoleBindings, so a missing namespace is also reported as forbidden. */
+/**
+ * The explanation for a Forbidden error. A link gets its permissions from RoleBindings, so a
+ * missing namespace also results in Forbidden.
+ */
 const NO_ACCESS = 'the namespace does not exist there, or `ordinal link` has not included it';
 
 interface Loss {

@@ -1,5 +1,5 @@
-// A client for the pods and claims of one set, wherever they are: each request goes to the cluster
-// that has the ordinal in the name of its object.
+// A client for the pods and PVCs of a multi-cluster set. It takes the ordinal from the object's
+// name, and sends the request to the cluster that this ordinal is assigned to.
 import type { DeleteOptions, Pod } from '../../../core/api/generated/types.ts';
 import { type KubernetesObject, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { Client } from '../../../core/client/client.ts';

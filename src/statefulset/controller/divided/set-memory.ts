@@ -53,7 +53,10 @@ export class SetMemory {
   failure: string | undefined;
   readonly failures: SyncFailures;
   claims: readonly PersistentVolumeClaim[] = [];
-  /** What the last sync saw, and how long it paused then. */
+  /**
+   * The combined version of the objects that the last sync observed, and the polling interval that
+   * followed that sync.
+   */
   pace = { version: '', pauseMs: 0 };
   readonly #engine: DividedEngine;
   readonly #abort = new AbortController();

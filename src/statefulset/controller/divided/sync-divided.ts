@@ -152,7 +152,10 @@ async function learn(
   await api.updateStatus({ ...own, status: { ...status, division } });
 }
 
-/** Syncs a copy. It mirrors the home cluster's counts while they are available. */
+/**
+ * Syncs a copy of the set. Its status mirrors the home cluster's replica counts as long as those
+ * can be read.
+ */
 async function follow(sync: MultiClusterSync, division: Division): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;

@@ -1,5 +1,5 @@
-// Fits the fencing sidecar into its namespace, and checks that a fenced pod could run there before
-// the healthy pod that it replaces is deleted (OS-607).
+// Chooses resources for the fencing sidecar that the namespace admits. Before a healthy pod is
+// deleted, it also checks that the fenced replacement could run there (OS-607).
 import { aggregateResources } from '../../../core/api/core/pod/pod-resources.ts';
 import { addResources } from '../../../core/api/core/resource-list.ts';
 import type { Container, Pod, ResourceQuota } from '../../../core/api/generated/types.ts';

@@ -26,7 +26,10 @@ interface Subscriber {
 
 export class CordonedNodes {
   readonly #context: ControllerContext;
-  /** A private factory, because the manager would wait forever for a forbidden shared informer. */
+  /**
+   * A private informer factory. If watching nodes is forbidden, a shared informer would never sync,
+   * and the manager would wait for it forever.
+   */
   readonly #informers: InformerFactory;
   readonly #onChange: () => void;
   #started: Promise<void> | undefined;

@@ -1,6 +1,6 @@
-// Tracks the last leader of each set and how long the set has had none, because a deleted pod
-// cannot report that. The status keeps the leader across restarts (OS-326). The time is measured
-// again after a restart, by our own clock.
+// Tracks each set's last leader and how long the set has had no leader, because that cannot be read
+// from the pods once the leader's pod is deleted. The status preserves the last leader across
+// controller restarts (OS-326), but the timer starts again after a restart.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';

@@ -63,8 +63,8 @@ export class HookRunner {
     this.#running.add(key);
     void this.#carryOut(set, pod, call).then((isDone) => {
       this.#running.delete(key);
-      // Requeues after success too, because the sync that the annotation triggered may have run
-      // already.
+      // Requeue after success too, because the sync triggered by the hook's annotation may already
+      // have run while the hook still counted as running.
       this.#options.enqueueAfter(keyOf(set), isDone ? 0 : RETRY_MS);
     });
   }

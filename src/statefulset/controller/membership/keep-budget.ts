@@ -65,7 +65,8 @@ export async function keepBudgets(
   const { cachedOfLeader: cached } = context;
   const ofLeader = (spec?: Wanted['spec']) =>
     keep(set, { name: leaderBudgetName(set), spec }, { ...context, cached });
-  // When the leader changes, the set's PDB first covers all members again.
+  // When the leader changes, first restore the set's PDB so that it covers all members again, and
+  // only then remove the old leader's PDB.
   const held = cached?.spec?.selector?.matchLabels?.[POD_NAME_LABEL];
   if (protectedLeader === undefined || (held !== undefined && held !== protectedLeader)) {
     return (await keepBudget(set, minAvailable, context)) ?? (await ofLeader());
@@ -100,7 +101,8 @@ async function keep(set: AnySet, wanted: Wanted, context: BudgetContext): Promis
     else if (cached && isBudgetOf(set, cached)) await dropBudget(cached, context);
     return undefined;
   } catch (error) {
-    // The PDB's status is written by another controller at any time, and the cache may be behind.
+    // These errors are harmless races: another controller may write the PDB's status at any time,
+    // and our cache may be stale.
     const isRace = isNotFoundOrConflict(error) || isAlreadyExists(error);
     if (isRace) return new TransientError(errorMessage(error), { cause: error });
     context.events.budgetFailed(wanted.name, error);

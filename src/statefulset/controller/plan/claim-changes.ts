@@ -21,7 +21,10 @@ export function claimsOf({ set, claim }: Snapshot, ordinal: number): PersistentV
     .filter((found) => found !== undefined);
 }
 
-/** The claim that keeps the missing pod of a member from being created now (SS-258). */
+/**
+ * Returns a PVC that is still owned by an earlier pod of this member, and so blocks the creation of
+ * the new pod (SS-258).
+ */
 export function staleClaim(
   snapshot: Snapshot,
   { podName, ordinal }: Member,
@@ -32,7 +35,7 @@ export function staleClaim(
 
 /**
  * Whether the owner references of the pod's existing PVCs match the retention policy. Assumes that
- * its storage matches.
+ * the pod mounts the PVCs of its ordinal.
  */
 export function claimsMatchPolicy({ set, claim }: Snapshot, ordinal: number, pod: Pod): boolean {
   const templates = set.spec?.volumeClaimTemplates;
@@ -79,7 +82,7 @@ export function claimChanges(
   };
 }
 
-/** True when nothing is to be created, refused or rewritten. */
+/** True if no PVC has to be created or updated, and none is terminating. */
 export function isSettled(changes: ClaimChanges): boolean {
   return (
     changes.create.length === 0 && changes.terminating.length === 0 && changes.update.length === 0

@@ -28,7 +28,10 @@ export function claimNames(set: AnySet, ordinal: number): string[] {
   return names.length > 1 ? [...new Set(names)] : names;
 }
 
-/** The claims of an ordinal, one per template name; parts of templates are shared (SS-202 ff.). */
+/**
+ * Builds the PVCs of an ordinal, one for each claim template name (SS-202 ff.). Each PVC shares
+ * objects such as `spec` with its template, so it must not be modified.
+ */
 export function buildClaims(set: AnySet, ordinal: number): PersistentVolumeClaim[] {
   const templates = memberClaims(set, ordinal);
   const lastOfName = (name: string) => templates.findLastIndex((other) => nameOf(other) === name);

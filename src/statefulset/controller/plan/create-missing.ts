@@ -180,15 +180,18 @@ function claimWait(member: Member, gate: 'ClaimStale' | 'ClaimTerminating', clai
   return { object: podObject(member.podName), gate, waitsFor, sinceMs: undefined };
 }
 
-/** SS-313: one update attempt for whatever does not match. */
+/**
+ * SS-313: plans a single update that repairs the pod's identity, its storage and the owners of its
+ * PVCs. Returns undefined if they all match.
+ */
 function planRepair(snapshot: Snapshot, member: Member, pod: Pod): Action | undefined {
   const { set } = snapshot;
   const storage = set.kind === 'OrdinalSet' || storageMatches(set, pod, member.ordinal);
   const settled = identityMatches(set, pod) && storage;
   if (settled && claimsMatchPolicy(snapshot, member.ordinal, pod)) return undefined;
   const claims = claimChanges(snapshot, member.ordinal, pod);
-  // Missing claims of a pod that is not Pending are made only when its storage does not match
-  // (SS-213).
+  // For a pod that is not Pending, missing PVCs are created only if the pod's volumes do not match
+  // the claim templates (SS-213).
   const create = storage ? [] : claims.create;
   const terminating = storage ? [] : claims.terminating;
   const repaired = repairPod(set, pod);

@@ -14,8 +14,9 @@ export const REVISION_LABEL = 'controller-revision-hash';
 /** OS-204: identifies the override that the pod was built with. */
 export { OVERRIDE } from '../../../core/api/ordinal/overrides.ts';
 /**
- * OS-316: the target revision of a pod that is being resized in place. Until it is done, the pod
- * counts as neither old nor new, so reverting the template also reverts the pod.
+ * OS-316: the annotation with the target revision of a pod that is being resized in place. Until
+ * the resize is done, the pod counts as having neither the old nor the new revision, so reverting
+ * the template also reverts the pod.
  */
 export const RESIZING = 'apps.ordinal.dev/resizing';
 
@@ -74,7 +75,10 @@ export function keepsItsOwn({ kind }: AnySet): boolean {
   return kind === 'OrdinalSet';
 }
 
-/** Membership by name, besides the selector (SS-116). */
+/**
+ * True if the pod's name is the set's name plus an ordinal. A member needs such a name in addition
+ * to matching the selector (SS-116).
+ */
 export function isMemberOf(set: AnySet, pod: Pod): boolean {
   const [name, parent] = [nameOf(pod), nameOf(set)];
   return digitsStart(name) === parent.length + 1 && name.startsWith(parent);

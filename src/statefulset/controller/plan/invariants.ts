@@ -41,7 +41,10 @@ export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stag
   }
 }
 
-/** The garbage collector deletes a PVC with its owner, so a new owner is a deferred deletion. */
+/**
+ * Asserts that a PVC gains an owner only if the retention policy is Delete, because the garbage
+ * collector deletes a PVC with its owner.
+ */
 function assertOwnersFollowPolicy(snapshot: Snapshot, claim: PersistentVolumeClaim): void {
   const before = snapshot.claim(nameOf(claim))?.metadata.ownerReferences ?? [];
   for (const { kind, uid } of claim.metadata.ownerReferences ?? []) {

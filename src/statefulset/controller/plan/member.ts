@@ -14,7 +14,10 @@ export interface Member {
   readonly podName: string;
   /** Undefined if the pod has to be created. */
   readonly pod: Pod | undefined;
-  /** The pod's revision (see `revisionIn`), or the one that the partition gives a missing pod. */
+  /**
+   * The pod's revision (see `revisionIn`). For a missing pod, it is the revision that a new pod
+   * would get under the partition.
+   */
   readonly revisionName: string;
   readonly unavailable: boolean;
   /** The pod is terminating. */
@@ -45,9 +48,9 @@ export function memberOf(
 }
 
 /**
- * The revision that a pod counts as having. It is empty while the pod has to be replaced for
- * another reason than its template (OS-204, OS-402, OS-404, OS-410), so that the update replaces
- * it.
+ * Returns the revision that a pod counts as having. If the pod must be replaced for a reason other
+ * than its template (OS-204, OS-402, OS-404, OS-410), the result is empty, so that the rolling
+ * update treats the pod as outdated.
  */
 export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string): string {
   const { set } = snapshot;

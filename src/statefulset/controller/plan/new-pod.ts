@@ -78,7 +78,10 @@ function annotationsOf(
   return mark === '' ? metadata?.annotations : { ...metadata?.annotations, [OVERRIDE]: mark };
 }
 
-/** False when a pod of an OrdinalSet lacks an override or a volume, whatever its revision is. */
+/**
+ * False if an OrdinalSet's pod does not match its member's current overrides or lacks one of its
+ * volumes, regardless of the pod's revision.
+ */
 export function isBuiltAsAsked(set: AnySet, pod: Pod, ordinal: number): boolean {
   const mark = pod.metadata.annotations?.[OVERRIDE] ?? '';
   const fits = mark === overrideMark(set, ordinal) || mark === earlierOverrideMark(set, ordinal);

@@ -1,6 +1,6 @@
-// What an OrdinalSet adds around the steps of a StatefulSet: extra members before them, a quorum
-// and further steps after them, and records in the status. None of it changes a StatefulSet's
-// actions.
+// The planning that an OrdinalSet adds around the StatefulSet steps: extra members before those
+// steps, the quorum check and further steps after them, and records in the status. None of this
+// affects the plan of a StatefulSet.
 import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { releaseOverdue, withSuccessors } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';

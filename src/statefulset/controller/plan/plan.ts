@@ -1,6 +1,6 @@
-// Decides one sync of a set (SS-301). The same snapshot always gives the same plan, which
-// apply-plan.ts carries out. This folder has what a StatefulSet does, and its subfolders add the
-// rest.
+// Plans one sync of a set (SS-301). The same snapshot always gives the same plan, which
+// apply-plan.ts carries out. This folder implements StatefulSet behaviour, and its subfolders add
+// the other features.
 import { createMissing } from './create-missing.ts';
 import { findMembers, type FoundMembers } from './find-members.ts';
 import { assertKeepsData } from './invariants.ts';

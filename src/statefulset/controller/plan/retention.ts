@@ -60,14 +60,17 @@ function isStaleForPod(claim: PersistentVolumeClaim, pod: PodOwner): boolean {
 }
 
 /**
- * SS-258, SS-260: the claim still belongs to an earlier pod of this name and waits for the
- * collector.
+ * SS-258, SS-260: true if the PVC is still owned by an earlier pod of this name, and the garbage
+ * collector has yet to delete it.
  */
 export function blocksCreation(set: AnySet, claim: PersistentVolumeClaim, pod: PodOwner): boolean {
   return retentionPolicy(set).whenScaled === 'Delete' && isStaleForPod(claim, { ...pod, uid: '' });
 }
 
-/** SS-265: another controller of the PVC takes precedence. */
+/**
+ * SS-265: true if the PVC has a controller other than this set or pod. That controller takes
+ * precedence over the retention policy.
+ */
 export function hasUnexpectedController(
   set: AnySet,
   claim: PersistentVolumeClaim,
@@ -93,7 +96,10 @@ function hasOwnReferenceWithoutController(
   );
 }
 
-/** The owner that the table of section 3 asks for. */
+/**
+ * The owner that the PVC should have under the retention policy (see the table in section 3 of the
+ * rules).
+ */
 function wantedOwner(set: AnySet, pod: PodOwner): 'set' | 'pod' | 'none' {
   const { whenScaled, whenDeleted } = retentionPolicy(set);
   const goes = pod.goesForGood === true || !desiredOrdinals(set).isMember(pod.ordinal);

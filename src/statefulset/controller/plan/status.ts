@@ -63,7 +63,10 @@ export function finishStatus(
   };
 }
 
-/** OS-305: the current revision is what Undo goes back to, so it must have been seen to work. */
+/**
+ * OS-305: true if all replicas are available and verified. Only then may a revision become the
+ * current one, because `onFailure: Undo` rolls back to the current revision.
+ */
 function isProven({ availableReplicas, unverifiedMembers }: AnySetStatus, replicas: number) {
   return availableReplicas === replicas && unverifiedMembers === undefined;
 }

@@ -208,8 +208,8 @@ function withinBudget(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
 }
 
 /**
- * SS-456: first the unavailable old pods without regard to the budget, then available ones within
- * it.
+ * SS-456: first deletes the outdated pods that are unavailable, regardless of `maxUnavailable`.
+ * Then it deletes available outdated pods, as far as `maxUnavailable` allows.
  */
 function twoPhases(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
   const { members, unavailable } = found;

@@ -1,5 +1,5 @@
-// Caches the comparison of a set's template with its revisions, which would serialize the template
-// in every sync, and sometimes merge and default it (SS-522).
+// Caches the comparison of a set's template with its revisions. Without the cache, every sync would
+// serialize the template, and sometimes merge and default it too (SS-522).
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
@@ -9,8 +9,8 @@ import type { decideUpdateRevision } from '../plan/revisions.ts';
 const ANSWERS_MAX = 10_000;
 
 /**
- * Wraps `decide` in an LRU cache of the sets whose newest revision is in use. The key is the set's
- * UID and generation and the revision's resourceVersion.
+ * Wraps `decide` in an LRU cache that remembers the sets whose template matches their newest
+ * revision. The cache key is the set's UID and generation and the revision's resourceVersion.
  */
 export function rememberInUse(decide: typeof decideUpdateRevision): typeof decideUpdateRevision {
   const answers = new Set<string>(); // most recently used last

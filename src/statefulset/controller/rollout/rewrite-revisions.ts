@@ -1,6 +1,7 @@
-// Repairs ControllerRevisions that the API server refuses to patch (SS-537). Earlier versions sent
-// their data without Go's escapes. The data is immutable, so such a revision is deleted and created
-// again under its name. A copy exists meanwhile, so that an interruption loses nothing.
+// Repairs ControllerRevisions that the API server refuses to patch (SS-537), because earlier
+// Ordinal releases sent their data without Go's JSON escapes. The data is immutable, so such a
+// revision is deleted and recreated with the same name. A temporary copy exists meanwhile, so that
+// an interruption loses nothing.
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import {

@@ -70,7 +70,10 @@ function raise(
   return client.resource(controllerRevisions).patch(name, { type: 'merge', body });
 }
 
-/** SS-525, SS-526: a name that is taken is used if its data is equal, else the hash is varied. */
+/**
+ * SS-525, SS-526: creates the revision. If a revision of that name exists with equal data, it is
+ * reused. If its data differs, the collision count is raised to get another name.
+ */
 async function create(
   client: Client,
   set: AnySet,

@@ -27,7 +27,7 @@ export interface SetEvents {
   memberReplaced(claimName: string): void;
   /** SS-660: only the start of a Recreate is reported. The deletions have their own events. */
   recreateStarted(): void;
-  /** OS-101, OS-304, OS-305: what the status reports about a set that is stuck. */
+  /** OS-101, OS-304, OS-305: records an event for the status condition of a set that is stuck. */
   failed(condition: AnySetCondition): void;
 }
 

@@ -2,7 +2,10 @@
 // because the API server is the bottleneck when many change at once.
 import { WritePace } from '../../../core/workload/write-pace.ts';
 
-/** This many sets may be busy before the period grows with their number. */
+/**
+ * The number of sets that can be busy at the normal write period. With more busy sets, the period
+ * grows with their number.
+ */
 const SETS_AT_FULL_RATE = 4;
 /** Counts are never more than this many periods old. */
 const PERIODS_MAX = 10;
@@ -10,7 +13,7 @@ const PERIODS_MAX = 10;
 export class StatusPace {
   readonly #periodMs: number;
   readonly #pace = new WritePace(() => this.#sharedPeriodMs());
-  /** When the sets that are busy were written last, oldest first. */
+  /** The time of each busy set's last status write, oldest first. */
   readonly #busy = new Map<string, number>();
 
   /** `periodMs` is the interval between writes for a single busy set. 0 disables the limit. */

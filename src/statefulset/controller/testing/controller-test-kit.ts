@@ -160,7 +160,7 @@ export class TestController {
     await this.converge();
   }
 
-  /** Creates a pod of the template's labels that nobody controls. */
+  /** Creates an orphan pod that has the template's labels. */
   async createOrphan(name: string, metadata: Partial<Pod['metadata']> = {}): Promise<void> {
     const labels = { app: 'web' };
     await this.client.resource(pods).create({
@@ -172,7 +172,10 @@ export class TestController {
     await this.converge();
   }
 
-  /** `Reason: message` of all events, equal ones together, in order of the first. */
+  /**
+   * Returns `Reason: message` for all events, in order of first occurrence. Repeats of an event are
+   * listed next to each other.
+   */
   async eventTexts(): Promise<string[]> {
     await this.pass(1000);
     return this.api

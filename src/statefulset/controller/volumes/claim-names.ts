@@ -1,4 +1,4 @@
-// Looks for sets whose claims have the names of another set's (OS-409).
+// Detects two sets that would use the same PVC names (OS-409).
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';

@@ -1,6 +1,6 @@
-// Carries out a step of a claim's migration to another class (OS-404 … OS-407). Each can be
-// repeated from its start: progress is recorded on the objects, and the old volume stays until the
-// member works with the new one.
+// Carries out one step of a PVC's migration to another storage class (OS-404 … OS-407). Every step
+// is safe to repeat, because progress is recorded on the objects, and the old volume is kept until
+// the member works with the new one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import {
   isTerminating,

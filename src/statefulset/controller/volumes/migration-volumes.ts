@@ -1,6 +1,6 @@
-// The changes that a migration makes to PersistentVolumes (OS-420). Their names come from
-// annotations that tenants can write, so each volume is checked to be bound to the expected PVC,
-// and is patched with the resourceVersion of that check.
+// The changes that a migration makes to PersistentVolumes (OS-420). The volume names come from
+// annotations that tenants can write. So each function checks that the volume is bound to the
+// expected PVC, and patches it only at the resourceVersion that was checked.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
@@ -10,7 +10,10 @@ import { continueReturn } from '../../../core/volume-guard/give-back.ts';
 import { patchVolume, RETAIN } from '../../../core/volume-guard/guard.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
 
-/** On the old volume, which tenants cannot write: its reclaim policy from before the migration. */
+/**
+ * The annotation on the old PersistentVolume with its reclaim policy from before the migration. It
+ * is stored on the volume because tenants cannot write there.
+ */
 const FORMER_POLICY = 'apps.ordinal.dev/former-reclaim-policy';
 
 const VOLUME_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;

@@ -17,7 +17,10 @@ import { mountedClaim } from '../plan/claims.ts';
 import { ofSize, sizeOf } from '../plan/volumes/claim-size.ts';
 import { fullerOf, percentOf, sizeWhenFull, type FillLevel } from '../plan/volumes/fill-level.ts';
 
-/** How full the mounted claims of a pod are, by their names, whether its containers run or not. */
+/**
+ * Returns the fill level of each of a pod's mounted PVCs, by PVC name. It works even if the pod's
+ * containers are not running.
+ */
 export type MeasureVolumes = (pod: Pod) => Promise<ReadonlyMap<string, FillLevel>>;
 
 export interface VolumeWatcherOptions {
@@ -49,8 +52,8 @@ export class VolumeWatcher {
   }
 
   /**
-   * Starts a background measurement if one is due. Every sync calls this, and it schedules the next
-   * sync.
+   * Starts a background measurement if one is due, and schedules the sync that will start the next
+   * one. Every sync calls this method.
    */
   look(set: AnySet, pods: readonly Pod[]): void {
     const { clock, enqueueAfter, runInPod } = this.#options;

@@ -52,8 +52,9 @@ export function historyOf(set: AnySet, all: readonly ControllerRevision[]): Cont
 }
 
 /**
- * The newest revision with another template than the set has. That is not always the last but one:
- * a template that is invalid, or that the controller has not seen yet, has no revision.
+ * Returns the newest revision whose template differs from the set's. That is not always the second
+ * newest revision, because the set's template has no revision if it is invalid or the controller
+ * has not seen it yet.
  */
 export function previousRevision(
   set: AnySet,
@@ -126,10 +127,10 @@ function partitionPatch(partition: number, remembered: string | null): SetPatch 
 type Value = Json | undefined;
 
 /**
- * Changes a template without adding defaults to the parts that stay the same. A client that writes
- * a field becomes its manager, and the next server-side apply of the manifest may conflict with it.
- * Returns `wanted`, but keeps the form of `written` wherever `wanted` equals `filled`, which is
- * `written` with defaults.
+ * Returns the template `wanted`, without adding defaults to the parts that do not change. `written`
+ * is the stored template, and `filled` is `written` with defaults. Wherever `wanted` equals
+ * `filled`, the value from `written` is kept. Writing the defaults would make us their field
+ * manager, and the next server-side apply of the manifest could conflict.
  */
 function asWritten(wanted: Value, written: Value, filled: Value): Value {
   if (wanted === undefined || filled === undefined) return wanted;
@@ -141,7 +142,8 @@ function asWritten(wanted: Value, written: Value, filled: Value): Value {
     });
   }
   if (!isJsonObject(wanted) || !isJsonObject(written) || !isJsonObject(filled)) return wanted;
-  // Filling in the defaults also drops empty values, which the manifest still has.
+  // Keep the empty values that the stored template has. Applying defaults has dropped them from
+  // both `filled` and `wanted`.
   const dropped = Object.entries(written).filter(([key]) => !(key in filled || key in wanted));
   const members = Object.entries(wanted).flatMap(([key, value]) => {
     const member = asWritten(value, written[key], filled[key]);

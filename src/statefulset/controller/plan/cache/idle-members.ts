@@ -6,7 +6,7 @@ import type { Snapshot } from '../snapshot.ts';
 import type { PodIndex } from './pod-index.ts';
 
 export interface IdleMembers {
-  /** The first position from `from` on whose member has to be examined. */
+  /** Returns the first position at or after `from` whose member has to be examined. */
   readonly nextToExamine: (from: number) => number;
   readonly noteIdle: (position: number) => void;
 }

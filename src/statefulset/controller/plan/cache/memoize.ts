@@ -13,7 +13,9 @@ export function memoized<K extends object, V extends object>(
   };
 }
 
-/** The function, computed once for each object and second argument. */
+/**
+ * Memoizes a function of two arguments, so that it runs once for each pair of object and argument.
+ */
 export function memoizedPair<K extends object, A, V extends object>(
   compute: (key: K, argument: A) => V,
 ): (key: K, argument: A) => V {

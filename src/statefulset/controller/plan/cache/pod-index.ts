@@ -49,7 +49,8 @@ const indexes = new ListMemory<Pod, Known>();
 
 export function podIndexOf(snapshot: Snapshot): PodIndex {
   const { set, pods, nowMs } = snapshot;
-  // While volumes migrate, or wait for their pods to grow, a member's revision depends on its PVCs.
+  // Rebuild the index while volumes migrate or need a pod restart to grow, because a member's
+  // revision then also depends on its PVCs.
   if (set.spec?.volumeMigration || snapshot.heldGrowth?.length) return newIndex(snapshot);
   const key = keyOf(set);
   const known = indexes.recall(pods, key);
@@ -134,7 +135,10 @@ function addPods(index: PodIndex, pods: readonly PodFacts[], snapshot: Snapshot)
   }
 }
 
-/** `snapshot` has the time of the previous index, at which these pods were counted. */
+/**
+ * Removes pods from the index. `snapshot` must have the time of the previous index, because the
+ * pods were counted at that time.
+ */
 function removePods(index: PodIndex, pods: readonly PodFacts[], snapshot: Snapshot): void {
   const { indexOf } = desiredOrdinals(snapshot.set);
   const specKey = specKeyOf(snapshot.set);

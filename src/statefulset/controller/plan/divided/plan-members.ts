@@ -80,7 +80,10 @@ function answeringHolder(
     : undefined;
 }
 
-/** True when all clusters know where the ordinal belongs, and no other one is seen to run it. */
+/**
+ * True if all clusters agree on the cluster that the ordinal belongs to, and no other cluster is
+ * seen to run a pod for it.
+ */
 function mayStart({ observation, division, agreed }: Placement, ordinal: number): boolean {
   const holder = holdersOf(division).get(ordinal);
   if (!agreed || compareHomes(agreed, division) !== 0) return false;
@@ -101,7 +104,8 @@ function heldPods(placement: Placement): Pod[] {
 }
 
 /**
- * The misplaced pods of a cluster: it is fenced, or they were created after their ordinal moved.
+ * Returns the pods that must not run in a cluster: all members if the cluster is fenced, and
+ * otherwise the pods that were created after their ordinal moved elsewhere.
  */
 export function straysIn(
   observation: ClusterObservation,
@@ -222,7 +226,7 @@ function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, sta
       floor > Number(observation.seen.get(context)?.budget?.spec?.minAvailable ?? -1),
   );
   const isSafe = raised.length === 0;
-  // OS-333: the set has no PDB where another one selects its pods.
+  // OS-333: the set gets no PDB of its own in a cluster where another PDB selects its pods.
   const none = contexts.filter((context) => otherBudgetsIn(observation, context).length > 0);
   const written = new Map<string, number | undefined>(isSafe ? own : raised);
   for (const context of none) written.set(context, undefined);

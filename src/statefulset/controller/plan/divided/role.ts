@@ -7,7 +7,8 @@ import { entryOf, type ClusterObservation } from './observation.ts';
 
 export type Role =
   /**
-   * Another cluster has a newer division. With `withSpec`, it also has the spec of a later home.
+   * Another cluster has a newer division. If `withSpec` is set, that division comes from a later
+   * home cluster, so the spec must be taken over as well.
    */
   | {
       readonly type: 'learn';
@@ -74,8 +75,9 @@ function takenOver(observation: ClusterObservation, division: Division): Divisio
 const FENCE_AFTER_SECONDS = 60;
 
 /**
- * The clusters to call the `fence` hook for. At most one side of a partition does so: the side with
- * most members, or with half of them and the home.
+ * Returns the clusters to call the `fence` hook for. In a network partition, at most one side calls
+ * the hook: the side with the majority of members, or with exactly half of them and the home
+ * cluster.
  */
 export function dueFences(observation: ClusterObservation, division: Division): string[] {
   const { self, set, seen, silent, fencedByHook } = observation;

@@ -1,5 +1,5 @@
-// The sidecar of a fenced member (OS-601, OS-606): it holds a Lease of the pod's name, and kills
-// the other containers when it cannot renew it.
+// The guard sidecar of a fenced member (OS-601, OS-606). It holds a Lease that is named after the
+// pod, and kills the other containers when it cannot renew that Lease.
 import type { Container, Pod, PodSpec, Volume } from '../../../../core/api/generated/types.ts';
 import type { GuardProgram } from '../snapshot.ts';
 
@@ -87,8 +87,8 @@ function guardOf(
       field('POD_UID', 'metadata.uid'),
     ],
     startupProbe: { tcpSocket: { port: GUARD_PORT }, periodSeconds: 1, failureThreshold: 3600 },
-    // A guard that is throttled or killed cannot fence, so it has limits only where they are
-    // required.
+    // The guard has resource limits only where the namespace requires them, because a throttled or
+    // OOM-killed guard cannot fence.
     resources: { requests: { cpu: '10m', memory: '64Mi' } },
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: {
@@ -126,8 +126,8 @@ export function fencedSecondsOf(pod: Pod): number | undefined {
 }
 
 /**
- * A Lease holder identity meaning that the controller has taken it from this pod, whose guard then
- * stops.
+ * The Lease holder identity that the controller writes to revoke the lease from this pod. The pod's
+ * guard stops when it sees this identity.
  */
 export const revokedFrom = (podUid: string) => `revoked/${podUid}`;
 /**

@@ -22,7 +22,10 @@ import { leads } from './leader-record.ts';
  */
 const ONCE_IN_MS = 300_000;
 
-/** Node autoscalers taint a node instead of cordoning it. */
+/**
+ * The taints that mean that a node is being drained. Node autoscalers set these instead of
+ * cordoning the node.
+ */
 const DRAIN_TAINTS = new Set([
   'ToBeDeletedByClusterAutoscaler',
   'karpenter.sh/disrupted',

@@ -8,7 +8,10 @@ import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 
 export type LeaderRecord = NonNullable<AnySetStatus['leader']>;
 
-/** Undefined for a set without `leader`, and until a member has led. The plan adds `departing`. */
+/**
+ * Returns the value of `status.leader`, except for `departing`, which the plan adds. Undefined if
+ * the set has no `spec.leader` or has never had a leader.
+ */
 export function leaderRecord(
   set: AnySet,
   pods: readonly Pod[],

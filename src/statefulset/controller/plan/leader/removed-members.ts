@@ -70,8 +70,9 @@ export function recalledOrdinals(snapshot: Snapshot): number[] {
 }
 
 /**
- * Applies `whenScaled: Delete` to a member whose pod is gone. Its PVCs get that pod as their owner,
- * so the garbage collector deletes them and no new pod is created on them (SS-258).
+ * Applies `whenScaled: Delete` to a member whose pod is gone. It makes the deleted pod the owner of
+ * the member's PVCs, so that the garbage collector deletes them and no new pod uses them in the
+ * meantime (SS-258).
  */
 function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined {
   const { set } = snapshot;
@@ -91,7 +92,7 @@ function releaseOf(snapshot: Snapshot, member: RemovedMember): Task | undefined 
   return { ordinal, actions: [{ type: 'update-claims', claims }] };
 }
 
-/** Releases the PVCs of departed members, when another member has their data. */
+/** Plans the deletion of removed members' PVCs, but only once another member has their data. */
 export function planReleasedClaims(snapshot: Snapshot): Task[] {
   const gone = vanished(snapshot);
   if (gone.length === 0 || !isDataElsewhere(snapshot)) return [];
@@ -143,7 +144,8 @@ function removedMembers(
   const stillPending = (member: RemovedMember): RemovedMember[] => {
     if (isDataElsewhere(asked)) return releaseOf(asked, member) ? [member] : [];
     if (!hasItsData(asked, member)) return [];
-    // A member that is wanted again keeps its PVCs, but may be scaled away before it has a pod.
+    // A member that is back in the spec keeps its PVCs. Its name stays in the record, because it
+    // may be scaled down again before it has a pod.
     return [isWanted(ordinalIn(member)) ? { name: member.name } : member];
   };
   // Record extra members before their pods are created, because one could be elected and then lost

@@ -78,7 +78,7 @@ function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: 
   return pods.some((other) => other !== pod && isUp(other) && stays(other));
 }
 
-/** Why a removal is blocked, if resolving that needs the user. */
+/** Returns why the removal of a member is blocked, if only the user can unblock it. */
 export function heldLeader(
   snapshot: Snapshot,
   { condemned, members }: { condemned: readonly Pod[]; members: readonly Member[] },

@@ -34,7 +34,10 @@ export function isLeaving(set: AnySet, { metadata }: Pod): boolean {
 /** True if the member's `leave` hook has succeeded, so that only its pod and PVCs remain. */
 export const hasLeft = ({ metadata }: Pod) => metadata.annotations?.[HOOK_DONE] === 'leave';
 
-/** True while the data of a member that is removed may exist nowhere else. */
+/**
+ * True if the set has a `leave` hook that has not yet succeeded in this pod. Until then, the
+ * member's data may exist nowhere else.
+ */
 export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
   spec?.hooks?.leave !== undefined && !hasLeft(pod);
 
@@ -61,7 +64,10 @@ function stayCall({ spec }: AnySet): HookCall {
   return { hook: join ?? { command: [] }, mark: 'stay', done };
 }
 
-/** How long a hand-over stays valid. Until its pod is deleted, the member may be elected again. */
+/**
+ * How long a completed hand-over stays valid. It expires because the member may be elected leader
+ * again before its pod is deleted.
+ */
 const HANDED_OVER_MS = 60_000;
 
 /** Why a pod is deleted: its ordinal is no longer wanted, or it is recreated for an update. */

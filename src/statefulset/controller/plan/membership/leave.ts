@@ -18,7 +18,7 @@ import { desiredOrdinals } from '../ordinals.ts';
 import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
 
-/** The recorded members that have no pod, and still have data. */
+/** The ordinals in `status.leavingMembers` that have no pod but still have a PVC. */
 export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {
   if (set.status?.leavingMembers === undefined) return [];
   const present = new Set(pods.map(ordinalOf));
@@ -47,7 +47,7 @@ const mayHaveLeaving = ({ spec, status }: AnySet) =>
 export const leavingPods = ({ set, pods }: Snapshot): Pod[] =>
   mayHaveLeaving(set) ? pods.filter((pod) => isLeaving(set, pod)) : [];
 
-/** The status with `leavingMembers`, which is stored before `stages` are carried out. */
+/** Adds `leavingMembers` to the status. The status is stored before `stages` are carried out. */
 export function withLeaving(
   status: AnySetStatus,
   snapshot: Snapshot,

@@ -1,5 +1,6 @@
-// Third-party PodDisruptionBudgets that select the members of a set (OS-333). The API server evicts
-// no pod that two budgets select, so the set then has none of its own.
+// Finds third-party PodDisruptionBudgets that select a set's members (OS-333). If there are any,
+// the set gets no PDB of its own, because the API server refuses to evict a pod that two PDBs
+// select.
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';

@@ -46,7 +46,7 @@ interface Quorum {
   readonly staying: ReadonlyMap<string, Pod>;
   /** The number of ready members required now. */
   readonly required: number;
-  /** The number required after the next permanent removal. */
+  /** The number of ready members required after the next permanent removal. */
   readonly withoutNext: number;
 }
 
@@ -62,8 +62,8 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
     (set.spec?.replicas ?? 1) + owedLeaves(snapshot).filter(({ pod }) => !pod).length;
   const of = (going: number) =>
     quorumSize(set.spec?.minAvailable, replicas + Math.max(going, 0)) + leaving;
-  // Outgoing members count towards the quorum's size until they are gone, unless that would block
-  // every removal (OS-312).
+  // Members that are being removed still count as members when the required quorum is computed,
+  // unless that would block every removal (OS-312).
   const counted = outgoing.findIndex((_, gone) => of(outgoing.length - gone) <= ready.length);
   const going = counted < 0 ? 0 : outgoing.length - counted;
   return {
@@ -105,7 +105,8 @@ export function keepQuorum(
   const isShort = ready.length <= required && outgoing.includes(pod) && !missing;
   const brokenMs = isShort ? brokenAtMs(members, snapshot.nowMs) : Infinity;
   const left = brokenMs <= snapshot.nowMs ? withoutNext : required;
-  // The `leave` hook is not an eviction, so the PDB is raised by one before it runs.
+  // The `leave` hook takes a member out without an eviction, which the PDB would not notice. So
+  // `minAvailable` is raised by one before the hook runs.
   const leaves = first.actions[0]?.type === 'run-hook' && first.actions[0].call.mark === 'leave';
   const minAvailable = leaves ? left + 1 : left;
   // Check the ready pods as well as the PDB's status, which may lag behind them.
@@ -121,7 +122,8 @@ export function keepQuorum(
   const waits = isFree
     ? []
     : [quorumWait(snapshot, pod, { healthy: minAvailable + (leaves ? 0 : 1), outgoing })];
-  // An outgoing member that is already down is removed first, ahead of one that the quorum needs.
+  // If the quorum blocks the planned removal, remove an outgoing member that is already down
+  // instead.
   const mayGo = !isFree && missing && !isTerminating(missing) && !isIn(tasks, missing);
   const instead = mayGo ? [removalOf(snapshot, missing)] : [];
   return {

@@ -46,7 +46,8 @@ export function removalOrder(snapshot: Snapshot, condemned: readonly Pod[]): Rem
   const staying = condemned.filter((pod) => !isTerminating(pod));
   if (!isDatabase(set)) return { now: staying, later: [], first: undefined };
   const onTheWay = condemned.find((pod) => isLeaving(set, pod) || leftMs(snapshot, pod) > 0);
-  // Unready pods need not wait, except the leader, from which another member may be taking over.
+  // Unready pods may be removed without waiting for their turn. An unready leader does wait,
+  // because another member may be taking over from it.
   const isCounted = (pod: Pod) => isRunningReady(pod) || leads(set, pod);
   const counted = staying.filter((pod) => isCounted(pod) && !isLeaving(set, pod));
   const later = onTheWay ? counted : counted.slice(1);

@@ -29,7 +29,9 @@ export interface OwedLeave {
   readonly obstacle: string | undefined;
 }
 
-/** The removed members in which the hook has yet to succeed, from the highest ordinal down. */
+/**
+ * The removed members in which the `leave` hook has yet to succeed, from the highest ordinal down.
+ */
 export const owedLeaves = memoized((snapshot: Snapshot): readonly OwedLeave[] => {
   const { set, pods } = snapshot;
   const removed = startedNow(snapshot).filter((ordinal) => isRemoved(set, ordinal));
@@ -98,7 +100,10 @@ export function planRestartsToLeave(
   return { stages: tasks.length > 0 ? [{ step: 'condemned', order: 'serial', tasks }] : [], waits };
 }
 
-/** The update revision, unless only another one is known to work. */
+/**
+ * Returns the update revision, unless no member is known to work with it and some member works with
+ * another revision. In that case it returns the other revision.
+ */
 function workingRevision(snapshot: Snapshot, members: readonly Member[]): ControllerRevision {
   const {
     revisions: { update },

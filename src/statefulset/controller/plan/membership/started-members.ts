@@ -25,7 +25,8 @@ export const startedMembersOf = memoized(({ spec, status }: AnySet): ReadonlySet
 /** The recorded members, updated from the current pods. */
 export function startedNow({ set, pods }: Snapshot): number[] {
   if (!set.spec?.hooks?.leave) return [];
-  // A member that has moved to another cluster is still in use, and must not leave from here.
+  // A member that has moved to another cluster is still in use there, so this cluster must not run
+  // its `leave` hook.
   const isMoved = (ordinal: number) =>
     set.metadata.annotations?.[MOVE] !== undefined && desiredOrdinals(set).indexOf(ordinal) < 0;
   const started = new Set(startedMembersOf(set));

@@ -1,4 +1,4 @@
-// A member that has begun to leave, and that the spec asks for again (OS-308).
+// Plans a member that is back in the spec after it has begun to leave (OS-308).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { claimChanges } from '../claim-changes.ts';
@@ -37,7 +37,8 @@ export function planLeaving(
   if (!takeOver && !isTerminating(pod) && (isOver || stays || mayLeave)) {
     actions.push(endPod(snapshot, pod, 'condemned'));
   }
-  // A hook that keeps failing must not keep lost members with higher ordinals from coming back.
+  // Do not stop the plan just because the `leave` hook has not succeeded. If it keeps failing,
+  // missing members with higher ordinals must still be recreated.
   const stop = isOver || podWait(snapshot, pod) !== undefined;
   return { actions, stop, wait, holdsLaterSteps: true };
 }

@@ -102,7 +102,7 @@ function ofAction(action: Action): string | undefined {
   return action.type === 'delete-pod' ? `pod ${action.name} to terminate` : undefined;
 }
 
-/** The pod that others wait for, or else the first that is not available. */
+/** Describes the pod that other pods wait for, or else the first unavailable pod. */
 function ofUnavailablePod(snapshot: Snapshot, waits: readonly Wait[]): string | undefined {
   const target = waits.find(({ waitsFor }) => waitsFor.object.startsWith('Pod/'))?.waitsFor.object;
   const name = target?.slice('Pod/'.length);

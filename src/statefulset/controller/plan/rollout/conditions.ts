@@ -110,7 +110,8 @@ function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefin
       message: lasting ?? `not all members are up to date and ready yet; ${SEE_WHY}`,
     };
   const { count, indexOf } = desiredOrdinals(set);
-  // With the strategy Recreate, `Progressing` does not report a leaving member.
+  // Check for leaving members separately, because `Progressing` does not report them under the
+  // strategy Recreate.
   if (ordinalsIn(parseOrdinals(status.leavingMembers)).some((ordinal) => indexOf(ordinal) >= 0)) {
     return { reason: 'Leaving', message: `a member is still leaving; ${SEE_WHY}` };
   }

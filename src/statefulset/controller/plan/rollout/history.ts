@@ -1,5 +1,5 @@
-// Reads `status.rollout`, which remembers the revision of each member beyond the end of its pod
-// (OS-334).
+// Reads `status.rollout`, which records each member's revision so that it is still known after the
+// member's pod is gone (OS-334).
 import type { ControllerRevision } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
@@ -8,11 +8,13 @@ import { desiredOrdinals, listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 export interface RolloutHistory {
-  /** The members that this rollout has given its revision. */
+  /** The members that this rollout has updated to its revision. */
   readonly updated: ReadonlySet<number>;
-  /** The other members that have been ready since it began. */
+  /** The members that are not updated yet, and have been ready since the rollout began. */
   readonly working: ReadonlySet<number>;
-  /** The revision that each member had last, or was taken down for. */
+  /**
+   * For each member, its last revision, or the revision that its pod was deleted in order to get.
+   */
   readonly revisions: ReadonlyMap<number, string>;
 }
 

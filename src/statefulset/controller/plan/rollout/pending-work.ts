@@ -1,4 +1,5 @@
-// What keeps an OrdinalSet whose members are all updated from being `Complete` (OS-303).
+// Finds the remaining work that keeps an OrdinalSet from being `Complete` after all its members are
+// updated (OS-303).
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { lacksItsClass } from '../claims.ts';
 import type { FoundMembers } from '../find-members.ts';

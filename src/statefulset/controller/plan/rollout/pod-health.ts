@@ -1,5 +1,5 @@
-// What the status of a pod shows beyond its readiness. A database without a quorum is unready too,
-// so readiness alone does not say whether a pod's template is at fault.
+// Judges a pod's health from more than its readiness. A database pod is also unready when it lacks
+// a quorum, so readiness alone does not show whether the pod's template is at fault.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
@@ -35,7 +35,10 @@ export function cannotRun(pod: Pod): boolean {
   return isTerminal(pod) || (problemOf(pod) !== undefined && steadyFromMs(pod) === Infinity);
 }
 
-/** When its containers will have run for long enough; infinite while one of them does not run. */
+/**
+ * The time at which all of the pod's containers will have run for STEADY_MS. It is infinite while
+ * any of them is not running.
+ */
 export function steadyFromMs({ status }: Pod): number {
   if (status?.phase !== 'Running') return Infinity;
   const starts = (status.containerStatuses ?? []).map(
@@ -75,7 +78,10 @@ export function brokenFromMs({ metadata, status }: Pod, nowMs: number): number {
 export const isBroken = (pod: Pod, nowMs: number) =>
   !isRunningReady(pod) && (cannotRun(pod) || brokenFromMs(pod, nowMs) <= nowMs);
 
-/** When a pod has waited too long for a node, or for its node to confirm that it has ended. */
+/**
+ * The time from which a pod counts as stranded, because it has waited too long to be scheduled or
+ * for its node to confirm its termination.
+ */
 export function strandedFromMs(pod: Pod, nowMs: number): number {
   const endMs = parseTime(pod.metadata.deletionTimestamp);
   if (endMs !== undefined) return endMs + BROKEN_MS;

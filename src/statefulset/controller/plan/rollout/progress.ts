@@ -142,7 +142,7 @@ function undone({ status }: AnySet, revision: string): Progress {
   };
 }
 
-/** The status of a failed update, which names its revision if the set must roll back (OS-305). */
+/** Sets `failedRevision` in the status of a failed update, if the set must roll back (OS-305). */
 function withUndo({ spec }: AnySet, status: AnySetStatus): AnySetStatus {
   const hasEarlier = status.currentRevision !== status.updateRevision;
   const isUndone = hasEarlier && spec?.updateStrategy?.rollingUpdate?.onFailure === 'Undo';

@@ -1,5 +1,6 @@
-// The strategy Recreate, 1.37 and only with its feature gate: all pods of an old revision are
-// deleted at once, and none is created before they are gone (SS-495 … SS-500).
+// The update strategy Recreate (SS-495 … SS-500): all pods of old revisions are deleted at once,
+// and no new pod is created until they are gone. For a StatefulSet, it needs version 1.37 and a
+// feature gate.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { PENDING } from '../../../../core/api/meta/kstatus.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
@@ -66,7 +67,10 @@ function recreateWaits(snapshot: Snapshot, { members }: FoundMembers, old: Pod):
   return [...going.filter((wait) => wait !== undefined), ...later];
 }
 
-/** SS-499: after a recreation has begun, the status with its progress; otherwise as it is. */
+/**
+ * SS-499: adds the progress of a recreation to the status. Returns the status unchanged if no
+ * recreation has begun.
+ */
 export function recreateProgress(snapshot: Snapshot, status: AnySetStatus): AnySetStatus {
   const { set } = snapshot;
   const stored = set.status?.conditions?.find(({ type }) => type === PROGRESSING);
@@ -82,7 +86,10 @@ export function recreateProgress(snapshot: Snapshot, status: AnySetStatus): AnyS
   return withProgress(snapshot, status, { status: 'False', reason: 'RecreateComplete' });
 }
 
-/** The status with the condition; its time is kept while its status stays. */
+/**
+ * Sets the `Progressing` condition in the status. Its `lastTransitionTime` is kept unless the
+ * condition's status changes.
+ */
 function withProgress(
   { set, nowMs }: Snapshot,
   status: AnySetStatus,

@@ -11,7 +11,10 @@ export function recordedFailure({ metadata }: ControllerRevision): string | unde
   return metadata.annotations?.[ROLLOUT_FAILED];
 }
 
-/** The merge patch that the revision of the set's template needs, if any. */
+/**
+ * Returns the merge patch that sets or clears the failure annotation on the revision of the set's
+ * template. Undefined if no change is needed.
+ */
 export function failurePatch(revision: ControllerRevision, status: AnySetStatus) {
   const { reason, message = '' } = findCondition(status.conditions, 'Progressing') ?? {};
   const patch = (value: string | null) => ({

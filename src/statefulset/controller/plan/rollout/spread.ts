@@ -108,7 +108,10 @@ function isDownAndOutdated(snapshot: Snapshot, member: Member): boolean {
   return !isDeleting && !isRunningReady(pod) && !hasUpdatedPod(snapshot, member);
 }
 
-/** One member tries a new revision first: the one that is least likely to recover without it. */
+/**
+ * Picks the one down member that gets a new revision first. It is the member that is least likely
+ * to recover with its present revision.
+ */
 function firstToTry({ revisions, nowMs }: Snapshot, down: readonly Member[]): Member[] {
   const hasCurrent = ({ pod }: Member) =>
     Number(!pod || revisionOf(pod) === nameOf(revisions.current));
@@ -191,7 +194,10 @@ export function mayPass(
   );
 }
 
-/** The waits of pods that are down and keep their revision. */
+/**
+ * Returns the waits of the down pods that keep their old revision until the new one is proven to
+ * work.
+ */
 export function keptWaits(members: readonly Member[], spread: Spread | undefined): Wait[] {
   const first =
     spread && (spread.unproven[0] ?? members.find(({ ordinal }) => spread.repaired.has(ordinal)));

@@ -1,5 +1,5 @@
-// Members that an OrdinalSet has beyond its replicas: while it is updated, to keep its serving
-// capacity (OS-320), and while no member leads (OS-321).
+// Adds extra members to an OrdinalSet beyond its replicas. They keep the serving capacity during an
+// update (OS-320), and are also used while the set has no leader (OS-321).
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { shareOf } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';

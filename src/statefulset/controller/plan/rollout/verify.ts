@@ -1,5 +1,6 @@
-// `hooks.verify` checks each updated member before the rollout continues (OS-328). The status lists
-// the members that an update has taken down, because their new pods look like any other.
+// `hooks.verify` checks each updated member before the rollout continues (OS-328). The status
+// records which members still need this check, because a pod that an update has recreated looks
+// like any other pod.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
@@ -25,7 +26,7 @@ const VERIFIED = 'apps.ordinal.dev/verified';
 const VERIFY_FAILED = 'apps.ordinal.dev/verify-failed';
 
 export interface Verification {
-  /** Members in which the hook is yet to succeed, with a pod or without. */
+  /** The members in which the `verify` hook has yet to succeed, whether or not they have a pod. */
   readonly pending: ReadonlySet<Member>;
   /** The pending members in which the hook runs now. */
   readonly due: readonly Member[];
@@ -83,7 +84,10 @@ export function planVerify(snapshot: Snapshot, { due }: Verification): Stage {
   return { step: 'verify', order: 'serial', tasks };
 }
 
-/** The status with the members that are pending, or that these stages take down for the update. */
+/**
+ * Adds `unverifiedMembers` to the status: the pending members, plus those that `stages` delete or
+ * resize for the update.
+ */
 export function withUnverified(
   status: AnySetStatus,
   snapshot: Snapshot,

@@ -1,4 +1,4 @@
-// When a volume is full enough to grow, and how large it is then (OS-408).
+// Decides when a volume is full enough to be expanded, and computes its new size (OS-408).
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
 import type { VolumeGrowth } from '../../../../core/api/ordinal/any-set.ts';

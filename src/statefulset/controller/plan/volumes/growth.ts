@@ -24,8 +24,8 @@ export interface Growth {
 const NONE: Growth = { tasks: [], waits: [], isUnderWay: false };
 
 /**
- * In an ordered set, each expansion starts when the previous one is done or waits for its pod. An
- * unhealthy member's volume is expanded immediately, because it may be full.
+ * In an ordered set, an expansion starts when the previous one is done or only needs its pod to
+ * restart. An unhealthy member's volume is expanded immediately, because it may be full.
  */
 export function planGrowth(
   snapshot: Snapshot,

@@ -21,8 +21,8 @@ export function isGrowthHeld({ status }: PersistentVolumeClaim): boolean {
 }
 
 /**
- * The time from which the PVC counts as needing a restart. Undefined if its pod was recreated
- * since.
+ * The time from which the PVC's expansion counts as needing a pod restart. Undefined if the pod was
+ * recreated after the PVC got the condition FileSystemResizePending.
  */
 function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): number | undefined {
   const held = findCondition(claim.status?.conditions, 'FileSystemResizePending');

@@ -120,7 +120,10 @@ function enlargedClaims({ set, claim }: Snapshot, ordinal: number): PersistentVo
   return buildClaims(set, ordinal).map((wanted) => withRoomOf(wanted, claim(nameOf(wanted))));
 }
 
-/** The next step for the claims of a member that is missing, or available. */
+/**
+ * Returns the next migration step for a member's PVCs. The member must either have no pod or be
+ * available.
+ */
 export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration | undefined {
   const { set, claim } = snapshot;
   const templates = set.kind === 'OrdinalSet' ? set.spec?.volumeClaimTemplates : undefined;
@@ -176,7 +179,10 @@ export function planReservations(snapshot: Snapshot, updates: Task[]): Reservati
 
 const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, migration: one });
 
-/** OS-407: handles the copies left by a member or template that was removed during a migration. */
+/**
+ * OS-407: finishes or abandons the migration of `-next` PVCs whose member or claim template was
+ * removed in the middle of it.
+ */
 export function planLeftCopies(snapshot: Snapshot): Stage {
   const { set, claim, copies = [] } = snapshot;
   const tasks = copies.flatMap((next) => {

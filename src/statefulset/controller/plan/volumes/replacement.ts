@@ -1,6 +1,6 @@
-// A member gets empty volumes on request, or by `memberReplacement` when its volume is lost
-// (OS-413, OS-414). All its PVCs are annotated before the first is deleted, so the annotations are
-// the only state.
+// Gives a member new, empty volumes, either on request or, with `memberReplacement`, when its
+// volume is lost (OS-413, OS-414). All of the member's PVCs are annotated before the first is
+// deleted, so the annotations alone record the progress.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
@@ -20,7 +20,10 @@ const POLL_MS = 10_000;
 export const isToBeReplaced = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[REPLACE] === 'true';
 
-/** On a PVC that the set has annotated, because the user annotated another one of the member. */
+/**
+ * Marks a PVC that the controller annotated for replacement because the user annotated another PVC
+ * of the same member.
+ */
 const REPLACED_WITH = 'apps.ordinal.dev/replaced-with';
 
 const follows = ({ metadata }: PersistentVolumeClaim) =>

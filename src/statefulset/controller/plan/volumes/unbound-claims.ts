@@ -13,7 +13,10 @@ import { BUILT_FROM, ownTemplateMark, sourcesOf } from './claim-marks.ts';
 const wasNeverBound = (claim: PersistentVolumeClaim) =>
   claim.status?.phase === 'Pending' && !claim.spec?.volumeName && !isTerminating(claim);
 
-/** True for an unbound PVC without our mark that the template could have produced. */
+/**
+ * For a PVC without our template annotation: true if it was never bound and could have been created
+ * from the template.
+ */
 export function looksBuiltFrom(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
   const className = wanted.spec?.storageClassName ?? classOf(found);
   const isSame = classOf(found) === className && semanticEqual(sourcesOf(found), sourcesOf(wanted));
@@ -31,7 +34,7 @@ function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim)
   return hasNoClass && source === undefined && !found.spec?.selector && classOf(wanted) !== '';
 }
 
-/** What replaces the outdated PVCs of a member; empty when there are none. */
+/** Returns the actions that replace a member's outdated, unbound PVCs. Empty if there are none. */
 export function replaceUnbound({ set, claim }: Snapshot, { pod, ordinal }: Member): Action[] {
   if (set.kind !== 'OrdinalSet' || (pod && !isPending(pod))) return [];
   const outdated = buildClaims(set, ordinal).flatMap((wanted) => {

@@ -1,6 +1,6 @@
-// A gate is a condition that blocks an action. Each has its rule, the field that opens it and the
-// value that this field must have. `absent` means: the field, or the object that it identifies, is
-// gone.
+// A gate is a condition that blocks an action. Each gate lists its rule number, the field that
+// opens it, and the value that this field must have. The value `absent` means that the field, or
+// the object that it identifies, must be gone.
 
 /** A gate: data for `plan` and `explain`. */
 export interface Gate {

@@ -21,7 +21,10 @@ export const podObject = (name: string) => `Pod/${name}`;
 export const claimObject = (name: string) => `PersistentVolumeClaim/${name}`;
 export const setObject = ({ set }: Snapshot) => `${set.kind}/${nameOf(set)}`;
 
-/** The gate's field of `object`, with the value that opens it; `wanted` makes it more exact. */
+/**
+ * Returns the field of `object` that the gate waits for, and the value that opens the gate.
+ * `wanted` replaces the gate's default value with a more specific one.
+ */
 export function targetOf(gate: GateName, object: string, wanted?: string): WaitTarget {
   const { field, wanted: usual } = GATES[gate];
   return { object, field, wanted: wanted ?? usual };
@@ -32,7 +35,10 @@ export function ownWait(gate: GateName, object: string, sinceMs?: number): Wait 
   return { object, gate, waitsFor: targetOf(gate, object), sinceMs };
 }
 
-/** What a pod's own state waits for, the first of SS-306, SS-310 … SS-312 that applies. */
+/**
+ * Returns the wait caused by the pod's own state, according to the first of SS-306 and SS-310 …
+ * SS-312 that applies.
+ */
 export function podWait({ set, nowMs }: Snapshot, pod: Pod): Wait | undefined {
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const settled =
@@ -137,7 +143,9 @@ function areTogether({ without }: Row, index: number, next: number): boolean {
   return between === next;
 }
 
-/** Claims of a pod that have no volume yet: for information only. */
+/**
+ * Returns a wait for each of a pod's unbound PVCs. These waits are informational and block nothing.
+ */
 export function unboundWaits(claims: readonly PersistentVolumeClaim[]): Wait[] {
   const unbound = claims.filter(({ status }) => status?.phase !== 'Bound');
   return unbound.map(({ metadata }) => {
