@@ -1,4 +1,5 @@
-// The core of the API server: from a request to the handler of its verb and (sub)resource.
+// The core of the API server, which routes each request to the handler of its verb and
+// (sub)resource.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import { isCustom } from '../../core/api/resource-definition.ts';
 import { formConversion } from '../../core/api/other-forms.ts';
@@ -89,7 +90,7 @@ export interface ApiHandlerOptions {
   readonly clusterIpRange?: string;
   readonly featureGates?: RuleContext['featureGates'];
   readonly emulatedVersion?: RuleContext['emulatedVersion'];
-  /** Without one, `serviceaccounts/token` answers 503. */
+  /** Issues service account tokens. If absent, `serviceaccounts/token` answers 503. */
   readonly tokenIssuer?: TokenIssuer;
   /** Default: an authorizer that uses the RBAC objects in the store. */
   readonly authorizer?: Authorizer;
@@ -309,7 +310,7 @@ function requireName({ name }: RequestInfo): void {
   if (why !== undefined) throw badRequest(`Name parameter invalid: ${goQuote(name)}: ${why}`);
 }
 
-/** The error of a custom resource for an unsupported verb. */
+/** The error for a verb that a custom resource does not support. */
 function notSupported({ group, resource }: ResourceDefinition, verb: Verb): StatusError {
   const message = `${verb} is not supported on resources of kind "${resource}.${group}"`;
   return statusError('MethodNotAllowed', message, { details: { group, kind: resource } });

@@ -39,7 +39,7 @@ export interface ApiRequest {
   readonly user: UserInfo;
   /** Bytes off the wire, or an already decoded JSON value from an in-process caller. */
   readonly body: Buffer | object | undefined;
-  /** Media type without parameters, lower case; the empty string: JSON (API-102). */
+  /** The media type in lower case, without parameters. An empty string means JSON (API-102). */
   readonly contentType: string;
   readonly userAgent: string;
   /** A signal that is aborted when the caller has gone. */
@@ -121,7 +121,10 @@ export interface StreamResponse {
   readonly stream: Readable;
 }
 
-/** exec and attach: the edge speaks the channel protocol with the client, then calls `connect`. */
+/**
+ * The response to exec and attach. The server's edge speaks the channel protocol with the client,
+ * and then calls `connect`.
+ */
 export interface ProcessResponse {
   readonly kind: 'process';
   readonly request: Omit<ExecRequest, 'command'> & { stdout: boolean; stderr: boolean };

@@ -1,9 +1,12 @@
-// How the API server reaches kubelets, and what is outside of the cluster. The composition root
-// injects both dialers.
+// The dialers with which the API server connects to kubelets and to hosts outside the cluster. The
+// composition root injects both.
 import type { Duplex } from 'node:stream';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 
-/** The connection to a kubelet; throws StatusError 503/500 when the node has none. */
+/**
+ * Returns the connection to a node's kubelet. Throws StatusError 503 or 500 if the node has no
+ * connection.
+ */
 export type NodeDialer = (nodeName: string) => NodeConnection;
 
 /**

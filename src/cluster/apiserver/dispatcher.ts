@@ -41,7 +41,7 @@ export interface DispatcherOptions extends SystemPathsOptions {
 }
 
 /**
- * Something that continues after the response headers: a watch, a log. `stop` ends it gracefully.
+ * A response that continues after its headers, such as a watch or a log. `stop` ends it gracefully.
  */
 export interface LongRunning {
   stop(): void;
@@ -55,7 +55,10 @@ export interface Dispatcher {
    * StatusError.
    */
   ask(exchange: Exchange): Promise<ApiResponse>;
-  /** True if this server itself switches to another protocol. Never throws. */
+  /**
+   * True if this server handles the request's protocol upgrade itself, instead of proxying the
+   * request to an extension server. Never throws.
+   */
   isUpgrade(exchange: Exchange): boolean;
   /** Sends whatever was thrown as a Status. */
   fail(exchange: Exchange, error: unknown): Promise<void>;
@@ -317,7 +320,8 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
           exchange.reply.destroy();
         });
       }
-      // Drain an unread body, which would keep its HTTP/2 stream and flow control window.
+      // Drain an unread body, which would otherwise keep its HTTP/2 stream open and hold on to flow
+      // control credit.
       exchange.body.resume();
       const seconds = (steadyMs(clock) - startMs) / 1000;
       metrics.observe(labelsOf(info, known), { code: exchange.reply.statusCode, seconds });

@@ -23,7 +23,7 @@ export type EdgeOptions = Pick<
   | 'aggregation'
 > & {
   readonly tls: Tls;
-  /** For the connections that are passed to `accept`; default: `tls`. */
+  /** The TLS settings for connections that are passed to `accept`. Default: `tls`. */
   readonly externalTls?: Tls | undefined;
   /** Default: all built-in ones. */
   readonly resources?: readonly ResourceDefinition[];
@@ -35,7 +35,7 @@ export type EdgeOptions = Pick<
 
 export interface Edges {
   readonly own: HttpsEdge;
-  /** For the connections that the caller has accepted. */
+  /** The edge that serves the connections that the caller has accepted. */
   readonly external: HttpsEdge;
 }
 

@@ -52,10 +52,14 @@ const SESSION_MEMORY_MB = 256;
 const STOP_MS_MAX = 2_000;
 /** How long the first request line and its headers may take, in milliseconds, as upstream. */
 const HEADERS_MS_MAX = 32_000;
-/** Request line and headers, in bytes, as upstream: selectors can be long. */
+/**
+ * The size limit of the request line and headers, in bytes. It is as large as upstream's, because
+ * selectors can be long.
+ */
 const HEADERS_BYTES_MAX = 1024 * 1024;
 /**
- * Each header counts as at least 32 bytes, so only the size limit applies. Node's default is 128.
+ * The maximum number of headers, which Node.js limits to 128 by default. Each header counts as at
+ * least 32 bytes, so with this value only the size limit applies.
  */
 const HEADERS_MAX = HEADERS_BYTES_MAX / 32;
 /** Idle HTTP/1.1 connections are kept longer than clients keep theirs (90 s). */
@@ -85,7 +89,7 @@ function createHttpServer(tls: Tls, clock: Clock): Http2SecureServer {
   return server;
 }
 
-/** Resolves when nothing of `replies` is open any more. */
+/** Resolves when all `replies` have closed. */
 async function emptied(replies: ReadonlySet<Reply>): Promise<void> {
   const closed = Array.from(
     replies,
@@ -95,8 +99,8 @@ async function emptied(replies: ReadonlySet<Reply>): Promise<void> {
 }
 
 /**
- * Closes connections that do not send their headers in time. Node.js does this only if `http`
- * itself listens.
+ * Closes connections that do not send their headers in time. Node.js enforces this timeout only if
+ * the `http` server listens on a socket itself.
  */
 function limitHeaderTime(http: Http2SecureServer, clock: Clock): void {
   const timers = new WeakMap<object, { cancel(): void }>();
@@ -111,7 +115,7 @@ function limitHeaderTime(http: Http2SecureServer, clock: Clock): void {
   http.on('upgrade', arrived);
 }
 
-/** What is open and has to be ended when the server stops. */
+/** The open connections and responses, which have to be ended when the server stops. */
 interface Open {
   /** All connections, including those that are still in the TLS handshake. */
   readonly connections: Set<Socket>;

@@ -1,5 +1,5 @@
-// What a request path means: verb, group, version, resource, namespace, name and subresource.
-// Only paths of resources; discovery, health and the like belong to the edge.
+// Parses a request path into verb, group, version, resource, namespace, name and subresource. Only
+// resource paths are handled here. The server's edge serves discovery, health and similar paths.
 import { withoutSlashes } from '../../core/api/meta/names.ts';
 import { badRequest, statusError } from '../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../core/api/meta/status-error.ts';

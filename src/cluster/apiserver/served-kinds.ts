@@ -1,5 +1,5 @@
-// The table of served kinds: their rules, table columns, and write and delete hooks. Paths and
-// names are in api/, so that clients and controllers need not load the rest.
+// The table of served kinds: their rules, table columns, and write and delete hooks. The paths and
+// names of the kinds are in api/, so that clients and controllers need not load this table.
 import {
   mutatingPolicyBindingRules,
   mutatingPolicyRules,
@@ -107,7 +107,10 @@ export interface ServedKind extends KindBehaviour {
 
 type Particulars<T extends KubernetesObject> = KindBehaviour & { readonly table?: KindTable<T> };
 
-/** Pairs a resource with the table of its own kind. */
+/**
+ * Builds the entry of one kind. The type parameter ensures that the table columns are those of the
+ * resource's own kind.
+ */
 function kind<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   rules: KindRules,

@@ -18,14 +18,14 @@ import type { MoreAuthorities } from './identity/trust.ts';
 export interface ServiceNetwork {
   readonly store: Store;
   readonly dialNode: NodeDialer;
-  /** Default: everything outside is connected to directly. */
+  /** Connects to hosts outside the cluster. Default: a direct connection. */
   readonly dialOutside?: OutsideDialer | undefined;
   /** Additional trusted CAs. Default: none. */
   readonly moreAuthorities?: MoreAuthorities | undefined;
 }
 
 export interface ServiceEndpoint {
-  /** Connects to this host and port, unless there is a `dial`. */
+  /** The host and port to connect to, unless `dial` is set. */
   readonly host: string;
   readonly port: number;
   /** Opens a byte stream through a node, or through the host. */

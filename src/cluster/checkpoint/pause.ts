@@ -1,5 +1,5 @@
-// Stops processes for a moment. A shell sends the signals and continues the processes when its
-// input ends, so they resume even if this command is killed.
+// Pauses processes for a moment. A helper shell sends the signals, and resumes the processes when
+// its stdin closes, so they resume even if this command is killed.
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { partsOf } from '../host/directory/copied-process-records.ts';

@@ -1,5 +1,5 @@
-// Turns the copy of a running cluster's store into that of an independent cluster that has yet to
-// start. Opening it also proves that the copy is whole.
+// Turns a copy of a running cluster's store into the store of an independent cluster that has not
+// started yet. Opening the copy also verifies that it is intact.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { LINK_LABEL, LINK_NAMESPACE } from '../../core/api/multicluster/link-secret.ts';

@@ -1,5 +1,5 @@
-// The directory where a checkpoint is assembled or unpacked. One command holds it at a time, and
-// the next cleans up after a killed one.
+// The directory where a checkpoint is assembled or unpacked. Only one command uses it at a time. If
+// that command is killed, the next command removes what it left behind.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../core/base/errors.ts';

@@ -85,7 +85,10 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   readonly attachDisk?: DiskAttacher;
   /** Runs the hooks of OrdinalSets. Without it, hooks are unavailable. */
   readonly runInPod?: RunInPod;
-  /** Without it, volume usage is measured by asking the members of each set. */
+  /**
+   * Measures volume usage. If absent, the OrdinalSet controller asks the members of each set
+   * instead.
+   */
   readonly measureVolumes?: MeasureVolumes;
   /** The fencing sidecar. Without it, fencing is unavailable. */
   readonly guard?: GuardProgram | undefined;

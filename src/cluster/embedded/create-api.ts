@@ -59,8 +59,8 @@ export interface ApiOptions extends MachineSettings {
 const TOKEN_ISSUER = 'https://kubernetes.default.svc';
 
 /**
- * An unscheduled pod is marked as deleted and then removed. With etcd some milliseconds pass in
- * between, and envtest suites rely on their controller seeing the pod in that state.
+ * The delay between marking an unscheduled pod as deleted and removing it. With etcd this takes
+ * some milliseconds, and envtest suites rely on their controller seeing the pod as terminating.
  */
 const ENVTEST_REMOVAL_DELAY_MS = 10;
 

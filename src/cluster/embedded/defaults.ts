@@ -44,8 +44,8 @@ import { dnsObjects } from './network.ts';
 const DEFINITION = 'apps.ordinal.dev/definition';
 
 /**
- * Owns only our annotation, so that applying the upstream project's CRDs server-side causes no
- * field conflict.
+ * The managedFields of a bundled CRD. Ordinal owns only its own annotation, so that a server-side
+ * apply of the upstream project's CRDs causes no field conflict.
  */
 const ANNOTATION_OWNERSHIP = [
   {
@@ -109,7 +109,10 @@ export async function createDefaultObjects(options: DefaultObjects): Promise<voi
   ]);
 }
 
-/** The administrator of a namespace needs snapshots for a backup, and ServiceExports for a move. */
+/**
+ * The third-party kinds that namespace administrators may use by default. They need snapshots for a
+ * backup, and ServiceExports for a move.
+ */
 const TENANT_KINDS = ['VolumeSnapshot', 'VolumeGroupSnapshot', 'ServiceExport'];
 
 const isForTenants = ({ spec }: CustomResourceDefinition) =>
@@ -223,7 +226,7 @@ function metricsReader(): ClusterRole {
   };
 }
 
-/** What the default class is called elsewhere (kind, minikube, Docker Desktop, k3s). */
+/** The names of the default StorageClass in kind, minikube, Docker Desktop and k3s. */
 const OTHER_CLASSES = ['standard', 'hostpath', 'local-path'];
 
 function storageClass(name: string, annotations: Record<string, string>): StorageClass {

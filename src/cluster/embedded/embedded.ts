@@ -166,7 +166,8 @@ interface StartState {
 
 function checksOf(state: StartState, store: Store): HealthChecks {
   return {
-    // Checks the store, under upstream's name for this check. A stopped store throws.
+    // The store's health check, which is named `etcd` as upstream. It throws if the store has
+    // stopped.
     etcd() {
       store.watch('', store.revision, { events: () => {}, end: () => {} }).stop();
     },

@@ -1,5 +1,6 @@
 // Serves Ingresses and Gateways in clusters that run pods. Part of the composition root. The code
-// is loaded with the first such object, or at startup if their ports were specified.
+// is loaded when the first Ingress or Gateway is created, or at startup if the user specified their
+// ports.
 import { gatewayClasses, gateways } from '../../core/api/gateway/gateway-resources.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { OWN_CLASS } from '../../core/api/networking/own-classes.ts';

@@ -117,7 +117,10 @@ export class Machine implements Runnable {
     this.#cable = createCable(options.transport, options.clock);
   }
 
-  /** Restores the previous state: injected faults stay until they are healed. */
+  /**
+   * Starts the node with the faults that it had before. Injected faults persist until they are
+   * healed.
+   */
   start(): Promise<void> {
     return (this.#started = this.#start());
   }
@@ -170,8 +173,8 @@ export class Machine implements Runnable {
   }
 
   /**
-   * Takes a cloud disk away from the pods that still have it, because the node was unreachable when
-   * it was detached. Their containers are killed, and cannot start again without the disk.
+   * Revokes a cloud disk from pods that still use it because their node was unreachable when the
+   * disk was detached. Their containers are killed, and cannot start again without the disk.
    */
   async revokeDisk(volume: PersistentVolume): Promise<void> {
     const { node, disks } = this.#options;

@@ -32,7 +32,10 @@ export interface ClusterNetworkOptions {
     readonly podAddress: string;
     /** The address at which pods reach the host. By default they share its network. */
     readonly hostAddress?: string;
-    /** Answers the pods' queries while the server is down. It is started with the first pod. */
+    /**
+     * Answers the pods' DNS queries while the server is down. This follower starts when the first
+     * pod does.
+     */
     readonly follower?: ZoneFollower & { want(): void };
     /** Resolver settings for pods that use the host's DNS. Defaults to the host's resolv.conf. */
     readonly machine?: () => DnsSettings;

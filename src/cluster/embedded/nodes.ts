@@ -26,8 +26,9 @@ const OUR_VERSION = /\+ordinal$/;
 /** Keeps new pods off an absent node. */
 const UNREACHABLE: Taint = { key: TAINT.unreachable, effect: 'NoSchedule' };
 /**
- * Declares that nothing runs on the node, so deleted pods are removed immediately. The usual
- * effect, NoExecute, would delete all of its pods, although the node may come back.
+ * The taint that declares that nothing runs on the node, so that deleted pods are removed
+ * immediately. Its usual effect, NoExecute, would delete all pods of the node, although the node
+ * may come back.
  */
 const OUT_OF_SERVICE: Taint = { key: TAINT.outOfService, effect: 'NoSchedule' };
 

@@ -1,5 +1,6 @@
-// Operators in the server's process. Their kinds are served from the start; each is loaded with the
-// first object of its kind, and is a client like any other. Part of the composition root.
+// Runs operators in the server's process. Their kinds are served from the start. An operator is
+// loaded when the first object of its kind appears, and uses the API like any other client. Part of
+// the composition root.
 import { defineResource } from '../../core/api/define-resource.ts';
 import type { CustomResourceDefinition } from '../../core/api/generated/types.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';

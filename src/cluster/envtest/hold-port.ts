@@ -1,5 +1,6 @@
-// Listens before the API server is ready, and keeps the connections until it is. envtest waits for
-// the answer to a health check that has connected, but sleeps 100 ms after one that was refused.
+// Listens before the API server is ready, and holds the connections until it is. This speeds up the
+// start: envtest waits for the answer to a health check that has connected, but sleeps 100 ms after
+// a refused connection.
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { listen } from './listen.ts';
 

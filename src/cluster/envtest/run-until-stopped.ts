@@ -1,4 +1,5 @@
-// The life of the programs `etcd` and `kube-apiserver`, from their start to their exit code.
+// Runs the programs `etcd` and `kube-apiserver`: starts them, stops them on request, and sets their
+// exit code.
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { tolerateUnreadOutput } from '../host/unread-output.ts';
 

@@ -1,4 +1,4 @@
-// From the flags of kube-apiserver to the settings of Ordinal's API server.
+// Converts the flags of kube-apiserver to the settings of Ordinal's API server.
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../core/api/emulated-version.ts';

@@ -23,7 +23,8 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
       action: 'run the tests in WSL',
     });
   }
-  // envtest hides the output of the programs, so mistakes are reported here.
+  // Validate the environment variables here, because envtest hides the output of the programs that
+  // read them later.
   const variables = readVariables(process.env);
   if (variables.controllers !== '') {
     const { selectControllers } = await import('../embedded/controller-names.ts');

@@ -9,8 +9,8 @@ export interface BreakageBackend {
   /** Sends SIGKILL to all running containers of the pod, and resolves when they have ended. */
   killPod(pod: Pod): Promise<void>;
   /**
-   * Freezes the containers that started by `sinceMs`, or thaws all if that is undefined. Restarted
-   * containers are not frozen. Returns whether any is frozen.
+   * Freezes the containers that started by `sinceMs`, or thaws all containers if `sinceMs` is
+   * undefined. Restarted containers are not frozen. Returns whether any container is frozen.
    */
   freezePod(pod: Pod, sinceMs: number | undefined): Promise<boolean>;
   fillVolume(volume: PersistentVolume, isFull: boolean): Promise<void>;

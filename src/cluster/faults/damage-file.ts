@@ -1,5 +1,5 @@
-// Damages one file on a volume of the embedded cluster. A short-lived pod does it, so a path or a
-// link cannot lead to a file of the machine.
+// Damages one file on a volume of the embedded cluster. The damage is done from a short-lived pod,
+// so that neither a path nor a symlink can lead to a file of the host.
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';

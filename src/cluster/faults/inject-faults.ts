@@ -147,7 +147,10 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
   );
 }
 
-/** Waits until the server has handled the request. Undefined means that there is no fault. */
+/**
+ * Waits until the server has injected or healed the fault, and returns the fault's state. Undefined
+ * means that there is no fault.
+ */
 async function settled(
   client: Client,
   target: Target,

@@ -47,7 +47,8 @@ export async function podsOfClaims(client: Client, namespace: string, claims: re
 }
 
 /**
- * Deletes the PVCs with their data, and the pods that use them. Their controller starts new pods.
+ * Deletes the PVCs with their data, and the pods that use them. The pods' controller then creates
+ * new pods.
  */
 export async function replaceVolumes(
   client: Client,

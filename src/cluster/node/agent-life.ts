@@ -24,7 +24,7 @@ export interface AgentParts {
   readonly statuses: { stop(): Promise<void> };
   readonly garbage: Runnable | undefined;
   readonly guard: Runnable;
-  /** Undefined where pods have no mounts of their own. */
+  /** The CSI component. Undefined if the runtime gives pods no mounts of their own. */
   readonly csi: Runnable | undefined;
   readonly logs: Runnable | undefined;
   /** Overrides the capacity of the machine. */

@@ -147,7 +147,10 @@ export function createNodeConnection(options: ConnectionOptions): NodeConnection
   };
 }
 
-/** API-734: what can't be executed is reported at the end of the connection, as by a kubelet. */
+/**
+ * API-734: a stand-in process for a command that cannot be executed. As with a kubelet, the error
+ * is reported when the connection ends.
+ */
 function failedProcess(cause: unknown, stdin: boolean): RemoteProcess {
   const what = 'error executing command in container: failed to exec in container';
   const exitCode = Promise.reject(internalError(`${what}: ${errorMessage(cause)}`));

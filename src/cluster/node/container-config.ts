@@ -1,4 +1,4 @@
-// From a pod's container to what the runtime is given: arguments, environment, mounts, user,
+// Builds the runtime's configuration of a pod's container: arguments, environment, mounts, user and
 // limits.
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -34,7 +34,7 @@ export interface ContainerConfigInput {
   readonly logPath: string;
   /** Host path of the termination message file. */
   readonly terminationMessageFile: string;
-  /** The ID of the container whose PID namespace it joins. */
+  /** The ID of the container whose PID namespace this container joins. */
   readonly targetId: string | undefined;
   readonly oomScoreAdj: number;
   /** Undefined if the container uses the host's file system. */
@@ -50,7 +50,10 @@ function variableOf({ environment, hostname }: ContainerConfigInput, name: strin
   return environment.get(name) ?? (name === 'HOSTNAME' ? hostname : undefined);
 }
 
-/** The command line, with the image's as default. `command` also discards the image's arguments. */
+/**
+ * The container's command line. The image's entrypoint and arguments are the defaults, and a
+ * `command` in the spec overrides both.
+ */
 function argumentVector(input: ContainerConfigInput): string[] {
   const { container, image } = input;
   const { name, command = [], args = [] } = container;

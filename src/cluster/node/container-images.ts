@@ -17,25 +17,36 @@ import type { ImageState } from './plan/pod-snapshot.ts';
 import type { PodEvents } from './pod-events.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
 
-/** What a container starts from; without an image, the machine's own files. */
+/**
+ * The root file system of a container: an image or, if `image` is undefined, the host's own files.
+ */
 export interface ContainerRoot {
   readonly image: NodeImage | undefined;
   /** Why host programs are used instead of an image. Undefined if the user asked for them. */
   readonly because?: string | undefined;
-  /** True if host programs replace an image that may still become available. */
+  /**
+   * True if the container runs host programs because its image is missing, although the image may
+   * still become available.
+   */
   readonly isImageMissing?: boolean;
 }
 
 export interface ContainerImages {
   state(pod: Pod, container: Container): ImageState;
-  /** Fetches its image. Throws ContainerStartError if it can't start without. */
+  /**
+   * Pulls the container's image. Throws ContainerStartError if the pull fails and the container
+   * cannot start without the image.
+   */
   pull(pod: Pod, container: Container): Promise<void>;
   /**
    * Chooses the root file system for a container that is about to start. Throws
    * ContainerStartError.
    */
   root(pod: Pod, container: Container): ContainerRoot;
-  /** The fallback root if the image lacks the program; undefined if there is none. */
+  /**
+   * The root file system to fall back to if the image lacks the container's program. Undefined if
+   * there is no fallback.
+   */
   rootWithout(container: Container): ContainerRoot | undefined;
   /**
    * Disables the fallback to host programs after the host turned out to lack the command. Returns
@@ -44,7 +55,10 @@ export interface ContainerImages {
   giveUpMachine(pod: Pod, container: Container): ContainerStartError;
   /** Returns the layer directories of an image volume. Throws if the image is unavailable. */
   volume(pod: Pod, source: ImageVolumeSource): Promise<readonly string[]>;
-  /** The container has started, so its state is reset for the next start. */
+  /**
+   * Call this when the container has started. It resets the container's pull state for the next
+   * start.
+   */
   started(pod: Pod, container: Container, root: ContainerRoot): void;
   forget(pod: Pod): void;
 }

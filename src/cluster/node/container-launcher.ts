@@ -63,7 +63,7 @@ export interface LaunchRequest {
 }
 
 export interface ContainerLauncher {
-  /** Throws ContainerStartError; the event about it has been recorded then. */
+  /** Starts the container. On failure, records an event and throws ContainerStartError. */
   launch(request: LaunchRequest): Promise<ContainerStatus>;
 }
 
@@ -275,7 +275,7 @@ async function fetchAll<T>(
   );
 }
 
-/** Text of a file of an `emptyDir`, by `VOLUME/PATH`. */
+/** Reads a file in an `emptyDir` volume. `name` has the form `VOLUME/PATH`. */
 async function fileOf(volumes: MountedVolumes, name: string): Promise<string | undefined> {
   const [volume = '', ...path] = name.split('/');
   const { hostPath } = volumes.get(volume) ?? {};

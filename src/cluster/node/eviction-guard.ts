@@ -31,7 +31,7 @@ export interface EvictionGuardOptions extends StorageUseOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly room: RoomReader;
-  /** Removes images that nobody uses; absent: there are none. */
+  /** Removes unused images. Absent if the node has no images. */
   readonly removeImages?: (() => Promise<unknown>) | undefined;
   /** The running pods. */
   pods(): readonly GuardedPod[];
@@ -41,7 +41,10 @@ export interface EvictionGuardOptions extends StorageUseOptions {
 const POLL_MS = 10_000;
 /** The pause after an eviction, in which that pod's resources are freed. */
 const RELIEF_MS = 30_000;
-/** The pause if no pod could be evicted, because other programs may fill the machine for days. */
+/**
+ * The pause after an attempt in which no pod could be evicted. It is long, because other programs
+ * may keep the host's memory or disk full for days.
+ */
 const IN_VAIN_MS = 60_000;
 
 export class EvictionGuard implements Runnable {

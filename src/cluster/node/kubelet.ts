@@ -78,7 +78,10 @@ export interface NodeAgentOptions extends KubeletSettings {
   readonly port?: (() => Promise<number | undefined>) | undefined;
   /** The source address for connections to pods; undefined means any. */
   readonly agentAddress?: (() => string | undefined) | undefined;
-  /** Called with a pod's address before each start of a container, which waits for its policies. */
+  /**
+   * Called with the pod's address before each container start. The container waits until the pod's
+   * NetworkPolicies are enforced.
+   */
   readonly guardPod?: PodWorkerOptions['guardPod'];
   /** The heartbeat interval, if it should be shorter than 10 s. */
   readonly heartbeatMs?: number;

@@ -16,8 +16,8 @@ export interface HookTarget {
 }
 
 /**
- * Throws Error with a text for the event if the hook fails. As upstream, that omits the command and
- * its output, which may contain secrets.
+ * Runs the hook. If it fails, throws Error with the message for the event. As upstream, the message
+ * omits the command and its output, which may contain secrets.
  */
 export async function runLifecycleHook(
   tools: ProbeTools,

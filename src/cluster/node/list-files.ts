@@ -1,5 +1,5 @@
-// Lists the regular files below a directory to which a container writes. It never follows a link,
-// not even one that the container puts in the place of a directory meanwhile.
+// Lists the regular files below a directory to which a container writes. Symlinks are never
+// followed, even if the container replaces a directory with a symlink during the listing.
 import { closeSync, constants, lstatSync, opendirSync, openSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -22,7 +22,7 @@ const ENTRIES_PER_TURN = 500;
 
 type ListedFile = Omit<WrittenFile, 'storage' | 'volume'>;
 
-/** Gets a path on the machine, and may return more facts about the file. */
+/** Is called with a file's path on the host, and may return more facts about the file. */
 export type Inspector = (
   file: string,
   size: number,
@@ -79,7 +79,10 @@ export async function listFiles(
   return listing;
 }
 
-/** The container has removed or replaced the file since its directory was read. */
+/**
+ * The error codes that mean that the container has removed or replaced a file since its directory
+ * was read.
+ */
 const REPLACED = ['ENOENT', 'ENOTDIR', 'ELOOP'];
 
 const factsOf = (path: string, { size, mode, mtimeMs, birthtimeMs }: Stats): ListedFile => ({

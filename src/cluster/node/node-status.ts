@@ -195,7 +195,7 @@ export class NodeStatusKeeper implements Runnable {
     await this.#register();
   }
 
-  /** Makes the object and its labels if needed and writes the status. */
+  /** Creates the Node object or updates its labels if needed, and writes its status. */
   async #register(): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {

@@ -55,7 +55,10 @@ export interface PodRunnerOptions {
 }
 
 const VOLUME_RETRY = { initialMs: 250, maxMs: 10_000 };
-/** How many tries, about 15 seconds, a waiting volume gets before it is reported. */
+/**
+ * The number of mount attempts (about 15 seconds) before a volume that is only waiting is reported
+ * in an event.
+ */
 const PATIENT_TRIES = 6;
 /**
  * The retry delays while a cloud disk is being attached. They are short, because no event wakes the
@@ -173,7 +176,10 @@ export class PodRunner {
     }
   }
 
-  /** Reports a volume error, but not at first if the volume is only waiting. */
+  /**
+   * Records an event for a volume error. If the volume is only waiting, the first attempts are not
+   * reported.
+   */
   #tellVolumeFailure(pod: Pod, reason: string, error: VolumeError): void {
     const { message, isWaiting, isAttaching } = error;
     const tries = this.#failures.get('volumes') ?? 0;
@@ -199,7 +205,10 @@ export class PodRunner {
       .finally(poke);
   }
 
-  /** Reported as a failure first, then as a back-off, as a kubelet does. */
+  /**
+   * Records a failed image pull. As with a kubelet, the status shows the failure first, and then
+   * ImagePullBackOff.
+   */
   #notePullFailure({ name, image = '' }: Container, { reason, message }: ContainerStartError) {
     const nowMs = steadyMs(this.#options.clock);
     const retryAtMs = nowMs + this.#retryDelay(name, RESTART_BACKOFF);

@@ -53,7 +53,7 @@ export type PodResult =
     }
   | { readonly type: 'volumes-failed'; readonly pod: Pod; readonly nextMs: number }
   | { readonly type: 'volumes-released' }
-  /** Containers that have ended are gone from the runtime. */
+  /** The pod's exited containers were removed from the runtime. */
   | { readonly type: 'containers-removed'; readonly podUid: string };
 
 /** The state of a pod's volumes between syncs. */
@@ -103,7 +103,7 @@ export class PodState {
     return this.#options.runtime.listContainers(podUid);
   }
 
-  /** By the name of the volume; undefined until all have been mounted once. */
+  /** The pod's mounted volumes, by name. Undefined until all of them have been mounted once. */
   mounted({ spec }: Pod): MountedVolumes | undefined {
     return (spec?.volumes ?? []).length === 0 ? new Map() : this.#volumes.mounted;
   }
@@ -174,7 +174,7 @@ export class PodState {
     }
   }
 
-  /** Reads the messages of containers that have ended since the last time. */
+  /** Reads the termination messages of the containers that have exited since the last call. */
   async readMessages(pod: Pod): Promise<void> {
     const podUid = uidOf(pod);
     for (const { id, name, attempt, state, logPath, exitCode } of this.containers(podUid)) {

@@ -32,13 +32,16 @@ export interface PodWorkerOptions extends Omit<PodRunnerOptions, 'poke' | 'repor
   readonly statuses: StatusManager;
   readonly events: PodEvents;
   readonly hostIP: string;
-  /** May the pod run on this node? Asked once, before anything of it has run. */
+  /**
+   * Decides whether the pod may run on this node. Called once, before any of its containers has
+   * run.
+   */
   readonly admit: (pod: Pod) => PodVerdict | undefined;
-  /** May the pod have the resources that it asks for now, while it runs? */
+  /** Decides whether a running pod may be resized to the resources that it now requests. */
   readonly admitResize: (pod: Pod) => PodVerdict | undefined;
   /** Checks that the pod still exists in the API. Called once, before anything of it runs. */
   exists(pod: Pod): Promise<boolean>;
-  /** False while an earlier pod of the same name still ends. */
+  /** False while an earlier pod of the same name is still terminating. */
   mayStart(pod: Pod): boolean;
   /** Nothing of the pod is left on the node. */
   onGone(pod: Pod): void;

@@ -31,7 +31,10 @@ export type VolumeLister = (
   place: { readonly at: string; readonly hidden: ReadonlySet<string> },
 ) => Promise<Listing>;
 
-/** For the volumes of one pod. A mount that several containers have is listed once. */
+/**
+ * Returns a function that lists the volumes of one pod. A mount that several containers share is
+ * listed only once.
+ */
 export function storedFileLister(): VolumeLister {
   const inspect = sqliteCopier();
   const listings = new Map<string, Listing>();

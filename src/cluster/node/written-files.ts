@@ -1,4 +1,5 @@
-// The files that the running containers of a pod have written, and what kind of storage has them.
+// Lists the files that a pod's running containers have written, and the kind of storage that holds
+// each file.
 import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { uidOf } from '../../core/api/meta/object.ts';

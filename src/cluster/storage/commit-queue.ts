@@ -2,7 +2,7 @@
 // committed, form the next group. One group at a time.
 
 export interface CommitQueueOptions<Item> {
-  /** Makes the group durable; rejects when nothing of it was. */
+  /** Makes the group durable. If it rejects, no item of the group was stored. */
   commit: (group: readonly Item[]) => Promise<void>;
   /** Called with a group once it is durable. Must not throw. */
   publish: (group: readonly Item[]) => void;

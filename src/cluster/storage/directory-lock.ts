@@ -73,7 +73,10 @@ export function lockDirectory(
   }
 }
 
-/** One attempt; undefined when another process was faster and the state must be looked at again. */
+/**
+ * Tries once to take the lock. Returns undefined if another process was faster, in which case the
+ * caller must try again.
+ */
 function tryLock(
   directory: string,
   {

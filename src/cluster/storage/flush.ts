@@ -20,7 +20,10 @@ export const DURABLE_FLAGS = constants.O_RDWR | (WRITES_THROUGH ? constants.O_DS
  */
 export const flushWritten = WRITES_THROUGH ? undefined : promisify(fdatasync);
 
-/** Makes the name of a file durable, and with `withFolder` that of its new directory. */
+/**
+ * Makes a file's directory entry durable. With `withFolder`, also makes the entry of its newly
+ * created parent directory durable.
+ */
 export async function flushName(path: string, { withFolder = false } = {}): Promise<void> {
   // Windows cannot flush a folder. Flushing the file also flushes the NTFS journal, in order.
   if (process.platform === 'win32') return await flushFile(path);

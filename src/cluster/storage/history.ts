@@ -11,8 +11,8 @@ import { partitionPoint } from './key-index.ts';
  */
 export const HISTORY_LIMIT_DEFAULT = 10_000;
 /**
- * The size limit of the history. It fits 10,000 events of 2 KB objects, and keeps larger ones from
- * filling memory and disk.
+ * The size limit of the history. It fits 10,000 events with objects of 2 KB, and keeps larger
+ * objects from filling memory and disk.
  */
 const HISTORY_BYTES_MAX = 48 * 1024 * 1024;
 
@@ -26,9 +26,15 @@ function bytesOf({ entry, previous }: StoreEvent): number {
 export class History {
   #events: StoreEvent[];
   #compactedRevision: number;
-  /** Newest published revision; the newest event's, unless all events are forgotten. */
+  /**
+   * The newest published revision. It equals the revision of the newest event, unless all events
+   * have been compacted away.
+   */
   #revision: number;
-  /** Events before this index are forgotten; cut off in bulk. */
+  /**
+   * The index of the oldest event in the history. Earlier array items are compacted, and are
+   * removed later in bulk.
+   */
   #start = 0;
   #bytes: number;
 

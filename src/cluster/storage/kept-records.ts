@@ -8,7 +8,7 @@ export interface Segment {
   readonly number: number;
   /** Where the next frame begins. */
   end: number;
-  /** Number and bytes of the records in it that are needed. */
+  /** The number and the total size of the live records in this segment. */
   records: number;
   bytes: number;
 }
@@ -18,7 +18,9 @@ interface Kept extends StoreRecord {
 }
 
 export class KeptRecords {
-  /** By revision, in the order of the log: a record that is moved goes to the end. */
+  /**
+   * The live records by revision, in log order. A record that compaction rewrites moves to the end.
+   */
   readonly #kept = new Map<number, Kept>();
   /**
    * An iterator over the records, oldest first. It is kept between calls, so that no record is
@@ -91,7 +93,10 @@ export class KeptRecords {
     return found;
   }
 
-  /** Starts again with the oldest record, because what oldestOf() returned was not written. */
+  /**
+   * Restarts the iteration at the oldest record. Call it when the records that oldestOf() returned
+   * could not be written.
+   */
   rewind(): void {
     this.#next = undefined;
     this.#walk = this.#kept.entries();
@@ -113,7 +118,8 @@ export class KeptRecords {
   #add(record: StoreRecord, segment: Segment): void {
     const { type, entry } = record;
     this.#forget(entry.revision);
-    // Copy the fields, because an event would also retain its previous entry.
+    // Store only these fields, because holding the whole event would also keep its previous entry
+    // in memory.
     this.#kept.set(entry.revision, { type, entry, segment });
     this.#count(segment, recordBytes(record), 1);
   }

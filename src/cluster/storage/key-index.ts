@@ -1,5 +1,6 @@
-// Entries by key and ordered by key: a map for lookups, beside a sorted array cut into chunks, so
-// that an insert moves little and a list is a few array slices. Never sorts what it holds.
+// An index of entries: a map for lookups by key, and an array in key order for lists. The array is
+// split into chunks, so that an insert moves few items and a list is a few array slices. Entries
+// are inserted in order, so the index never needs sorting.
 
 /**
  * The most entries in one chunk, which limits how many an insert has to move. 100,000 keys make a
@@ -117,7 +118,10 @@ export class KeyIndex<Entry extends Keyed> {
     for (const chunk of this.#chunks) yield* chunk;
   }
 
-  /** The place before the first key for which `isBefore` does not hold; it must be monotonic. */
+  /**
+   * Returns the position before the first key for which `isBefore` is false. `isBefore` must be
+   * monotonic.
+   */
   #seek(isBefore: (key: string) => boolean): Position {
     const chunk = partitionPoint(this.#chunks, (entries) => isBefore(entries.at(-1)!.key));
     const entries = this.#chunks[chunk];
@@ -161,7 +165,9 @@ export class KeyIndex<Entry extends Keyed> {
   }
 }
 
-/** Index of the first item for which `isBefore` does not hold; it must be monotonic. */
+/**
+ * Returns the index of the first item for which `isBefore` is false. `isBefore` must be monotonic.
+ */
 export function partitionPoint<Item>(
   items: readonly Item[],
   isBefore: (item: Item) => boolean,

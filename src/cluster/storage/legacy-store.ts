@@ -17,7 +17,7 @@ const TYPES = ['put', 'delete'] as const;
 const RECORD_HEADER_BYTES = 15;
 const HEAD_BYTES = 30;
 const CRC_BYTES = 4;
-/** The CRC-32 of anything that is followed by its own CRC-32, in little-endian order. */
+/** The CRC-32 residue: the checksum of any data that has its own little-endian CRC-32 appended. */
 const CRC_RESIDUE = 0x2144df1c;
 
 /** Reads a format 1 file. Throws StoreCorruptError or StoreFormatError. */

@@ -1,4 +1,4 @@
-// Lists: of the newest state, or of an older one by undoing the events since.
+// Lists entries at the newest revision, or at an older revision by undoing the later events.
 import type { History } from './history.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { ListOptions, ListResult, StoredEntry, StoreEvent } from './store.ts';

@@ -1,5 +1,6 @@
-// Keeps commit groups in a log of our own: a group is one frame, and one write that is on disk when
-// it returns. See log-format.ts for the bytes, log-writer.ts for how the log stays small.
+// The store engine that writes commit groups to an append-only log. Each group becomes one frame,
+// written with a single durable write. See log-format.ts for the file format, and log-writer.ts for
+// compaction.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../../core/base/pure/assert.ts';
@@ -22,8 +23,8 @@ export interface LogEngineOptions extends LockOptions {
 }
 
 /**
- * The size of a segment. One spare is preallocated, which on a full disk is enough for hours of
- * heartbeats and for the deletions that free space.
+ * The size of a segment. One spare segment is preallocated. On a full disk, that is enough for
+ * hours of heartbeats and for the deletions that free space.
  */
 const SEGMENT_BYTES = 4 * 1024 * 1024;
 

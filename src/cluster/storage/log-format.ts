@@ -171,7 +171,10 @@ export function sequenceAt(bytes: Buffer, at: number): number {
   return at + FRAME_HEADER_BYTES > bytes.length ? 0 : bytes.readUIntBE(at + 16, 6);
 }
 
-/** The frame that begins at `at`, if a whole one does; its values are views of `bytes`. */
+/**
+ * Reads the frame that begins at `at`. Returns undefined if no complete frame is there. The frame's
+ * values are views of `bytes`, not copies.
+ */
 export function readFrame(bytes: Buffer, at: number, mark: Buffer): ReadFrame | undefined {
   if (at + FRAME_HEADER_BYTES + BODY_HEADER_BYTES > bytes.length) return undefined;
   if (mark.compare(bytes, at, at + MARK_BYTES) !== 0) return undefined;

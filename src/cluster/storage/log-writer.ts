@@ -182,7 +182,10 @@ export class LogWriter {
     void this.#reserve.prepare(needed + (isHalfFull ? 1 : 0));
   }
 
-  /** The number of spare files that are needed after this growth, in case the disk is full then. */
+  /**
+   * Returns how many spare files the log needs after this growth, so that it keeps working if the
+   * disk then fills up.
+   */
   #sparesFor(growth: Growth): number {
     const next = {
       ...growth,
@@ -293,7 +296,10 @@ export class LogWriter {
     if (flushWritten) await flushWritten(this.#descriptor);
   }
 
-  /** Removes what a failed write may have left, which could be read as a frame after a crash. */
+  /**
+   * Erases the bytes that a failed write may have left, because they could be read as a frame after
+   * a crash.
+   */
   async #undo(end: number): Promise<void> {
     const size = Math.max(this.#taken, end);
     await truncate(this.#descriptor, size);

@@ -3,9 +3,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * True when the process has a file open that lies directly in `directory`. Undefined when that
- * can't be determined: other users' processes can't be looked into, nor any where there is no
- * /proc.
+ * True if the process has a file open that lies directly in `directory`. Undefined if that cannot
+ * be determined, because the process belongs to another user or the system has no /proc.
  */
 export function hasOpenFiles(pid: number, directory: string): boolean | undefined {
   const descriptors = `/proc/${pid}/fd`;

@@ -16,8 +16,8 @@ import { StoreCorruptError } from './store-errors.ts';
 import { flushName } from './flush.ts';
 
 /**
- * Replaces the data file of format 1. Versions that know only that format would otherwise treat the
- * directory as empty, and create a new store.
+ * The text that overwrites the data file of format 1 after a migration. Without that file, releases
+ * that know only format 1 would treat the directory as empty and create a new store.
  */
 const NOTICE = 'The store is in the files log.* beside this one: format 2 of Ordinal.\n';
 

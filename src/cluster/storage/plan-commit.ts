@@ -1,4 +1,5 @@
-// Decides what one commit group changes in what is kept, automatic compaction included. Pure.
+// A pure function that decides which records a commit group adds to the store and which it drops,
+// including automatic compaction.
 import type { History } from './history.ts';
 import { forgottenRevisions } from './replay.ts';
 import type { StoreEvent } from './store.ts';

@@ -38,8 +38,8 @@ export function replay({ head, records }: StoreContents): ReplayedState {
 }
 
 /**
- * The records that must be kept for a state: those of live entries, of the events in the window,
- * and of the entries which these replaced.
+ * Returns the records that the store must keep: one for each live entry, one for each event in the
+ * history, and one for each entry that such an event replaced.
  */
 export function neededRecords(
   entries: Iterable<StoredEntry>,

@@ -1,6 +1,7 @@
-// The store that all engines share: published state in memory, writes that are pending, revisions,
-// history and watches. A write goes: decide (against pending state) → commit (engine, a group at a
-// time) → publish (memory, watches) → resolve.
+// The store logic that all engines share: the published state in memory, pending writes, revisions,
+// history and watches. A write is first checked against the pending state, then committed by the
+// engine as part of a group, then published to memory and to watches, and finally its promise
+// resolves.
 import { assert, present } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';

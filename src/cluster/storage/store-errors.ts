@@ -1,7 +1,9 @@
 // The errors of the storage module. Each has a stable code; users see message and action.
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 
-/** The disk refused a write (`ORD_STORE_WRITE`): nothing of it was written, it may be retried. */
+/**
+ * The disk refused a write (`ORD_STORE_WRITE`). Nothing was written, and the write may be retried.
+ */
 export class StoreWriteError extends OrdinalError {
   override name = 'StoreWriteError';
   constructor(cause: unknown) {

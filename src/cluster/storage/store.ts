@@ -61,8 +61,9 @@ export interface ListResult {
 
 export interface WatchSink {
   /**
-   * Called synchronously, once per commit group, events in revision order, without gap or
-   * duplicate. A sink that throws is logged and its watch ended. The array is shared: read only.
+   * Called synchronously once per commit group, with the events in revision order and without gaps
+   * or duplicates. If the sink throws, the error is logged and the watch ends. The array is shared,
+   * so do not modify it.
    */
   events(events: readonly StoreEvent[]): void;
   /** Called once if the store stops or the watch can't continue; not after `Watch.stop()`. */
@@ -90,13 +91,13 @@ export interface Store extends Runnable {
 
   get(key: string): StoredEntry | undefined;
   /**
-   * The newest state of a key, writes included that are not durable yet: what a conditional write
-   * compares with.
+   * Returns the newest state of a key, including writes that are not durable yet. Conditional
+   * writes compare against this state.
    */
   getLatest(key: string): StoredEntry | undefined;
   /**
-   * Resolves when the writes to a key that are under way are durable or have failed. A caller must
-   * wait for this before it reports the newest state of a key, because a crash could undo it.
+   * Resolves when all pending writes to a key are durable or have failed. A caller must wait for
+   * this before it reports the key's newest state, because a crash could undo a pending write.
    */
   settled(key: string): Promise<void>;
   /** Entries whose key starts with `prefix`, ordered by key (UTF-16 code units). */
@@ -105,10 +106,10 @@ export interface Store extends Runnable {
   count(prefix: string): number;
 
   /**
-   * Writes a key. Resolves with the new entry once it is durable and published.
-   * The condition is checked and `encode` called before this function returns.
-   * Rejects with RevisionMismatchError, or StoreWriteError if the disk refused (then nothing was
-   * written, neither were later writes that were pending at that moment).
+   * Writes a key, and resolves with the new entry once it is durable and published. The condition
+   * is checked and `encode` is called before this function returns. Rejects with
+   * RevisionMismatchError, or with StoreWriteError if the disk refused the write. In that case
+   * nothing was written, including any later writes that were pending at that moment.
    */
   put(key: string, encode: Encode, condition?: WriteCondition): Promise<StoredEntry>;
   /**
@@ -127,8 +128,8 @@ export interface Store extends Runnable {
   watch(prefix: string, afterRevision: number, sink: WatchSink): Watch;
 
   /**
-   * Forgets history up to `revision`; nothing to do when that is forgotten already.
-   * Rejects with RevisionFutureError, or StoreWriteError.
+   * Discards the history up to `revision`, and does nothing if it is already compacted that far.
+   * Rejects with RevisionFutureError or StoreWriteError.
    */
   compact(revision: number): Promise<void>;
   /** Verifies all invariants of memory and disk; StoreCorruptError names the first violation. */

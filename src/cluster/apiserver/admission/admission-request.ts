@@ -59,8 +59,8 @@ export function admissionRequest(
 export type AdmissionStep = (request: AdmissionRequest) => void;
 
 /**
- * The object of a request on `resource` itself (no subresource), if the request is one of these
- * operations.
+ * Returns the request, typed for `resource`, if it is one of `operations` on that resource and has
+ * no subresource. Otherwise returns undefined.
  */
 export function requestOn<T extends KubernetesObject>(
   request: AdmissionRequest,
@@ -75,7 +75,10 @@ export function requestOn<T extends KubernetesObject>(
   return isIt ? (request as AdmissionRequest<T>) : undefined;
 }
 
-/** The object of an update of a subresource, if the request is one. */
+/**
+ * Returns the request, typed for `resource`, if it updates the given subresource. Otherwise returns
+ * undefined.
+ */
 export function requestOnPart<T extends KubernetesObject>(
   request: AdmissionRequest,
   resource: string,
@@ -89,7 +92,7 @@ export function requestOnPart<T extends KubernetesObject>(
   return isIt ? (request as AdmissionRequest<T>) : undefined;
 }
 
-/** A refusal: 403 about the object of the request. */
+/** Builds a 403 error that names the request's object. */
 export function refuse({ target, object }: AdmissionRequest, why: string): StatusError {
   const { name = '', generateName = '' } = object.metadata;
   return forbidden(target.resource, name || generateName || 'Unknown', why);

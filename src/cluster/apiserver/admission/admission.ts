@@ -1,6 +1,6 @@
-// Built-in admission (API-931): steps that mutate or reject a write, each in its own file, in the
-// order of the lists below. They only read the store, so a write stays one turn of the event loop;
-// webhooks that are configured come after them.
+// Built-in admission (API-931): steps that mutate or reject a write. Each step has its own file,
+// and they run in the order of the lists below. They only read the store, so a write completes in
+// one turn of the event loop. Configured webhooks run after them.
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 import { STARTING_SERVER } from '../api-request.ts';
 import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
@@ -105,7 +105,8 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
   return withWarnings(request, () => {
     if (isOn('NodeRestriction', request)) nodeRestriction(request);
     const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
-    // The escalation check applies to the permissions that will be stored.
+    // Check for privilege escalation after all mutations, so that the check sees the permissions
+    // that will be stored.
     return whenDone(whenDone(waiting, all), () => rbacEscalation(request));
   });
 }

@@ -1,4 +1,5 @@
-// Admission for subresource bodies and connections to pods, which only webhooks and policies see.
+// Admission for subresource bodies and for connections to pods. Only webhooks and policies see
+// these requests.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { HandlerContext, ResourceRequest } from '../handlers/handler-context.ts';

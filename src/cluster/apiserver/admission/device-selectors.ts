@@ -45,7 +45,10 @@ function causeOf({ path, text }: Placed): StatusCause[] {
   return [invalidValue(path, text, fault.error)];
 }
 
-/** Immutable selectors are checked only at creation. */
+/**
+ * The CEL selectors to compile for this request. Those of ResourceClaims and their templates are
+ * immutable, so they are checked only at creation.
+ */
 function selectorsOf(request: AdmissionRequest): Placed[] {
   const spec = fieldPath('spec');
   const deviceClass = requestOn<DeviceClass>(request, 'deviceclasses', 'create', 'update');

@@ -36,8 +36,8 @@ export interface Matched {
 }
 
 /**
- * A matched request with its objects converted to that version, as a webhook or an expression
- * receives them.
+ * A matched request with its objects converted to the API version that matched, as a webhook or a
+ * CEL expression receives them.
  */
 export interface Converted extends Matched {
   /** Undefined for a deletion. */
@@ -154,8 +154,8 @@ function matchesObject(
 }
 
 /**
- * True when the labels of the namespace are selected, and for objects without one. Throws 404 when
- * the namespace is missing.
+ * True if the selector matches the labels of the object's namespace, or if the object has no
+ * namespace. Throws 404 if the namespace is missing.
  */
 function matchesNamespace(selector: LabelSelector | undefined, request: AdmissionRequest): boolean {
   const wanted = selectorFromObject(selector ?? {});

@@ -1,5 +1,6 @@
 // Upstream's NodeRestriction, which checks what the authorizer cannot see. A kubelet may change
-// only its own node and the pods on it, and may not widen its or their permissions.
+// only its own Node and the pods on that node, and may not widen its own permissions or those of
+// the pods.
 import type {
   CertificateSigningRequest,
   Node,
@@ -56,7 +57,9 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['certificatesigningrequests.certificates.k8s.io', checkSigningRequest],
 ]);
 
-/** Throws 403 (404 for a pod that is not there) for what a kubelet may not write. */
+/**
+ * Throws 403 for a write that a kubelet may not make, and 404 if the pod concerned does not exist.
+ */
 export const nodeRestriction: AdmissionStep = (request) => {
   const node = nodeOfUser(request.target.request.user);
   if (node === undefined) return;
@@ -311,7 +314,10 @@ function checkCsiNode(request: AdmissionRequest, node: string): void {
   requireOwnName(request, node, 'CSINode');
 }
 
-/** The authorizer checks existing slices, except in a deletecollection request. */
+/**
+ * Lets a kubelet create and delete only the ResourceSlices of its own node. The authorizer checks
+ * existing slices too, but not in a deletecollection request.
+ */
 function checkSlice(request: AdmissionRequest, node: string): void {
   const { operation, object } = request;
   if (operation === 'update' || (object as ResourceSlice).spec.nodeName === node) return;

@@ -7,7 +7,7 @@ import type { AdmissionRequest } from './admission-request.ts';
 
 const NOT_READY = { key: TAINT.notReady, effect: 'NoSchedule' };
 
-/** API-923: adds the taint at creation; the node lifecycle controller takes it off. */
+/** API-923: adds the not-ready taint to a new Node. The node lifecycle controller removes it. */
 export function nodeTaint(request: AdmissionRequest): void {
   const node = requestOn<Node>(request, 'nodes', 'create')?.object;
   if (!node) return;

@@ -88,7 +88,10 @@ function allVersionsOf(definition: CustomResourceDefinition): readonly CustomRes
   return resources;
 }
 
-/** Many webhooks and policies may need the same object, which is converted once for a request. */
+/**
+ * Caches the converted objects of each request, because many webhooks and policies may need the
+ * same conversion.
+ */
 const conversions = new WeakMap<AdmissionRequest, Map<string, Promise<KubernetesObject>>>();
 
 /**

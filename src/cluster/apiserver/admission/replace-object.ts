@@ -39,7 +39,8 @@ async function inOwnForm(
   const { resource } = request.target;
   const object = await decoded(request, body, form.resource);
   if (!resource.custom || request.kind || form.resource === resource) return form.from(object);
-  // Only the schema of the request's version prunes: the other version may lack some of its fields.
+  // Prune only with the schema of the request's version, because the other version may lack some
+  // fields of the request's version.
   const converted = await form.from({ ...object, ...body, metadata: object.metadata });
   return decoded(request, structuredClone(converted), resource);
 }

@@ -20,7 +20,7 @@ export function runtimeClass(request: AdmissionRequest): void {
   addScheduling(request, spec, found.object);
 }
 
-/** Throws 403 for a pod with an overhead that no class gives it. */
+/** Throws 403 for a pod that has `spec.overhead` although its RuntimeClass defines none. */
 export function overheadOfClass(request: AdmissionRequest): void {
   const spec = requestOn<Pod>(request, 'pods', 'create')?.object.spec;
   if (spec?.overhead === undefined) return;

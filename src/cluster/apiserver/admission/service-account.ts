@@ -30,8 +30,9 @@ const FILE_MODE = 420;
 const DEFAULT_ACCOUNT_WAIT_MS = 1500;
 
 /**
- * A controller creates the account `default` shortly after its namespace. Returns a promise if the
- * pod needs that account and it is missing; it resolves when the account exists or the time is up.
+ * Waits for the ServiceAccount `default`, which a controller creates shortly after its namespace.
+ * Returns a promise only if the pod needs that account and it is missing. The promise resolves when
+ * the account exists or the wait times out.
  */
 export function awaitDefaultAccount(request: AdmissionRequest): Promise<void> | undefined {
   const pod = requestOn<Pod>(request, 'pods', 'create')?.object;

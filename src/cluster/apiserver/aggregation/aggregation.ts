@@ -1,12 +1,14 @@
-// The extension API servers behind this one: which exist, how they are reached, and what they
-// serve.
+// The aggregation layer: which extension API servers exist, how to reach them, and what they serve.
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { createRemoteApis, type GroupVersions, type RemoteApis } from './remote-apis.ts';
 import { createRemoteClient } from './remote-client.ts';
 import type { RemoteClient, RemoteClientOptions } from './remote-client.ts';
 import { createRemoteDiscovery, type RemoteDiscovery } from './remote-discovery.ts';
 
-/** Usable before it is started. `stop` closes its connections. */
+/**
+ * The parts of the aggregation layer. They can be used before `start` is called, and `stop` closes
+ * their connections.
+ */
 export interface Aggregation extends Runnable {
   readonly apis: RemoteApis;
   readonly client: RemoteClient;

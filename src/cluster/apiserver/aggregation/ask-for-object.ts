@@ -97,7 +97,7 @@ function watchOf(stream: Readable, info: RequestInfo): WatchResponse {
         if (events) sink.events(events);
         else stream.destroy();
       });
-      // A connection that breaks ends the watch, as one that is closed does.
+      // A broken connection ends the watch in the same way as a closed connection.
       stream.on('error', () => {});
       stream.once('close', () => sink.end());
       return { stop: () => void stream.destroy() };

@@ -148,7 +148,7 @@ async function openConnection(
   return handshake(socket).finally(() => timer.cancel());
 }
 
-/** A kept connection was closed by the other side just when it was to be used again. */
+/** The other server closed a pooled connection just as it was being reused. */
 class StaleError extends Error {
   override name = 'StaleError';
 }

@@ -1,5 +1,5 @@
-// The discovery documents of extension API servers. The availability check fetches them, so that
-// one request serves both purposes.
+// The discovery documents of extension API servers. The availability check of an APIService fetches
+// them, so one request both checks the server and refreshes discovery.
 import { text } from 'node:stream/consumers';
 import { define } from '../../../core/api/define-resource.ts';
 import type { APIServiceSpec } from '../../../core/api/generated/types.ts';
@@ -16,7 +16,7 @@ import { withDeadline } from '../wire/deadline.ts';
 import type { RemoteApi, RemoteApis } from './remote-apis.ts';
 import type { RemoteClient } from './remote-client.ts';
 
-/** An entry of an APIResourceList, of which all but the name may be missing. */
+/** An entry of an APIResourceList. Every field except `name` may be missing. */
 export interface RemoteResource {
   readonly name: string;
   readonly singularName?: string;

@@ -24,7 +24,8 @@ export async function remoteDocuments(options: {
       : undefined;
     const { paths } = Object(index) as { paths?: Record<string, { serverRelativeURL?: string }> };
     const url = paths?.[path]?.serverRelativeURL ?? '';
-    // Accept only a URL for this group version, because clients trust it as its description.
+    // Accept only this group version's own URL, because clients trust the document there to
+    // describe the group version.
     const isOwn = url.split('?')[0] === `/openapi/v3/${path}`;
     return [path, isOwn ? { serverRelativeURL: url } : undefined] as const;
   });

@@ -2,7 +2,10 @@
 import type { APIService, CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 
-/** `onstart` means that an APIService is reconciled at each start, and `true` continuously. */
+/**
+ * The label of automatically managed APIServices. With the value `onstart` they are reconciled at
+ * each start, and with `true` continuously.
+ */
 export const MANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged';
 export type Managed = 'onstart' | 'true';
 

@@ -61,7 +61,10 @@ const METADATA: AuditDecision = {
   omitManagedFields: false,
 };
 
-/** A policy from the value of its file. Throws OrdinalError `ORD_AUDIT_POLICY`. */
+/**
+ * Reads an audit policy from the parsed content of its file. Throws OrdinalError
+ * `ORD_AUDIT_POLICY`.
+ */
 export function readAuditPolicy(value: unknown): AuditPolicy {
   const { rules, omitStages = [], omitManagedFields = false } = checkedFile(value);
   const decisions = rules.map((rule): [Rule, AuditDecision] => [

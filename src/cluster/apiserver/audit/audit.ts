@@ -36,7 +36,7 @@ export interface AuditedRequest {
   impersonated?: UserInfo;
   /** Absent when the path could not be read. */
   attributes?: Attributes & { readonly version?: string };
-  /** The request as it was passed on, and what came back. */
+  /** The request that was passed to the handler, and the handler's response. */
   request?: ApiRequest;
   response?: ApiResponse;
   /** Set when the request was refused or failed. */

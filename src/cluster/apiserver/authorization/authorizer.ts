@@ -34,7 +34,10 @@ export interface Authorizer {
   decide(user: UserInfo, attributes: Attributes): Decision;
   /** The rules that hold for the user in a namespace, the cluster-wide ones included. */
   rulesFor(user: UserInfo, namespace: string): HeldRules;
-  /** What a role grants, looked up as a binding in `namespace` would. Throws 404. */
+  /**
+   * The rules of the role that `roleRef` refers to, resolved as for a binding in `namespace`.
+   * Throws 404.
+   */
   rulesOf(roleRef: RoleRef, namespace: string): readonly PolicyRule[];
 }
 
@@ -111,7 +114,7 @@ export function createAuthorizer(
   };
 }
 
-/** Throws 403 with the text of API-317 unless `user` may do it. */
+/** Throws 403 with the text of API-317 unless `user` may perform the action in `attributes`. */
 export function requireAllowed(
   authorizer: Pick<Authorizer, 'decide'>,
   user: UserInfo,

@@ -1,5 +1,5 @@
-// The roles and bindings that every cluster has from its first start, as upstream's (API-1105).
-// Written down in a compact form (default-cluster-roles.ts) and read when they are needed.
+// The roles and bindings that every cluster has from its first start, as upstream (API-1105). They
+// are defined in a compact format (default-cluster-roles.ts), which is parsed on demand.
 import type {
   ClusterRole,
   ClusterRoleBinding,

@@ -1,5 +1,5 @@
-// What a kubelet may do, as upstream's Node authorizer: its own Node and Lease, the pods that are
-// on it, and of everything else only what these pods name (API-1105).
+// Authorizes kubelets as upstream's Node authorizer does (API-1105). A kubelet may access its own
+// Node and Lease, the pods on its node, and the objects that those pods refer to.
 import type {
   PersistentVolume,
   PersistentVolumeClaim,

@@ -25,7 +25,8 @@ export function createNodePods(store: Store): PodsOnNode {
           if (type === 'put') put(fresh, entry);
         }
       },
-      // The store has stopped, or the index failed: the next request rebuilds it.
+      // The watch ends if the store has stopped or the index failed. The next request then rebuilds
+      // the index.
       end: () => (index = undefined),
     });
     return fresh;

@@ -13,7 +13,7 @@ import { viewOf } from '../registry/stored-view.ts';
 
 export type Binding = RoleBinding | ClusterRoleBinding;
 
-/** A binding that applies to a user, with the first of its subjects that is that user. */
+/** A binding that applies to a user, together with its first subject that matches the user. */
 export interface AppliedBinding {
   readonly binding: Binding;
   readonly subject: RbacSubject;
@@ -39,7 +39,8 @@ export function createRbacIndex(store: Store): RbacIndex {
       for (const entry of entries) add(fresh, entry);
       store.watch(prefix, revision, {
         events: (events) => events.forEach((event) => apply(fresh, event)),
-        // The store has stopped, or the index failed: the next request rebuilds it.
+        // The watch ends if the store has stopped or the index failed. The next request then
+        // rebuilds the index.
         end: () => (scopes = undefined),
       });
     }

@@ -9,7 +9,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Random } from '../../../core/base/random.ts';
 import type { WebhookClient } from '../webhooks/webhook-client.ts';
 
-/** Objects of one kind in another version, in order. Throws StatusError 500. */
+/** Converts objects of one kind to `apiVersion`, and keeps their order. Throws StatusError 500. */
 export type ConvertObjects = (
   objects: readonly KubernetesObject[],
   apiVersion: string,

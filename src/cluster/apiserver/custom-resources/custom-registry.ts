@@ -25,7 +25,10 @@ export interface CustomResources {
   hasGroupVersion(path: { group: string; version: string }): boolean;
   /** A view of the store that converts objects to the version of `resource`. */
   access(resource: CustomResource, converting: Converting): ResourceStore;
-  /** Like `access`, but without webhooks: only the apiVersion of other versions is converted. */
+  /**
+   * Like `access`, but never calls a conversion webhook. An object of another version only gets its
+   * apiVersion changed.
+   */
   storeOf(resource: CustomResource): Store;
 }
 
@@ -82,7 +85,7 @@ export function createCustomResources(store: Store): CustomResources {
   };
 }
 
-/** The store as the version of the resource shows it. */
+/** A view of the store that converts objects to and from the version of `resource`. */
 function versionOf(store: Store, resource: CustomResource): Store {
   const { custom } = resource;
   return createConvertingStore(store, resource, {

@@ -9,7 +9,10 @@ import type { OpenWatch, WatchResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { viewOf } from '../registry/stored-view.ts';
 
-/** Wraps a watch, so that it ends when the stored CRD differs from that of the resource. */
+/**
+ * Wraps a watch, so that it ends when the stored CRD no longer matches the CRD that the watch was
+ * opened with.
+ */
 export function untilRedefined(
   store: Store,
   { custom: { definition } }: CustomResource,

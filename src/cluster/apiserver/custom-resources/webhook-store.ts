@@ -29,7 +29,7 @@ class NotConvertedError extends Error {
 }
 
 export interface WebhookStore extends Store {
-  /** Converts what a NotConvertedError named. Throws StatusError. */
+  /** Converts the entries that a NotConvertedError lists. Throws StatusError. */
   convert(entries: readonly StoredEntry[]): Promise<void>;
 }
 
@@ -62,7 +62,7 @@ function createConversions(options: WebhookStoreOptions): Conversions {
   const own = groupVersion(resource);
   const prefix = collectionPrefix(resource, '');
   const converted = new WeakMap<StoredEntry, StoredEntry>();
-  // Admission also reads other resources through this store, which need no conversion.
+  // Entries of other resources, which admission also reads through this store, need no conversion.
   const isAsItIs = (entry: StoredEntry) =>
     !entry.key.startsWith(prefix) || viewOf(entry).object.apiVersion === own;
   const find = (entry: StoredEntry): StoredEntry | undefined =>

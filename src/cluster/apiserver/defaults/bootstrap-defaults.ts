@@ -11,7 +11,9 @@ import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { repairAddresses } from '../registry/service-addresses.ts';
 import { AUTO_UPDATE, defaultFlows, defaultLevels, MANDATORY } from './default-flows.ts';
 
-/** Creates what is missing and corrects what is to be kept up to date. */
+/**
+ * Creates the default objects that are missing, and resets those that are updated automatically.
+ */
 export async function bootstrapDefaults(
   options: EnsureOptions,
   clusterIpRange: string,

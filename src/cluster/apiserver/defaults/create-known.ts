@@ -22,7 +22,7 @@ export interface KnownOptions extends EnsureOptions {
   readonly manager: string;
 }
 
-/** Leaves an object of that name as it is. The kind must be built in. */
+/** Creates the object, unless one of that name already exists. The kind must be built in. */
 export async function createKnown<T extends KubernetesObject>(
   options: KnownOptions,
   resource: ResourceDefinition<T>,

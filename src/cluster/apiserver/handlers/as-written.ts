@@ -6,7 +6,10 @@ import type { StatusCause } from '../../../core/api/meta/status-error.ts';
 
 const SHOWN_NULL = /^((?:Invalid|Unsupported) value: )null(?=:)/;
 
-/** Runs `work`, and replaces a null in its validation errors with the body's empty value. */
+/**
+ * Runs `work`. Where one of its validation errors shows null for a field that `body` has as an
+ * empty list or map, the error is rewritten to show that empty value.
+ */
 export async function asWritten<T>(body: Json, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -24,7 +27,8 @@ export async function asWritten<T>(body: Json, work: () => Promise<T>): Promise<
 function withEmpty(cause: StatusCause, body: Json): StatusCause {
   const { field = '', message = '' } = cause;
   if (!SHOWN_NULL.test(message)) return cause;
-  // An error at `spec` can show null only for an Ingress, where it means the missing rules.
+  // Only an Ingress can have an error with a null value at `spec`, and that error refers to
+  // `spec.rules`.
   const path = field === 'spec' ? 'spec.rules' : field;
   const written = path.split('.').reduce<Json>(memberOf, body);
   const isEmpty =

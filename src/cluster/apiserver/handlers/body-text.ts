@@ -23,8 +23,8 @@ export const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const CUSTOM_TYPES = ['application/json', 'application/yaml'];
 
 /**
- * Reads a body in JSON, YAML or protobuf; `expected` is the kind of protobuf bodies that name none.
- * Throws BodySyntaxError and BodyContentError, and 415 for other content types.
+ * Parses a JSON, YAML or protobuf body. `expected` is the kind to assume if a protobuf body names
+ * none. Throws BodySyntaxError and BodyContentError, and 415 for other content types.
  */
 export async function parseBody(
   { body, contentType }: ApiRequest,

@@ -159,7 +159,7 @@ export interface DecodedOwn {
   readonly problems: readonly string[];
 }
 
-/** A value as an object of the resource. Throws DecodeError. */
+/** Decodes a JSON value into an object of the resource. Throws DecodeError. */
 export function decodeOwn(
   value: Json,
   resource: ResourceDefinition,

@@ -1,4 +1,5 @@
-// Where a paginated list continues. It is opaque to clients (API-515).
+// Continue tokens, which record where the next page of a list starts. They are opaque to clients
+// (API-515).
 import { posix } from 'node:path';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { Json, JsonObject } from '../../../core/api/meta/object.ts';
@@ -84,7 +85,10 @@ function invalidToken(why: string): StatusError {
   return badRequest(`invalid continue token: continue key is not valid: ${why}`);
 }
 
-/** API-315: the first page's revision has expired; the reply has a token to continue without it. */
+/**
+ * API-315: the error for a list whose revision has expired since its first page. It includes a
+ * token with which the client can continue at a newer revision.
+ */
 export function expiredContinue(after: string): StatusError {
   const { status } = statusError(
     'Expired',

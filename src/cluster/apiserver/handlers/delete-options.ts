@@ -62,7 +62,10 @@ async function readOptions(request: ApiRequest): Promise<Json> {
   }
 }
 
-/** A negative value becomes 1. A large one stays a bigint despite its type (exact-json.ts). */
+/**
+ * Normalizes a grace period: a negative value becomes 1. A very large value stays a bigint,
+ * although the return type is number (exact-json.ts).
+ */
 const secondsOf = (grace: number | bigint) => (grace < 0 ? 1 : grace) as number;
 
 const asText = (value: Json) => (typeof value === 'string' ? value : jsonText(value));
@@ -95,7 +98,10 @@ export function parseDeleteOptions(raw: JsonObject): DeleteOptions {
   };
 }
 
-/** Kinds with their own precondition check, before they are marked as terminating. */
+/**
+ * The kinds that have their own check of deletion preconditions, which runs before the object is
+ * marked as terminating.
+ */
 const SELF_CHECKED: readonly ResourceDefinition[] = [namespaces, customResourceDefinitions];
 
 /** API-903: throws 409 if the object does not match the preconditions. */

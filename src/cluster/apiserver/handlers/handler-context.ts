@@ -42,7 +42,10 @@ export interface HandlerContext {
   readonly policies?: { obstacle(): string | undefined } | undefined;
   /** If absent, upstream's defaults apply. */
   readonly admission?: AdmissionSettings | undefined;
-  /** The pause between the two writes of a deletion without a grace period; absent: none. */
+  /**
+   * The pause between marking an object as deleted and removing it, if it has no grace period.
+   * Default: no pause.
+   */
   readonly removalDelayMs?: number | undefined;
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;

@@ -28,7 +28,10 @@ export interface KindBehaviour {
       readonly after?: KubernetesObject | undefined;
     },
   ) => Promise<void>;
-  /** For rules that depend on how a request was encoded. It may change the object. */
+  /**
+   * Validates the rules that depend on how the request was encoded. This hook may change the
+   * object.
+   */
   readonly checkEncoding?: (
     object: KubernetesObject,
     old: KubernetesObject | undefined,

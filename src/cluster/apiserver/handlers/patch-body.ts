@@ -1,4 +1,4 @@
-// Patches: their three types, applied and decoded again (API-601 … API-607).
+// Applies the three types of patches to an object, and decodes the result (API-601 … API-607).
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import type { DecodeStyle } from '../../../core/api/meta/decode-context.ts';

@@ -34,7 +34,10 @@ function asSyntaxError<T>(read: () => T): T {
   }
 }
 
-/** The type in the model; kinds that are not stored (options, reviews, Scale) are found by name. */
+/**
+ * The name of a kind's type in the type model. Kinds that are not stored (options, reviews, Scale)
+ * are looked up by their name.
+ */
 function typeOf({ apiVersion, kind }: KindName): string | undefined {
   const slash = apiVersion.indexOf('/');
   const group = slash < 0 ? '' : apiVersion.slice(0, slash);

@@ -15,7 +15,7 @@ const ENCODING = 'ordinal.dev/data-encoding';
  */
 type Encoding = 'unsorted' | 'other' | undefined;
 
-/** These patches leave the order of keys as it is; the others sort them. */
+/** These patch types preserve the order of keys. The other types sort the keys. */
 const KEEP_ORDER = ['application/merge-patch+json', 'application/json-patch+json'];
 
 /**

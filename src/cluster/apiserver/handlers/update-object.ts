@@ -57,7 +57,10 @@ export interface UpdateOptions {
   readonly tracked?: boolean;
   /** What webhooks and policies are shown instead of the object. */
   readonly shownAs?: ObjectFace & { readonly kind: ResourceDefinition };
-  /** A uid in the wanted object is a precondition (PUT) instead of a change (PATCH). */
+  /**
+   * If true (PUT), a UID in the submitted object is a precondition. If false (PATCH), it is treated
+   * as a change to the field.
+   */
   readonly uidIsPrecondition: boolean;
 }
 
@@ -91,7 +94,8 @@ export function mainStrategy(rules: KindRules): UpdateStrategy {
 }
 
 /**
- * API-304 … API-307, API-930. Throws 403, 404, 409, 422, and 500 for an invalid resourceVersion.
+ * Admits, validates and stores an update (API-304 … API-307, API-930). Throws 403, 404, 409, 422,
+ * and 500 for an invalid resourceVersion.
  */
 export async function updateObject(
   context: HandlerContext,
@@ -106,7 +110,8 @@ export async function updateObject(
   const decide = (current: KubernetesObject): Change | Promise<Change> => {
     settle();
     const object = options.want(current);
-    // A status write cannot change the spec. Reusing the stored one makes comparing it free.
+    // A status write cannot change the spec. Reusing the stored spec object makes the later
+    // comparison free.
     if (target.info.subresource === 'status') keepField(object, current, 'spec');
     wanted = object;
     before = current;

@@ -1,6 +1,6 @@
-// Feeds events to one watch, as fast as its client reads. For a client that falls behind, only its
-// position is remembered. What it missed is read from the store later, or it gets an error if that
-// has been compacted. So no client costs more memory than another.
+// Feeds events to one watch, as fast as its client reads. If the client falls behind, only its
+// position is remembered, so no client costs more memory than another. The missed events are read
+// from the store later, and the client gets an error if they have been compacted.
 import type { Store, StoreEvent, Watch } from '../../storage/store.ts';
 import type { ApiWatchEvent, ApiWatchSink } from '../api-request.ts';
 import { storedAt, viewOf } from '../registry/stored-view.ts';

@@ -22,7 +22,7 @@ import { WatchFeed } from './watch-feed.ts';
 
 /** Time between bookmarks (API-509). */
 const BOOKMARK_INTERVAL_MS = 60_000;
-/** The last bookmark comes this long before the end. */
+/** The last bookmark is sent this long before the watch ends. */
 const LAST_BOOKMARK_MS = 2_000;
 /** How long a watch waits for a future resourceVersion before it fails. */
 const FRESH_WAIT_MS = 3_000;

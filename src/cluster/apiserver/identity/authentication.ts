@@ -14,7 +14,7 @@ export const ANONYMOUS: UserInfo = {
 };
 
 export const AUTHENTICATED_GROUP = 'system:authenticated';
-/** The key under which a user's extra names the credential it came with. */
+/** The key in a user's `extra` that identifies the credential with which the user authenticated. */
 export const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
 
 /** Caches the certificate's identity on the socket, because parsing it is slow. */
@@ -39,7 +39,10 @@ const UNTRUSTED: Peer = { kind: 'untrusted', expiresMs: 0 };
 
 /** Proxies that are trusted to name the user in request headers. */
 export interface FrontProxy {
-  /** PEM of the CA that signs their certificates, and nobody else's. */
+  /**
+   * The PEM of the CA that signs the proxies' certificates. This CA must sign no other
+   * certificates.
+   */
   readonly ca: string;
   /** The allowed common names. */
   readonly names: readonly string[];
@@ -88,7 +91,7 @@ export function serviceAccountGroups(namespace: string): string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`];
 }
 
-/** A reviewer of fixed tokens and those of service accounts. */
+/** Creates a reviewer for static tokens and service account tokens. */
 export function createTokenReviewer(options: TokenReviewerOptions): TokenReviewer {
   return (token, audiences = options.audiences) => {
     // A Map compares only strings with the same seeded hash, so its timing does not leak tokens.
@@ -192,7 +195,10 @@ function userOfHeaders(headers: IncomingHttpHeaders): UserInfo | undefined {
   return withGroup({ name, uid, groups, extra }, AUTHENTICATED_GROUP);
 }
 
-/** The extra of a user: headers whose names have a prefix, then a percent-encoded key. */
+/**
+ * Reads a user's `extra` from the headers whose names consist of `prefix` and a percent-encoded
+ * key.
+ */
 export function extraOfHeaders(
   headers: IncomingHttpHeaders,
   prefix: string,

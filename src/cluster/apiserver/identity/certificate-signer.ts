@@ -28,7 +28,10 @@ const YEAR_SECONDS = 365 * 24 * 3600;
 const SECONDS_MIN = 600;
 /** How far certificates are backdated, because the clocks of clients may be slightly behind. */
 const BACKDATE_MS = 300_000;
-/** Backdating does not shorten the lifetime of certificates that are shorter than this. */
+/**
+ * A certificate with a lifetime below this gets its full lifetime from now on. For a longer one,
+ * the backdated minutes count towards the lifetime.
+ */
 const SHORT_MS = 8 * 3_600_000;
 
 /** A signer with the CA's certificate and key (PEM). */

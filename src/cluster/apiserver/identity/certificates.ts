@@ -1,4 +1,5 @@
-// The cluster's certificates, keys and administrator token: made once, then only read.
+// The cluster's certificates, keys and administrator token. They are generated at the first start,
+// and later starts read them from their files. Certificates are renewed before they expire.
 import { createPrivateKey, generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
 import { parseIp } from '../../../core/api/meta/ip-address.ts';
 import type { Clock } from '../../../core/base/clock.ts';

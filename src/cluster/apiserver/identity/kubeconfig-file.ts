@@ -11,7 +11,7 @@ export interface KubeconfigOptions {
   readonly token: string;
   /** The name of the cluster, user and context. Default: `ordinal`. */
   readonly name?: string;
-  /** The cluster and its context have a second name: see `localName`. */
+  /** If true, the cluster and its context also get the name that `localName` returns. */
   readonly isLocal?: boolean;
 }
 
@@ -25,8 +25,8 @@ export const localName = (name: string): string => `k3d-${name}`;
 const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
 
 /**
- * The text of a kubeconfig for one cluster and one user. It carries both the client
- * certificate and the token of the administrator: clients that can't do one use the other.
+ * The text of a kubeconfig for one cluster and one user. It has both the administrator's client
+ * certificate and token, because some clients support only one of the two.
  */
 export function kubeconfigText({ name: word = 'ordinal', ...options }: KubeconfigOptions): string {
   const name = YAML_WORDS.test(word) ? `"${word}"` : word;

@@ -1,6 +1,6 @@
-// Decides whether a service account's token is still good: its account, and the object it is bound
-// to, must be there with the uid they had when it was issued (API-1102). Tokens that never expire
-// must still be what their Secret holds.
+// Checks that a service account token is still valid (API-1102). Its account and the object that it
+// is bound to must still exist, with the same UIDs as when the token was issued. A token that never
+// expires must still be stored in its Secret.
 import type { Secret } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
@@ -29,7 +29,7 @@ const DELETION_LEEWAY_MS = 60_000;
 const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
 const INVALIDATED = 'service account token has been invalidated';
 
-/** A reviewer that looks the objects up in the store. */
+/** Creates a token reviewer that looks up each token's account and bound object in the store. */
 export function createServiceAccountReviewer(options: ReviewerOptions): TokenReviewer {
   const { issuer, store, clock } = options;
 

@@ -60,7 +60,7 @@ export interface ServiceAccountTokenIssuer {
   /** Audiences of tokens for the API server itself. */
   readonly audiences: readonly string[];
   issue(options: TokenRequestOptions): IssuedToken;
-  /** A token that is good as long as the named Secret holds it. */
+  /** Issues a token that never expires, and is valid as long as the named Secret contains it. */
   issueLasting(options: LastingTokenOptions): string;
   /**
    * Verifies the signature, expiry and audiences (default: the API server's). The caller checks
@@ -217,7 +217,8 @@ export interface TokenIssuerOptions {
 }
 
 /**
- * The lifetime that kubelets request. It is extended, for clients that never reread their token.
+ * The token lifetime that kubelets request. A pod's token for the API server with this lifetime is
+ * issued for `EXTENDED_SECONDS` instead, because some clients never reread their token.
  */
 const PROJECTED_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;
@@ -264,7 +265,8 @@ export function createServiceAccountTokenIssuer(
       const common = payload.aud.filter((audience) => audiences.includes(audience));
       if (common.length === 0) return { error: wrongAudience(payload.aud, audiences) };
       const seconds = clock.now() / 1000;
-      // `nbf` is not checked: a token from the future was issued while our clock was ahead.
+      // `nbf` is not checked, because it can be in the future only if our clock was ahead when we
+      // issued the token.
       if (!(seconds < payload.exp)) return { error: 'service account token has expired' };
       return { claims, audiences: common };
     },

@@ -20,7 +20,7 @@ export function createTrust(
     if (bundle !== '') return { ...identity, ca: bundle, allowPartialTrustChain: true };
     if (!more) return identity;
     const { createSecureContext, rootCertificates } = tls();
-    // Made once: reading hundreds of certificates takes a while.
+    // The context is created only once, because parsing hundreds of certificates is slow.
     context ??= createSecureContext({ ...identity, ca: [...rootCertificates, more()] });
     return { secureContext: context };
   };

@@ -22,7 +22,10 @@ export class KubeletPorts implements Runnable {
     this.#options = options;
   }
 
-  /** Opens the port on first use, when the node has its address. Undefined if there is none. */
+  /**
+   * Returns the node's kubelet port. The port is opened on the first call, by which time the node
+   * has its address. Undefined if no port is open.
+   */
   async portOf(node: KubeletServerOptions['node']): Promise<number | undefined> {
     if (this.#isStopped) return undefined;
     const listener = this.#listeners.get(node.name) ?? this.#open(node);
@@ -45,8 +48,8 @@ export class KubeletPorts implements Runnable {
     listener.on('connection', (socket) => void this.#accept(node, socket));
     const listen = (port: number) => once(listener.listen(port, node.address), 'listening');
     try {
-      // Fall back to any port, because nodes without namespaces share addresses with other
-      // clusters.
+      // Fall back to any free port, because nodes without their own network namespace share their
+      // addresses with other clusters.
       await listen(KUBELET_PORT).catch(() => listen(0));
     } catch (error) {
       const facts = { node: node.name, error: errorMessage(error) };

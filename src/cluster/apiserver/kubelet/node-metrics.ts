@@ -160,7 +160,7 @@ const VOLUME: Families<VolumeUsage> = {
   kubelet_volume_stats_used_bytes: ({ usedBytes }) => usedBytes,
 };
 
-/** `/metrics`: the few of upstream's kubelet metrics that ours has. */
+/** Renders `/metrics`, which has a small subset of upstream's kubelet metrics. */
 export function agentMetrics({ pods }: NodeUsage, node: string): string {
   const running = pods.reduce((total, { containers }) => total + containers.length, 0);
   // Pods that share a PVC report the same values, so keep one series.

@@ -23,7 +23,7 @@ export function listSchemaName(resource: ResourceDefinition): string {
   return name.slice(0, name.length - resource.kind.length) + listKindOf(resource);
 }
 
-/** The types of the bodies of subresources that are not the object itself. */
+/** The request body types of subresources that do not take the parent object as their body. */
 const SUBRESOURCE_MODELS = new Set(['Binding', 'Eviction', 'Scale', 'TokenRequest']);
 
 /** The body types of a resource's subresources. */
@@ -108,7 +108,8 @@ function subresourcePath(resource: ResourceDefinition, name: string): Schema {
         };
   const named = nameParameter(subject.kind.kind);
   const parameters = pathParameters(resource, [named, ...(subresourceParameters[name] ?? [])]);
-  // Any other kind is the query options of a connect operation.
+  // If the subresource's kind is not a request body type, it describes the query options of a
+  // connect operation.
   if (own !== undefined && !SUBRESOURCE_MODELS.has(own)) {
     const methods = name === 'proxy' ? PROXIED : ['get', 'post'];
     const connections = methods.map((method) => [method, connection(method, subject)]);

@@ -31,7 +31,7 @@ function namedType(type: TypeRef): string | undefined {
   return type.form === 'object' ? type.name : undefined;
 }
 
-/** All types that an object of type `root` can hold, itself first. */
+/** The type `root`, followed by all types that can be nested in it. */
 export function reachableTypes(root: string): ObjectType[] {
   const found = new Map<string, ObjectType>();
   const pending = [root];

@@ -1,5 +1,5 @@
-// OpenAPI schemas of the built-in types, out of the type model, its texts and the merge keys
-// (API-234, API-235, API-237).
+// Builds the OpenAPI schemas of the built-in types from the type model, the field descriptions and
+// the merge keys (API-234, API-235, API-237).
 import { holdsQuantity } from '../../../core/api/meta/go-shape.ts';
 import {
   associativeLists,
@@ -114,7 +114,7 @@ function objectSchema({ name, fields }: ObjectType, docs: TypeDocs): Schema {
   };
 }
 
-/** The schemas of some types and of all that they hold, by OpenAPI name. */
+/** The schemas of the given types and of all types nested in them, keyed by OpenAPI name. */
 export function typeSchemas(models: readonly string[], docs: TypeDocs): Record<string, Schema> {
   const types = new Map(models.flatMap(reachableTypes).map((type) => [type.name, type]));
   return {

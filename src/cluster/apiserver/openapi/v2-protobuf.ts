@@ -25,7 +25,7 @@ export function encodeOpenApiV2({ swagger, info, paths, definitions }: OpenApiV2
   );
 }
 
-/** Members that begin with `x-`, each as its name and its JSON text. */
+/** Encodes the `x-` extensions of an object, each as its name and its JSON text. */
 function extensions(number: number, object: Tree): Bytes {
   const own = Object.entries(object).filter(([name]) => name.startsWith('x-'));
   return named(number, Object.fromEntries(own), (value) => text(2, jsonText(value)));
@@ -139,7 +139,10 @@ function bool(number: number, value: boolean): Bytes {
   return value ? [varintField(number, 1)] : [];
 }
 
-/** A map, as repeated messages of a name (1) and what `encode` makes of the value (2). */
+/**
+ * Encodes a map as repeated messages, with the key in field 1 and the result of `encode` in field
+ * 2.
+ */
 function named(
   number: number,
   map: Readonly<Record<string, unknown>>,

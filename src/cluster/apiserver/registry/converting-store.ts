@@ -8,7 +8,9 @@ import type { Encode, Store, StoredEntry, StoreEvent } from '../../storage/store
 import { collectionPrefix } from './object-keys.ts';
 import { encodeObject, viewOf } from './stored-view.ts';
 
-/** Keys, entries and events as they are stored, and as a request sees them. */
+/**
+ * Translates keys, entries and events between their stored form and the form that a request sees.
+ */
 interface Translation {
   /** The key in the store; undefined for keys of other resources. */
   readonly inward: (key: string) => string | undefined;

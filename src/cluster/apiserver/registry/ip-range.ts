@@ -5,7 +5,7 @@ import { assert, present } from '../../../core/base/pure/assert.ts';
 export interface IpRange {
   /** The network address as a number. */
   readonly base: number;
-  /** Number of addresses, the network's and the broadcast's included. */
+  /** The number of addresses, including the network and broadcast addresses. */
   readonly size: number;
 }
 

@@ -1,5 +1,5 @@
-// Objects over the revisioned store: reads, creation, the guarded update loop, deletion.
-// It knows keys, revisions and metadata.resourceVersion, and no rules of kinds.
+// Reads, creates, updates (with retries on conflict) and deletes objects in the revisioned store.
+// This module handles keys, revisions and metadata.resourceVersion, but has no kind-specific rules.
 import {
   alreadyExists,
   conflict,
@@ -35,7 +35,10 @@ export type Change =
 export type Decide = (current: KubernetesObject) => Change | Promise<Change>;
 
 export interface ChangeResult {
-  /** The state after a put, the untouched state of a keep, the last state of a delete. */
+  /**
+   * The resulting object: its new state after `put`, its unchanged state after `keep`, or its last
+   * state after `delete`.
+   */
   readonly stored: StoredObject;
   readonly deleted: boolean;
 }

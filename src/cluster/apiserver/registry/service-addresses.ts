@@ -29,7 +29,7 @@ function parentOf({ metadata }: KubernetesObject) {
 
 /**
  * Updates the IPAddresses for a Service write. `before` is absent for a create, and `after` for a
- * delete. The writes start synchronously, so that they can share its commit.
+ * delete. The IPAddress writes start synchronously, so that they can share the Service's commit.
  */
 export async function followService(
   options: EnsureOptions,

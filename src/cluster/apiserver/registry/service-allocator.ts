@@ -18,7 +18,7 @@ import { objectKey } from './object-keys.ts';
 import { portKey, storedServiceValues } from './service-values.ts';
 
 export interface Allocation {
-  /** To be called once the write has ended, however it ended. */
+  /** Call this once the write has ended, whether it succeeded or failed. */
   settle(): void;
 }
 
@@ -167,7 +167,10 @@ function freeAddress(pool: Pool): string {
 
 type PortPool = Pool & { readonly wantsPorts: boolean };
 
-/** For a new service: ports of one number, of different protocols, share their node port. */
+/**
+ * Allocates the node ports of a new Service. Ports with the same number but different protocols
+ * share one node port.
+ */
 function fillNodePorts(service: Service, pool: PortPool): void {
   const ports = service.spec?.ports ?? [];
   const given = new Map<number, number>();

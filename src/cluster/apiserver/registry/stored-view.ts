@@ -13,7 +13,10 @@ import type { StoredObject } from '../api-request.ts';
  */
 const views = new WeakMap<Buffer, View>();
 
-/** The object of an entry; decoded at first use, then kept as long as its bytes. */
+/**
+ * Returns the view of an entry's object. The object is decoded on first use, and cached for as long
+ * as the entry's bytes exist.
+ */
 export function viewOf<T extends KubernetesObject>({ value }: StoredEntry): StoredObject<T> {
   return (views.get(value) ?? new View(value)) as StoredObject as StoredObject<T>;
 }
@@ -26,7 +29,10 @@ export function writtenView(entry: StoredEntry): StoredObject {
   return (views.get(entry.value) ?? new View(entry.value)).release();
 }
 
-/** Drops the decoded object of a superseded entry, whose bytes take a tenth of the memory. */
+/**
+ * Drops the decoded object of a superseded entry, because it takes ten times as much memory as the
+ * entry's bytes.
+ */
 export function forgetView({ value }: StoredEntry): void {
   views.delete(value);
 }
@@ -98,7 +104,10 @@ function leastBytes(value: unknown): number {
   return bytes;
 }
 
-/** As encodeObject, for objects that are about to be stored. Throws 500 for one too large. */
+/**
+ * Like encodeObject, for an object that is about to be stored. Throws 500 if the object is too
+ * large.
+ */
 export function encodeStorable(object: KubernetesObject, revision: number): Buffer {
   const encoded = encodeObject(object, revision);
   refuseSize(encoded.length);

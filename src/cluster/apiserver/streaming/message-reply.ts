@@ -16,7 +16,8 @@ export async function acceptMessages(
   context: StreamingContext,
 ): Promise<Reply> {
   const { headers, reply } = connection.exchange;
-  // Watches have no subprotocol, but browsers require that one of theirs is confirmed.
+  // Watches have no subprotocol, but a browser requires the server to confirm one of the
+  // subprotocols that it offered.
   const offered = [...listOf(headers['sec-websocket-protocol'])];
   const protocol = offered.find((name) => !name.startsWith(TOKEN_PREFIX)) ?? '';
   const socket = await acceptWebSocket(connection, protocol, context);

@@ -13,9 +13,10 @@ interface Pair {
 }
 
 /**
- * Copies both directions until both end. An error in one ends the other. A reset by the pod is not
- * reported, because kubectl would close all its other connections. If the pod is gone, the client's
- * data is discarded so that its stream can end.
+ * Copies data between the client and the pod until both directions end. An error in one direction
+ * ends the other. A reset by the pod is not reported, because kubectl would then close all its
+ * other connections. If the pod is gone, the client's data is discarded so that the client's stream
+ * can end.
  */
 export async function joinStreams(client: Duplex, pod: Duplex): Promise<void> {
   client.pipe(pod);

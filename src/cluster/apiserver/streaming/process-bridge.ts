@@ -65,8 +65,9 @@ async function copyOutput(from: Readable | undefined, to: Writable | undefined):
 }
 
 /**
- * Resolves when the process has ended, all output was sent and the client has its status (API-736).
- * A process that keeps running without its client reads all that was sent to it, and then EOF.
+ * Resolves when the process has ended, all output was sent and the client has received the exit
+ * status (API-736). A process that outlives its client still reads all input that the client sent,
+ * followed by EOF.
  */
 export async function bridgeProcess(
   process: RemoteProcess,

@@ -5,7 +5,10 @@ import { internalError, StatusError } from '../../../core/api/meta/status-error.
 
 const SUCCESS = { metadata: {}, status: 'Success' };
 
-/** The Status of a process that ended with `exitCode`; rejections become failures. */
+/**
+ * The Status of a process that ended with `exitCode`. If that promise rejects, the Status is a
+ * failure.
+ */
 export async function exitStatus(exitCode: Promise<number>): Promise<Partial<Status>> {
   try {
     const code = await exitCode;

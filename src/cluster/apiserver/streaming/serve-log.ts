@@ -15,7 +15,10 @@ const PROTOCOLS = ['binary.k8s.io', BASE64];
 /** WebSocket close code. */
 const NORMAL_CLOSURE = 1000;
 
-/** Resolves when the log has ended or its reader has gone. Throws 400 before the switch. */
+/**
+ * Resolves when the log has ended or the client has disconnected. Throws 400 before the protocol
+ * upgrade.
+ */
 export async function serveLog(
   log: Readable,
   connection: Connection,

@@ -21,7 +21,10 @@ import { websocketChannels } from './websocket-process.ts';
  */
 const CHANNELS_MS = 20;
 
-/** Switches protocols and gives the client's channels. Throws when the client has gone. */
+/**
+ * Performs the protocol upgrade, and returns the client's channels. Throws if the client has
+ * disconnected.
+ */
 type Accept = () => Promise<ProcessChannels>;
 
 function overWebSocket(
@@ -54,7 +57,10 @@ function overSpdy(
   };
 }
 
-/** Resolves when the process or its client has gone. Throws StatusError before the switch. */
+/**
+ * Resolves when the process has ended or the client has disconnected. Throws StatusError before the
+ * protocol upgrade.
+ */
 export async function serveProcess(
   response: ProcessResponse,
   connection: Connection,

@@ -114,7 +114,8 @@ class Connection {
   }
 
   async run(): Promise<void> {
-    // Close the streams here, because the loop may be blocked on one of them and miss the end.
+    // Close the streams as soon as the transport closes, because the read loop may be blocked on a
+    // stream and would not notice.
     this.#transport.once('close', () => this.#closeStreams());
     try {
       for await (const frame of readFrames(this.#transport)) await this.#handle(frame);

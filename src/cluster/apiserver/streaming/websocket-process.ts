@@ -75,7 +75,7 @@ function inputChannel(socket: WebSocket): PassThrough {
     .on('close', resume);
 }
 
-/** The channels of an open socket for a process that wants the given streams. */
+/** Creates the channels for the process streams in `wanted`, on an open WebSocket. */
 export function websocketChannels(client: WebSocketClient, wanted: Wanted): ProcessChannels {
   const { socket, protocol } = client;
   const stdin = wanted.stdin ? inputChannel(socket) : undefined;

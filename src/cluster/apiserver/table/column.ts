@@ -34,7 +34,7 @@ export interface KindTable<T extends KubernetesObject = KubernetesObject> {
   readonly columns: readonly Column[];
   cells(object: T, nowMs: number): Cell[];
   conditions?(object: T): RowCondition[];
-  /** The order of the rows, when it is not the one of their names. */
+  /** Compares two rows, for kinds that are not sorted by name. */
   compare?(left: T, right: T): number;
 }
 

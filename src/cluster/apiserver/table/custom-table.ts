@@ -58,7 +58,7 @@ function cellOf(
   object: KubernetesObject,
   nowMs: number,
 ): Cell {
-  // Of several results of a path only the first one is shown, as upstream.
+  // As upstream, only the first result of a JSON path is shown.
   const [value] = evaluateJsonPath(jsonPath, object as unknown as Json) ?? [];
   if (value === undefined) return null;
   if (value === null) return type === 'string' ? '<no value>' : null;

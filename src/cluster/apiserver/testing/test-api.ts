@@ -144,7 +144,8 @@ function bytesOf(body: object | string): Buffer {
 function replyOf(response: ApiResponse): TestReply<unknown> {
   switch (response.kind) {
     case 'object': {
-      // What goes over the wire must be what in-process callers get.
+      // Parse the encoded bytes, so that tests verify that network clients get the same object as
+      // in-process callers.
       const body = parseExact(response.stored.encoded.toString());
       return { code: response.code, body, warnings: response.warnings };
     }

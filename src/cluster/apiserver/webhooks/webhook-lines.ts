@@ -10,7 +10,10 @@ export interface WebhookLines {
   readonly dial: OutsideDialer;
 }
 
-/** How long a call waits for a line. Operators reconnect much sooner, even after a restart. */
+/**
+ * How long a webhook call waits for a tunnel (line) from the operator. Operators reconnect much
+ * sooner, even after a restart.
+ */
 const WAIT_MS = 5000;
 
 /**

@@ -5,7 +5,10 @@
 import { constants, type Http2SecureServer, type ServerHttp2Session } from 'node:http2';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 
-/** Half of nghttp2's limit, because we do not see resets that arrive after the reply. */
+/**
+ * The number of cancelled requests that triggers a GOAWAY. It is half of nghttp2's limit, because
+ * we do not see resets that arrive after the reply.
+ */
 const CANCELLED_MAX = 500;
 const FORGIVEN_PER_SECOND = 33;
 

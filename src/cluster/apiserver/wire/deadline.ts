@@ -22,7 +22,8 @@ export async function withDeadline<T>(
     isOver = true;
     stopping.abort();
   });
-  // AbortSignal.any would retain its listeners until it aborts, which usually never happens.
+  // Avoid AbortSignal.any, which retains its listeners until the signal aborts, and usually it
+  // never does.
   const leave = () => stopping.abort(signal?.reason);
   signal?.addEventListener('abort', leave, { once: true });
   if (signal?.aborted === true) leave();

@@ -7,7 +7,10 @@ const OPEN = Buffer.from('{');
 const COMMA = Buffer.from(',');
 const END = Buffer.from(']}\n');
 
-/** How the stored bytes of an object start; lists leave this part out of their items. */
+/**
+ * The `apiVersion` and `kind` prefix with which an object's stored bytes start. Lists omit it from
+ * their items.
+ */
 function typeMetaPrefix(resource: ResourceDefinition): Buffer {
   const apiVersion = JSON.stringify(groupVersion(resource));
   return Buffer.from(`{"apiVersion":${apiVersion},"kind":${JSON.stringify(resource.kind)},`);

@@ -1,7 +1,7 @@
 // Works around nghttp2's limit of 64 kB for a header value, which a long `kubectl get --selector`
-// can exceed. nghttp2 then abandons the connection. Node.js 22 and later report that and close it;
-// in earlier versions it would hang, so we detect and close it. New connections then get HTTP/1.1
-// for a while, so that the client's retry succeeds.
+// can exceed. nghttp2 then abandons the connection. Node.js 22 and later report the error and close
+// the connection. In earlier versions the connection would hang, so we detect that and close it.
+// New connections then get HTTP/1.1 for a while, so that the client's retry succeeds.
 import type { Http2SecureServer, ServerHttp2Session } from 'node:http2';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
@@ -81,8 +81,9 @@ export function createLongHeaders(clock: Clock): LongHeaders {
 }
 
 /**
- * A connection is suspect if nghttp2 has begun a stream that it has not delivered. It has been
- * abandoned if a ping is not written either.
+ * Checks whether nghttp2 has abandoned a connection. The connection is suspect if nghttp2 has begun
+ * a stream without delivering it, and counts as abandoned if a ping is not written to the socket
+ * either.
  */
 function judge(session: ServerHttp2Session, look: Look): 'well' | 'suspect' | 'given up' {
   if (session.destroyed || (session.state.lastProcStreamID ?? 0) <= look.lastRequest) {

@@ -80,8 +80,9 @@ export function parseAccept(header: string | undefined): AcceptClause[] {
 }
 
 /**
- * The class of a route, which determines its representations. An `answer` has no Table, a
- * `document` has no transforms, and `groups` negotiate on their own.
+ * The class of a route, which determines the representations that it offers. `answer` (the reply to
+ * a POST of a review or subresource) has no Table form, `document` has no transforms at all, and
+ * `groups` negotiates its own format.
  */
 export type Route = 'object' | 'collection' | 'custom' | 'answer' | 'document' | 'groups';
 
@@ -91,8 +92,8 @@ const STREAMED_TYPES = ['application/json', 'application/vnd.kubernetes.protobuf
 );
 
 /**
- * Refuses callers that accept none of the media types at all (API-324), before anything is done. A
- * wildcard subtype doesn't count, as upstream. Throws 406.
+ * Throws 406 if the client accepts none of the offered media types (API-324), before the request is
+ * processed. As upstream, a wildcard subtype does not count as a match.
  */
 export function requireMediaType(accept: string, offered: readonly string[]): void {
   const types = accept.split(',').map((text) => trimSpaces(text.split(';', 1)[0]!));

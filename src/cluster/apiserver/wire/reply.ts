@@ -150,7 +150,10 @@ export function sendJson(context: ReplyContext, code: number, value: unknown): P
   return send(context, code, { body: `${jsonText(value)}\n`, headers });
 }
 
-/** Total length of warnings above which each is cut, and the length it is cut to (API-114). */
+/**
+ * If all warnings together are longer than WARNINGS_CHARS_MAX, each is truncated to
+ * WARNING_CHARS_MAX (API-114).
+ */
 const WARNINGS_CHARS_MAX = 4096;
 const WARNING_CHARS_MAX = 256;
 

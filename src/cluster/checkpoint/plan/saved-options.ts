@@ -30,7 +30,10 @@ const only = (options: Options, isWanted: (name: string) => boolean) =>
 export const savedOptions = (options: Options): Options =>
   only(options, (name) => SAVED.includes(name));
 
-/** A checkpoint never gives pods access that the cluster has denied them. */
+/**
+ * Merges the cluster's own options with those saved in a checkpoint. An access option that the
+ * cluster has set to `none` stays `none`, so a checkpoint never gives pods more access.
+ */
 export function optionsAfterLoad(own: Options, saved: Options): Options {
   const denied = only(own, (name) => name.endsWith('Access') && own[name] === 'none');
   return { ...only(own, (name) => !SAVED.includes(name)), ...savedOptions(saved), ...denied };

@@ -6,7 +6,7 @@ const MARKER = /\.(growing|full|shared)$/;
 const LEFT_OUT = /\.(new|unpacked)$/;
 
 export interface VolumeFiles {
-  /** The volumes that pods may write to, without `.disk`. */
+  /** The names of the volumes that pods may write to, without the `.disk` suffix. */
   readonly live: readonly string[];
   /**
    * The files that never change and can be hard-linked instead of copied: snapshots, the disks of

@@ -72,7 +72,10 @@ function lookAround({ informers }: ControllerContext, enqueue: (name: string) =>
   };
 }
 
-/** Upstream runs this in kube-apiserver. It is idle while no APIService refers to a Service. */
+/**
+ * Creates the availability controller, which upstream runs inside kube-apiserver. The controller is
+ * idle while no APIService refers to a Service.
+ */
 export function createAvailabilityController(
   context: ControllerContext,
   { checkDiscovery }: { readonly checkDiscovery: CheckDiscovery },

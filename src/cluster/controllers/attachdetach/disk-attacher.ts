@@ -6,7 +6,7 @@ import { isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { VolumeView } from './plan/plan-attachments.ts';
 
-/** Resolves when no node other than this one can write to the disk. */
+/** Resolves when no node other than `nodeName` can write to the disk. */
 export type DiskAttacher = (volume: PersistentVolume, nodeName: string) => Promise<void>;
 
 export async function attachCloudDisk(

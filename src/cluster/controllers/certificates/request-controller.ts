@@ -1,4 +1,5 @@
-// The base of the CSR controllers. It syncs each request without a certificate when it changes.
+// The shared base of the CSR controllers. It syncs a request whenever the request changes, until it
+// has a certificate.
 import type { CertificateSigningRequest } from '../../../core/api/generated/types.ts';
 import { isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { certificateSigningRequests } from '../../../core/api/other-resources.ts';

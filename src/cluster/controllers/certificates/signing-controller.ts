@@ -15,7 +15,7 @@ export type SignCertificate = (wish: {
   readonly expirationSeconds: number | undefined;
 }) => string;
 
-/** Upstream's csrsigning, for all signers at once. */
+/** The equivalent of upstream's csrsigning controller. One instance handles all signers. */
 export function createSigningController(
   context: ControllerContext,
   { sign }: { sign: SignCertificate },

@@ -14,7 +14,8 @@ export function createClusterRoleAggregationController(context: ControllerContex
   const informer = informers.informer(clusterRoles);
   const api = client.resource(clusterRoles);
 
-  // Any role may be aggregated, and aggregating roles are few, so every change enqueues them all.
+  // Every change to a role enqueues all aggregating roles, because they are few and may select any
+  // role.
   const gatherers = () =>
     informer.lister.list().flatMap((role) => (role.aggregationRule ? [nameOf(role)] : []));
 

@@ -1,4 +1,4 @@
-// Keeps a pod on every node that a daemon set wants one on.
+// The DaemonSet controller, which keeps one pod on each node that is eligible for a DaemonSet.
 import { steadyMs } from '../../../core/base/clock.ts';
 import type { DaemonSet, Node, Pod } from '../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';

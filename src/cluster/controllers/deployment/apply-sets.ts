@@ -82,7 +82,10 @@ async function createSet(
   if (sizeOf(set) > 0) recorder.event(deployment, 'Normal', scaled(set, 0));
 }
 
-/** Accepts our own ReplicaSet from an earlier try. Otherwise, raises the collision count. */
+/**
+ * Handles a ReplicaSet name that is already taken. If the existing ReplicaSet is ours from an
+ * earlier try, it is used. Otherwise the Deployment's collision count is raised.
+ */
 async function resolveCollision(
   deployment: Deployment,
   set: ReplicaSet,

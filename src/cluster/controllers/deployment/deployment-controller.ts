@@ -1,4 +1,5 @@
-// Rolls deployments out: what is to happen is decided in plan/, done in apply-sets.ts.
+// The Deployment controller. The code in plan/ decides what to do, and apply-sets.ts carries it
+// out.
 import type {
   Deployment,
   DeploymentStatus,
@@ -76,7 +77,10 @@ export function createDeploymentController(context: ControllerContext): Runnable
   return inSequence([recorder, controller]);
 }
 
-/** A deployment that recreates its pods waits until the old ones are gone. */
+/**
+ * Enqueues a Deployment with the Recreate strategy when one of its pods is deleted, because its
+ * rollout waits until all old pods are gone.
+ */
 function watchLastPods(
   informer: Informer<Pod>,
   { sets, owners }: { sets: Informer<ReplicaSet>; owners: Informer<Deployment> },

@@ -62,7 +62,10 @@ interface SyncOptions extends Pick<ControllerContext, 'client' | 'clock'> {
   readonly pods: Lister<Pod>;
 }
 
-/** An error blocks all disruptions, except for a conflict, which is retried. */
+/**
+ * Updates a PDB's status. After an error, the status allows no disruptions. A conflict is only
+ * retried.
+ */
 async function syncBudget(
   options: SyncOptions,
   budget: PodDisruptionBudget,

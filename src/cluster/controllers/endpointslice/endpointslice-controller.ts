@@ -1,5 +1,5 @@
-// Keeps the EndpointSlices of every Service with a selector. DNS follows them, so changes are
-// written at once, and gathered only where there are many pods.
+// Maintains the EndpointSlices of every Service with a selector. DNS records are derived from them,
+// so changes are written immediately, and are batched only for Services with many pods.
 import { serviceKeyOf } from '../../../core/api/discovery/slices-of-service.ts';
 import type { EndpointSlice, Service } from '../../../core/api/generated/types.ts';
 import { keyOf, namespacedName, splitKey } from '../../../core/api/meta/object.ts';

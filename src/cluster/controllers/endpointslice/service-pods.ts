@@ -102,7 +102,8 @@ class Selection {
   }
 
   /**
-   * The first listener receives all Services as they arrive; later ones receive the existing ones.
+   * Adds a listener. The first listener starts the index, and is called for each Service as it is
+   * indexed. A later listener is called at once for the Services that are already indexed.
    */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);

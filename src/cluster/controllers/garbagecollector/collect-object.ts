@@ -29,7 +29,9 @@ export interface CollectContext {
   readonly client: Client;
   readonly graph: OwnerGraph;
   readonly enqueue: (node: Node) => void;
-  /** Called if an owner exists but is not cached, so that its deletion could go unnoticed. */
+  /**
+   * Called if an owner exists but is not cached, which means that its deletion could go unnoticed.
+   */
   readonly onUnseenOwner: (node: Node) => void;
   /** Called if an owner is in another namespace, to record the event OwnerRefInvalidNamespace. */
   readonly onForeignOwner: (node: Node, reference: OwnerReference) => void;
@@ -199,7 +201,10 @@ async function patchMetadata(
   }
 }
 
-/** SS-604: all dependents lose their reference, then the object its finalizer. */
+/**
+ * SS-604: removes the owner reference from all dependents, and then removes the object's orphan
+ * finalizer.
+ */
 async function orphan(node: Node, context: CollectContext): Promise<void> {
   const uid = uidOf(node.object);
   for (const dependent of await liveDependents(node, context)) {
@@ -208,7 +213,10 @@ async function orphan(node: Node, context: CollectContext): Promise<void> {
   await removeFinalizer(node, ORPHAN_FINALIZER, context.client);
 }
 
-/** Lists without the cache, because a missed dependent would later be garbage-collected. */
+/**
+ * Lists an object's dependents from the API server instead of the cache, because a dependent that
+ * is not orphaned now would later be garbage-collected.
+ */
 async function liveDependents(
   { resource, object }: Node,
   { client, graph }: CollectContext,

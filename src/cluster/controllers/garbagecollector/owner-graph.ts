@@ -81,7 +81,7 @@ export class OwnerGraph {
     return this.#byIndex(BY_OWNER, uid);
   }
 
-  /** Objects whose owners are of that kind, in whichever version they name it. */
+  /** The objects that have an owner reference to `kind`, in any API version. */
   dependentsOfKind(kind: ResourceDefinition): Node[] {
     return [...this.informers.values()].flatMap(({ lister, resource }) =>
       lister

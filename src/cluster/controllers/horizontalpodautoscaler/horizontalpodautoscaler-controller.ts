@@ -1,4 +1,5 @@
-// Scales workloads by what their pods use (sync-autoscaler.ts), looking every 15 seconds.
+// The HorizontalPodAutoscaler controller. Every 15 seconds it scales workloads by the resource
+// usage of their pods (sync-autoscaler.ts).
 import type { HorizontalPodAutoscaler } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';

@@ -135,7 +135,8 @@ export async function letGo(
     const free = await client.resource(podResource).patch(name, { type: 'strategic', body });
     if (job) writes.record(job, free);
   } catch (error) {
-    // After a conflict the finalizer may remain, and the Job would count the pod again.
+    // If the Job exists, a conflict is an error: the finalizer may remain, and the Job would count
+    // the pod again.
     if (!isNotFound(error) && (job || !isConflict(error))) throw error;
   }
 }

@@ -18,7 +18,7 @@ import { deleteContent, isEmpty } from './delete-content.ts';
 import { deletionConditions, type RemainingContent } from './plan/deletion-conditions.ts';
 
 const FINALIZER = 'kubernetes';
-/** The polling interval, because the contents are not watched. */
+/** How often a terminating namespace is checked again. Its contents are polled, not watched. */
 const POLL_MS = 500;
 
 export function createNamespaceController(

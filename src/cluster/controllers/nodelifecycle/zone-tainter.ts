@@ -34,13 +34,19 @@ export class ZoneTainter {
     return this.#bucket !== undefined && this.#waiting.size > 0;
   }
 
-  /** The node that has waited longest, if the rate allows one now; it stays in the queue. */
+  /**
+   * Returns the node that has waited longest, if the rate limit allows a taint now. The node stays
+   * in the queue.
+   */
   next(): string | undefined {
     const [node] = this.#waiting;
     return node !== undefined && this.#bucket?.tryTake() === true ? node : undefined;
   }
 
-  /** Sets the rate in nodes per second; 0 stops tainting. A change grants no extra token. */
+  /**
+   * Sets the rate in nodes per second; 0 stops tainting. Changing the rate does not refill an empty
+   * token bucket.
+   */
   setRate(perSecond: number): void {
     if (perSecond === this.#perSecond) return;
     const isEmpty = this.#bucket?.tryTake() !== true;

@@ -12,7 +12,10 @@ export class LatestCache<T extends KubernetesObject> {
     this.#informer = informer;
   }
 
-  /** Call once. Informer events then replace our cached writes. Returns the unsubscriber. */
+  /**
+   * Subscribes to the informer, whose events then replace our cached writes. Call this only once.
+   * Returns a function that unsubscribes.
+   */
   connect(): () => void {
     const drop = (object: T) => {
       const written = this.#written.get(keyOf(object));

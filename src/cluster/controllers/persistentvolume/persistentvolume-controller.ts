@@ -1,4 +1,4 @@
-// Binds claims to volumes, makes volumes of the local class, reclaims released ones.
+// Binds PVCs to PVs, provisions volumes of the local StorageClass, and reclaims released volumes.
 import type {
   PersistentVolume,
   PersistentVolumeClaim,
@@ -19,7 +19,7 @@ import type { VolumeBackend } from './volume-backend.ts';
 import { createVolumeStore, type VolumeStore } from './volume-store.ts';
 
 export interface PersistentVolumeOptions {
-  /** Absolute; the volumes of the class `local` are directories in it. */
+  /** The absolute path of the directory that contains the volumes of the StorageClass `local`. */
   readonly volumesDirectory: string;
   readonly backend: VolumeBackend;
 }

@@ -67,7 +67,10 @@ function viewOf(claim: PersistentVolumeClaim, store: VolumeStore) {
   };
 }
 
-/** SS-861: four idempotent writes. Returns the delay until its expansion should be rechecked. */
+/**
+ * SS-861: binds the PVC to the chosen PV in four idempotent writes. Returns the delay until the
+ * PVC's expansion should be rechecked.
+ */
 async function bind(
   claim: PersistentVolumeClaim,
   chosen: PersistentVolume,

@@ -15,7 +15,10 @@ export interface VolumeContext {
   syncClaim(key: string): void;
 }
 
-/** Throws StatusError, and the backend's error when the data could not be removed. */
+/**
+ * Syncs one PersistentVolume. Throws StatusError, or the backend's error if the volume's data could
+ * not be removed.
+ */
 export async function syncVolume(name: string, context: VolumeContext): Promise<void> {
   const { store } = context;
   const volume = store.volumes.get({ name });

@@ -60,7 +60,9 @@ export function createVolumeStore({
         for (const stop of stops) stop();
       };
     },
-    /** Volumes of the claim's class, and those reserved for it whatever their class. */
+    /**
+     * The PVs of the PVC's StorageClass, and the PVs of any class that are reserved for this PVC.
+     */
     candidates(claim: PersistentVolumeClaim): PersistentVolume[] {
       const { lister } = volumeInformer;
       const found = [
@@ -101,7 +103,7 @@ function createWrites(
       client.resource(volumeSnapshots).get(name),
     liveSnapshotContent: (name: string) => client.resource(volumeSnapshotContents).get({ name }),
     liveClaim: (name: { namespace: string; name: string }) => claimApi.get(name),
-    /** Throws StatusError: 404 if it was deleted, and 409 if it was recreated. */
+    /** Throws StatusError: 404 if the volume was already deleted, and 409 if it was recreated. */
     async deleteVolume(volume: PersistentVolume): Promise<void> {
       const { uid } = volume.metadata;
       await volumeApi.delete(

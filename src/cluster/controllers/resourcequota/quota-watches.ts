@@ -1,5 +1,5 @@
-// Watches the kinds that quotas count, so that freed usage is noticed immediately. A watch starts
-// with the first quota for its kind, and that of a custom kind stops with its CRD.
+// Watches the kinds that quotas count, so that freed usage is noticed immediately. A kind is
+// watched as soon as a quota counts it. The watch of a custom kind stops when its CRD is deleted.
 import { isEstablished, namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import type {
   CustomResourceDefinition,
@@ -35,7 +35,7 @@ export interface QuotaWatches {
   stop(): Promise<void>;
 }
 
-/** Watches that call `recount` with the quotas that may be wrong now. */
+/** Creates the watches, which call `recount` for each quota whose usage may have changed. */
 export function createQuotaWatches(
   context: ControllerContext,
   recount: (quota: ResourceQuota) => void,

@@ -21,7 +21,10 @@ import { countedKinds, createQuotaWatches } from './quota-watches.ts';
 
 /** Upstream's interval for a full recount, which corrects any missed change. */
 const RESYNC_MS = 5 * 60_000;
-/** The delay of the recount after a charge. It batches writes, and refunds those that failed. */
+/**
+ * The delay between an admission charge and the recount of the quota. The delay batches writes, and
+ * the recount refunds the charges of writes that failed.
+ */
 const RECOUNT_MS = 1000;
 
 /** Upstream's resource-quota-controller. */

@@ -18,7 +18,10 @@ import type { VolumeReservations } from './volume-reservations.ts';
 
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
 
-/** Writes the volume plan; the binder does the rest. Throws StatusError. */
+/**
+ * Writes the volume plan to the PVs and PVCs. The PersistentVolume controller then completes the
+ * bindings. Throws StatusError.
+ */
 export async function promiseVolumes(
   plan: VolumePlan,
   node: string,

@@ -17,7 +17,7 @@ export interface PreemptContext {
   readonly recorder: EventRecorder;
 }
 
-/** Also nominates the node in the status of `pod`. Throws StatusError. */
+/** Deletes the victims, and sets the nominated node in the status of `pod`. Throws StatusError. */
 export async function preempt(
   pod: Pod,
   { node, victims }: Preemption,

@@ -36,7 +36,10 @@ export interface SchedulingContext {
   readonly isProtected: (pod: Pod) => boolean;
 }
 
-/** Decides synchronously, then writes. Throws StatusError. */
+/**
+ * Schedules one pod: chooses the node synchronously, and then writes the result. Throws
+ * StatusError.
+ */
 export async function schedulePod(
   key: string,
   context: SchedulingContext,

@@ -1,5 +1,5 @@
-// The scheduler: gives every pod without a node the best of those that fit it. Deciding is
-// synchronous, so pods are decided on one after the other; the writes run in parallel.
+// The scheduler, which binds each unscheduled pod to the best node that fits. Decisions are
+// synchronous, so they are made for one pod at a time. The writes run in parallel.
 import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../core/api/meta/labels.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';

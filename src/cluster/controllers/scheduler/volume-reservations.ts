@@ -1,4 +1,5 @@
-// Remembers the volumes that the scheduler has reserved for PVCs, until the informer shows that.
+// Remembers the volumes that the scheduler has reserved for PVCs, until the informer shows the
+// reservation.
 import type { CSINodeDriver, PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf, splitKey } from '../../../core/api/meta/object.ts';
 import { csiNodes } from '../../../core/api/other-resources.ts';

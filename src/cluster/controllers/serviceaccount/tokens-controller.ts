@@ -1,5 +1,6 @@
-// Fills Secrets of type kubernetes.io/service-account-token with a token of the account they name,
-// and removes those whose account has gone. Upstream's serviceaccount-token-controller.
+// Upstream's serviceaccount-token-controller. It fills each Secret of type
+// kubernetes.io/service-account-token with a token for the ServiceAccount that the Secret names,
+// and deletes the Secret if that account no longer exists.
 import type { Secret, ServiceAccount } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';

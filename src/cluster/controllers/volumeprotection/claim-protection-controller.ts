@@ -30,7 +30,10 @@ export function createClaimProtectionController(context: ControllerContext): Run
   const informer = context.informers.informer(pods);
   informer.addIndex(BY_CLAIM, claimKeys);
 
-  /** In the cache first, then live: the cache may not show a pod that was just scheduled. */
+  /**
+   * Checks the cached pods first, and then the API server, because the cache may lack a pod that
+   * was just scheduled.
+   */
   const isInUse = async (claim: PersistentVolumeClaim): Promise<boolean> => {
     const key = keyOf(claim);
     if (informer.lister.byIndex(BY_CLAIM, key).some((pod) => holds(pod, claim))) return true;

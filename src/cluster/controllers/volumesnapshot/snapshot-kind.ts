@@ -90,7 +90,7 @@ export interface SnapshotKind<T extends AnySnapshot, C extends AnyContent> {
   referenceOf(content: C): SnapshotReference;
   withClass(snapshot: T, className: string): T;
   withReference(content: C, reference: SnapshotReference): C;
-  /** True for a member snapshot, which its group creates. */
+  /** True for a snapshot that is a member of a group snapshot, and is created by that group. */
   isMadeByOthers?(snapshot: T): boolean;
   sourcesOf(snapshot: T, store: SnapshotStore): Promise<Sources>;
   contentFor(

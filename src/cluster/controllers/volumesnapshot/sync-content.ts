@@ -19,7 +19,10 @@ export interface ContentContext extends SnapshotContext {
 /** Nanoseconds per millisecond. */
 export const NANOSECONDS = 1_000_000;
 
-/** Throws StatusError, and the backend's error when the data could not be taken or removed. */
+/**
+ * Syncs one VolumeSnapshotContent. Throws StatusError, or the backend's error if the snapshot could
+ * not be taken or removed.
+ */
 export async function syncContent(name: string, context: ContentContext): Promise<ReconcileResult> {
   const { store } = context;
   const content = await store.content(name);

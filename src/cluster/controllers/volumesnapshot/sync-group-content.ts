@@ -22,7 +22,10 @@ import { bytesOf, isReady, withoutFinalizers } from './plan/snapshot-facts.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 import { NANOSECONDS, type ContentContext } from './sync-content.ts';
 
-/** Throws StatusError, and the backend's error when the data could not be taken or removed. */
+/**
+ * Syncs one VolumeGroupSnapshotContent. Throws StatusError, or the backend's error if the snapshots
+ * could not be taken or removed.
+ */
 export async function syncGroupContent(
   name: string,
   context: ContentContext,

@@ -1,5 +1,6 @@
-// Snapshots of several volumes of this machine at one moment (groupsnapshot.storage.k8s.io). Those
-// of other drivers are left to their controllers, as with single snapshots.
+// The groupsnapshot.storage.k8s.io controller, which snapshots several local volumes at the same
+// moment. As with single snapshots, the group snapshots of other drivers are left to those drivers'
+// controllers.
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
   volumeGroupSnapshotContents,

@@ -16,7 +16,10 @@ import { readConfig } from './read-config.ts';
  */
 const FILE_MIB_MAX = 1 / 8;
 
-/** These options are not remembered from the last `up`, so removing one from the file resets it. */
+/**
+ * These options are not remembered from the last `up`, so an option that is removed from the file
+ * returns to its default.
+ */
 const OF_THE_FILE = ['httpPort', 'httpsPort', 'registryPort'];
 
 /**

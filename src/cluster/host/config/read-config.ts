@@ -62,7 +62,10 @@ export interface Surroundings {
   readonly readFile: (path: string) => string;
 }
 
-/** `name` is the file name. Throws OrdinalError `ORD_CONFIG` that names line and field. */
+/**
+ * Parses a configuration file called `name`. Throws OrdinalError `ORD_CONFIG`, with the line and
+ * field of the mistake.
+ */
 export function readConfig(
   text: string,
   name: string,

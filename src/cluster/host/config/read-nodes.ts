@@ -91,8 +91,8 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
 }
 
 /**
- * Accepts kind's format or k3d's `{ port: "127.0.0.1:8080:80/tcp" }`. Returns no mapping if the
- * port keeps its number.
+ * Reads a port mapping in kind's format or k3d's `{ port: "127.0.0.1:8080:80/tcp" }`. Returns no
+ * mapping for a port range that has the same numbers on the host, or if no host port is specified.
  */
 export function readPort(field: Field): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);

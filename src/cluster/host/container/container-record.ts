@@ -24,7 +24,7 @@ export interface ContainerRecord {
   readonly registryPort?: number | undefined;
   /** The options of `up`, in the format of ServerRecord. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** Set once `down` has begun. A remaining container cannot be reused. */
+  /** Set once `down` has begun. If the container still exists after that, it cannot be reused. */
   readonly isStopped: boolean;
 }
 

@@ -1,5 +1,5 @@
-// The state of a cluster's container as the container engine reports it, and the commands of ours
-// that run in it.
+// Reads the state of a cluster's container from the container engine, and builds the `ordinal`
+// commands that run in the container.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { tryEngine, findEngine, type Engine } from './engine.ts';

@@ -1,5 +1,5 @@
-// The container engine of this machine, by its `docker` or `podman` command: whatever provides
-// that, such as Docker Desktop, Colima, OrbStack or Rancher Desktop.
+// Runs the host's container engine through the `docker` or `podman` command, which may come from
+// Docker Desktop, Colima, OrbStack, Rancher Desktop or similar.
 import { execFile, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 

@@ -1,5 +1,6 @@
-// The ports of a cluster's container. On the main one, TLS is forwarded to the API server, which
-// listens on the loopback only; plain HTTP has the health check and the kubeconfig.
+// The ports of a cluster's container. On the main port, TLS connections are forwarded to the API
+// server, which listens only on loopback. Plain HTTP on that port serves the health check and the
+// kubeconfig.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
@@ -35,7 +36,10 @@ export function createGate(options: GateOptions): Server {
   });
 }
 
-/** Passes every connection on to a port of 127.0.0.1. It does not listen yet. */
+/**
+ * Creates a server that forwards every connection to a port of 127.0.0.1. The caller makes the
+ * server listen.
+ */
 export function createPlainGate(port: () => number | undefined): Server {
   return createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     passOn(

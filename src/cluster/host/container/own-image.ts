@@ -1,4 +1,5 @@
-// The image of a cluster, built from container/Containerfile and the files of this very package.
+// The container image of a cluster, built from container/Containerfile and the files of the
+// installed package.
 import { createHash } from 'node:crypto';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,6 +1,6 @@
-// A process on the host that opens, on the host's loopback, the ports that the cluster has opened
-// in its container: node ports, host ports and LoadBalancers. It waits if the container engine is
-// down.
+// The port forwarder, a process on the host. For each node port, host port and LoadBalancer port
+// that the cluster opens in its container, it opens the same port on the host's loopback interface.
+// It waits while the container engine is down.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { Duplex } from 'node:stream';

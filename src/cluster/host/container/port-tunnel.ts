@@ -1,6 +1,7 @@
-// Ports open and close with Services, but a container engine publishes only those that are
-// specified at the start. So connections are tunnelled as HTTP/2 through the standard streams of
-// one `exec`, which needs no more permissions than the user has on the engine.
+// Tunnels connections into the container as HTTP/2, through the standard streams of one `exec`.
+// Ports open and close with Services, but a container engine publishes only the ports that are
+// specified when the container starts. The tunnel needs no permissions beyond the user's access to
+// the engine.
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';

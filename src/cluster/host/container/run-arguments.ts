@@ -13,11 +13,17 @@ export const REGISTRY_GATE_PORT = 6444;
 export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
 const VOLUME_PATH = '/var/lib/ordinal';
 
-/** Needed for mounts, for the pod network and for inspecting the processes of pods. */
+/**
+ * The capabilities that the container needs for mounts, for the pod network and for inspecting the
+ * processes of pods.
+ */
 const CAPABILITIES = ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'];
 /** Default capabilities of pods, which Docker grants to all containers but Podman does not. */
 const OF_PODS = ['AUDIT_WRITE', 'MKNOD', 'NET_RAW', 'SYS_CHROOT'];
-/** Leaves time for the pods' grace periods when the container engine stops. */
+/**
+ * The container's stop timeout. It leaves time for the pods' grace periods when the container
+ * engine stops.
+ */
 const STOP_SECONDS = 60;
 
 /** `upWords` are the options of `ordinal up` inside the container. */

@@ -27,7 +27,10 @@ const portOf = ({ server }: ServerRecord) => Number(new URL(server).port);
 
 const publishesRegistry = () => process.env[PUBLISHES_REGISTRY] === 'true';
 
-/** `words` are options of `up`. Resolves with the exit code. */
+/**
+ * Runs the server in the container, with `words` as the options of `up`. Resolves with the exit
+ * code.
+ */
 export async function serveInContainer(
   words: readonly string[],
   handsOut: boolean,

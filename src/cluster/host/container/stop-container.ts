@@ -43,8 +43,8 @@ export async function stopContainer(
 }
 
 /**
- * Runs `down` in the container, which reports the pods that it waits for. Leftovers die with the
- * container.
+ * Runs `down` in the container. That command reports the pods that it waits for. Any remaining
+ * processes are killed with the container.
  */
 export async function stopPods(
   engine: Engine,

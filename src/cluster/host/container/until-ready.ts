@@ -1,5 +1,5 @@
-// Waits until the cluster in a container answers on this machine: an engine in a virtual machine
-// publishes a port a while after the container has opened it.
+// Waits until the cluster in a container is reachable from the host. A container engine in a
+// virtual machine publishes a port only some time after the container has opened it.
 import { get } from 'node:http';
 import { sleep, steadyMs, systemClock } from '../../../core/base/clock.ts';
 import type { ErrorCode } from '../../../core/base/error-codes.ts';

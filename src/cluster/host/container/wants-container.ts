@@ -1,4 +1,4 @@
-// Whether `ordinal up` means a cluster in a container.
+// Decides whether `ordinal up` should run the cluster in a container.
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import { isInContainer } from './container-record.ts';
 import { dataDirectory } from '../directory/data-directory.ts';

@@ -22,7 +22,10 @@ import { isOfCaller, rootsHome } from './sudo-caller.ts';
 /** Each file ends with a checksum, because a host crash can corrupt it. */
 const CHECKSUM_BYTES = 4;
 const OTHERS_MAY_WRITE = 0o022;
-/** Enough for all commands of two releases; each build has its own files. */
+/**
+ * The maximum number of cache files. Each build has its own files, and this is enough for all
+ * commands of two releases.
+ */
 const FILES_MAX = 64;
 
 /** Undefined for a user without a home directory. */

@@ -1,5 +1,6 @@
-// A data directory records the processes that use it. In a copy, those belong to the original
-// cluster. They are detected by their open files and mounts, and forgotten as after a reboot.
+// A data directory records the processes that use it. In a copy of the directory, the recorded
+// processes belong to the original cluster. This module detects that from their open files and
+// mounts, and invalidates the records as a reboot would.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-or-empty.ts';

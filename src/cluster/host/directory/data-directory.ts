@@ -136,8 +136,8 @@ export function createDataDirectory(directory: DataDirectory): void {
 }
 
 /**
- * Creates a folder and its parents. Node's own recursive mkdir never returns where a folder can't
- * be made in /proc.
+ * Creates a folder and its parents. Node's own recursive mkdir is avoided, because it hangs on a
+ * path in /proc that cannot be created.
  */
 function makeFolder(path: string): void {
   if (existsSync(path)) return;

@@ -1,5 +1,5 @@
-// Distinguishes a data directory from a folder of the user that happens to have a `store` or a
-// `pki` too. Nothing is written to such a folder, and nothing removed from it.
+// Distinguishes a data directory from a user's folder that happens to contain a `store` or `pki`
+// entry. Ordinal never writes to such a user's folder, or removes anything from it.
 import { closeSync, openSync, readFileSync, readSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';

@@ -137,7 +137,10 @@ async function acquire(
   }
 }
 
-/** Whether the record was copied from another directory, which its process still uses. */
+/**
+ * Whether the owner record was copied from another data directory, which the recorded process still
+ * uses.
+ */
 function isOfOriginal(owner: OwnerRecord | undefined, root: string): boolean {
   const known = owner?.process;
   return known !== undefined && isRunning(known) && usesDirectory(known, root) === false;
@@ -288,8 +291,8 @@ function inUse(root: string, owner: OwnerRecord | undefined): OrdinalError {
 }
 
 /**
- * Local file systems, by their numbers in linux/magic.h and statfs(2). Any other may be shared:
- * nfs, cifs, 9p, ceph, whatever is behind fuse.
+ * The magic numbers of local file systems, from linux/magic.h and statfs(2). Any other file system
+ * may be shared between machines, such as nfs, cifs, 9p, ceph or anything behind FUSE.
  */
 const LOCAL_DISKS: ReadonlySet<number> = new Set([
   0xef53, // ext2, ext3, ext4

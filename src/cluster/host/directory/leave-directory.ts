@@ -23,7 +23,10 @@ export interface LeaveOptions {
   readonly logger: Logger;
 }
 
-/** Ends this process at once, and its pods unless the successor can adopt them. Writes nothing. */
+/**
+ * Exits this process immediately. Its pods are killed too, unless the directory's new owner can
+ * adopt them. Nothing is written to the directory.
+ */
 export function leaveDirectory(
   successor: OwnerRecord | undefined,
   { directory, inNamespace, logger }: LeaveOptions,
@@ -41,8 +44,8 @@ export function leaveDirectory(
 }
 
 /**
- * Whether the directory was replaced, for example by an older copy. Its records then name other
- * pods, and no server would manage the running ones.
+ * Whether the data directory was replaced, for example by an older copy. Its records then name
+ * other pods, so no server would manage the pods that are running.
  */
 function isReplaced({ runtime }: DataDirectory): boolean {
   return isSameFile(DEV_MOUNT, deviceTemplate(runtime)) === false;

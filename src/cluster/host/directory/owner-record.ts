@@ -1,5 +1,5 @@
-// The format of owner.json, and the pure decision whether another server may acquire the data
-// directory. directory-owner.ts carries it out.
+// The format of owner.json, and a pure function that decides whether another server may acquire the
+// data directory. directory-owner.ts acts on the decision.
 import { readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import {
@@ -103,7 +103,10 @@ export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): V
   return isLocalDisk && !isSameKernel ? 'free' : 'unknown';
 }
 
-/** True for an owner whose process this one can't see, dead or alive. */
+/**
+ * True if the owner ran in another PID namespace or on another host, so that this process cannot
+ * see whether it is alive.
+ */
 export function isElsewhere(owner: OwnerRecord | undefined): boolean {
   if (owner?.process === undefined) return false;
   const isSameKernel = owner.process.bootId === machineName();

@@ -82,8 +82,8 @@ function notReadable(root: string, cause: unknown): OrdinalError {
 }
 
 /**
- * Whether the recorded process runs but uses another directory, of which this one is a copy. The
- * PID alone cannot show that.
+ * Whether the recorded server is running but uses another data directory, from which this directory
+ * was copied. The PID alone cannot show that.
  */
 export function isServerOfOther({ root, store }: DataDirectory, record: ServerRecord): boolean {
   if (!isRunning(record.process)) return false;

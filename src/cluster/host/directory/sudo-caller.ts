@@ -1,5 +1,6 @@
-// `sudo ordinal up`: root runs the cluster, and the user who called sudo works with it. No
-// root-owned file is written to that user's home, whatever sudo has left of the environment.
+// Supports `sudo ordinal up`, where root runs the cluster and the user who called sudo works with
+// it. No root-owned file is written to that user's home, whichever environment variables sudo has
+// preserved.
 import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';

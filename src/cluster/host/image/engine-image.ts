@@ -19,7 +19,7 @@ const COMPLAINT_LENGTH_MAX = 2000;
 
 export interface SaveOptions<T> {
   readonly signal: AbortSignal;
-  /** Looks up an already stored image by ID, in which case the export is skipped. */
+  /** Looks up an image in the store by its ID. If the image is found, the export is skipped. */
   readonly find: (id: string) => Promise<T | undefined>;
   /** Consumes the archive as a stream. */
   readonly read: (archive: Readable, id: string | undefined) => Promise<T>;

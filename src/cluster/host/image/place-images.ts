@@ -19,8 +19,9 @@ import { sharedImages, shareImages } from './share-images.ts';
 import { VERSION } from '../../../core/base/version.ts';
 
 /**
- * In rootless mode, layer files belong to the users of the cluster namespace, so each kind of ID
- * mapping has its own store. Before a cluster exists, a namespace with the same mapping is used.
+ * The options of the image store. In rootless mode, layer files belong to the users of the cluster
+ * namespace, so each kind of ID mapping has its own store. If no cluster exists yet, a user
+ * namespace with the same mapping is used.
  */
 export function machineImages(
   directory: DataDirectory,

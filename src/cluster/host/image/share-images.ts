@@ -18,7 +18,10 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 import { dataHome, type DataDirectory } from '../directory/data-directory.ts';
 import { isLocalDisk } from '../directory/directory-owner.ts';
 
-/** Cannot collide with a cluster's folder, which is `ordinal` or `ordinal-NAME`. */
+/**
+ * The folder of the shared image store. Its name cannot collide with a cluster's folder, which is
+ * `ordinal` or `ordinal-NAME`.
+ */
 const FOLDER = 'ordinal.images';
 
 export function sharedImages(environment: NodeJS.ProcessEnv): string {

@@ -22,7 +22,10 @@ import { replaceFile } from '../directory/replace-file.ts';
 import { isOfCaller } from '../directory/sudo-caller.ts';
 
 const POLL_MS = 50;
-/** A lock holder only writes a small file, so a lock that is held for two seconds is stale. */
+/**
+ * How many times to try for the lock, two seconds in total. A lock holder only writes a small file,
+ * so a lock that is held longer is stale.
+ */
 const POLLS_MAX = 40;
 
 /** The file's new content. Undefined leaves it unchanged. */

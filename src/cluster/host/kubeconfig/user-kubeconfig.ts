@@ -91,7 +91,10 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
   return { file, name, isCurrent: current === name };
 }
 
-/** Also adds the entry under its alias, unless another cluster uses that name. */
+/**
+ * Adds the entry to the kubeconfig under its name, and also under its alias unless another cluster
+ * uses the alias.
+ */
 function addEntries(
   parsed: ParsedKubeconfig,
   entry: ClusterEntry,
@@ -223,7 +226,10 @@ function isPlaced(value: unknown): value is PlacedContext {
   );
 }
 
-/** A file that an earlier `up` created keeps its `isNew` flag. */
+/**
+ * Records where a context was placed. An existing record is not overwritten, so a file that an
+ * earlier `up` created keeps its `isNew` flag.
+ */
 function remember(directory: DataDirectory, context: PlacedContext): void {
   const known = placedContexts(directory);
   const isKnown = known.some(({ file, name }) => file === context.file && name === context.name);

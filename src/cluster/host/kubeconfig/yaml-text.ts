@@ -105,7 +105,7 @@ export class YamlText {
     return this.#text.lastIndexOf('\n', at - 1) + 1;
   }
 
-  /** Where the next line starts; `at` itself if that is at the start of one. */
+  /** The offset at which the next line starts, or `at` if a line starts there. */
   #lineEndAfter(at: number): number {
     if (at > 0 && this.#text[at - 1] === '\n') return at;
     const end = this.#text.indexOf('\n', at);

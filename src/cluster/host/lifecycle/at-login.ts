@@ -12,7 +12,9 @@ import { ordinalCommand, PROGRAM } from '../../../core/shell/printed-commands.ts
 import { placeArguments } from './cluster-location.ts';
 import { isOfCaller, rootsHome } from '../directory/sudo-caller.ts';
 
-/** Throws OrdinalError `ORD_AT_LOGIN` where nothing can be started at login. */
+/**
+ * Throws OrdinalError `ORD_AT_LOGIN` if a cluster cannot be started at login in this environment.
+ */
 export function assertStartsAtLogin(): void {
   if (process.env['SUDO_UID'] !== undefined && process.geteuid?.() === 0) {
     throw new OrdinalError('ORD_AT_LOGIN', 'a cluster that belongs to root cannot start at login', {

@@ -68,8 +68,8 @@ export function createAuditFile(options: AuditFileOptions): AuditFile {
 }
 
 /**
- * Returns undefined if the event cannot be serialized: clients control the depth and size of
- * bodies.
+ * Serializes an audit event, or returns undefined if that fails. It can fail because clients
+ * control the depth and size of request bodies.
  */
 function lineOf(event: object): string | undefined {
   try {

@@ -25,7 +25,8 @@ export function resolvePlace({ dataDir, name = DEFAULT_NAME }: PlaceOptions): Pl
 }
 
 /**
- * For root's unreadable data directory, finds the user's own directory that represents the cluster.
+ * If `dataDir` is unreadable because root runs the cluster, returns the directory in the user's
+ * home that represents this cluster.
  */
 function seenPlace(dataDir: string): string | undefined {
   try {

@@ -118,7 +118,8 @@ function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
 }
 
 /**
- * Also finds a server that is already stopping, so that `down` can report the pods it waits for.
+ * Finds the running server, or else acquires the directory. A server that is already stopping
+ * counts as running, so that `down` can report the pods that it waits for.
  */
 async function findServer(directory: DataDirectory) {
   const found = readServerRecord(directory);
@@ -172,8 +173,8 @@ async function stopServer(
 async function wipePodFiles({ images, nodes, runtime, volumes }: DataDirectory): Promise<void> {
   if (!IS_LINUX || process.geteuid?.() === 0) return;
   const remove = ['rm', '-rf', '--', images, nodes, runtime, volumes];
-  // Tries all subordinate IDs, then the user's own ID. If neither is allowed, pods had no mapping
-  // either.
+  // Try a user namespace with all subordinate IDs, and then one with only the user's own ID. If
+  // neither is allowed, the pods cannot have had an ID mapping either.
   for (const ids of [['--map-auto'], []]) {
     const runner = commandRunner(['unshare', '--user', '--map-root-user', ...ids]);
     if ((await runner.run(remove)).exitCode === 0) return;

@@ -73,7 +73,8 @@ async function drain(
 ): Promise<void> {
   // Tolerates a full disk, which may be the reason why the user is stopping the cluster.
   surviveFullDisk(silentLogger);
-  // An earlier server may have left more nodes than the last one had.
+  // Include the nodes on disk, because an earlier server may have run more nodes than the last
+  // server.
   const all = Math.max(nodes, nodesOnDisk(directory));
   const left = await createNodes({ nodes: all, runtime }, directory, silentLogger);
   const known = await storedPods(directory);
@@ -82,8 +83,8 @@ async function drain(
 }
 
 /**
- * Reads the pods for their grace periods and hooks, and marks them with the shutdown reason. They
- * are stopped even if the store cannot be opened.
+ * Reads the Pod objects from the store for their grace periods and hooks, and marks them with the
+ * shutdown reason. If the store cannot be opened, the pods are stopped anyway.
  */
 async function storedPods({ store: path }: DataDirectory): Promise<readonly Pod[]> {
   if (!existsSync(join(path, 'store.mdb'))) return [];

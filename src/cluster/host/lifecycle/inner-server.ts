@@ -1,5 +1,5 @@
-// The program that launch.ts starts: reads its options, serves, and reports when it is ready. It
-// has no command line to parse, which is part of a fast start.
+// The server program that launch.ts starts. It reads its options, serves, and reports when it is
+// ready. To start faster, it has no command line to parse.
 import { closeSync, writeSync } from 'node:fs';
 import { OrdinalError, errorMessage, isDiskFull } from '../../../core/base/errors.ts';
 import { createConsoleLogger } from '../../../core/base/console-logger.ts';

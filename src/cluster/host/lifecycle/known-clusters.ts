@@ -12,7 +12,10 @@ import { dirname, join } from 'node:path';
 import { dataHome } from '../directory/data-directory.ts';
 import { placeArguments } from './cluster-location.ts';
 
-/** Cannot collide with a cluster's folder, which is `ordinal` or `ordinal-NAME`. */
+/**
+ * The path of the list. Its name cannot collide with a cluster's folder, which is `ordinal` or
+ * `ordinal-NAME`.
+ */
 const placesFile = () => join(dataHome(process.env), 'ordinal.clusters');
 
 /** The listed data directories that still exist. */

@@ -1,6 +1,6 @@
-// Remembers the options of `up` for the next one, so that a cluster stays the same, also after a
-// reboot. Options that were never given are not kept, so that they follow the defaults of the
-// release.
+// Remembers the options of `up` for the next `up`, so that a cluster keeps its settings, even after
+// a reboot. Options that were never given are not stored, so they follow the defaults of the
+// current release.
 import { existsSync, readFileSync } from 'node:fs';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -54,8 +54,8 @@ export function likeLastTime<T extends Asked>(asked: T, directory: DataDirectory
 }
 
 /**
- * Saves the options from an earlier release's server record before it is replaced. The caller must
- * own the directory.
+ * Saves the options from an earlier release's server record, before that record is overwritten. The
+ * caller must own the directory.
  */
 export function keepLastStart(directory: DataDirectory, last: LastStart): void {
   const isNews = Object.keys(last.options).length > 0 && !existsSync(directory.lastFile);

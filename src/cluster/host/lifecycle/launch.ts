@@ -1,6 +1,6 @@
-// Starts the server inside the cluster namespace. Sockets that clients of the host use are opened
-// here, in the host's network namespace, and inherited: so the server needs no proxy. To connect to
-// the host, it has a dialer there (host-dialer.ts).
+// Starts the server inside the cluster namespace. The sockets for clients on the host are opened
+// here, in the host's network namespace, and the server inherits them, so it needs no proxy. The
+// server connects to the host through a dialer process in the host's namespace (host-dialer.ts).
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { closeSync, openSync } from 'node:fs';
@@ -31,7 +31,7 @@ export interface LaunchMessage {
   readonly logFile: string | undefined;
 }
 
-/** Descriptors of the inner server; 1 and 2 are the standard streams. */
+/** The file descriptors that the inner server inherits. 1 and 2 are stdout and stderr. */
 export const INHERITED = {
   /**
    * The registry's socket takes the place of stdin, because 3 to 9 are taken and the intermediate
@@ -51,7 +51,8 @@ export const INHERITED = {
 export interface LaunchOptions {
   readonly serve: Omit<ServeOptions, 'listen' | 'dnsListen' | 'forwardFd'>;
   /**
-   * State directory of the cluster namespace; undefined: no namespace, only a process of its own.
+   * The state directory of the cluster namespace. If undefined, the server runs as a separate
+   * process without a namespace.
    */
   readonly namespaceDir: string | undefined;
   /** The pod CIDR, used if the cluster namespace has to be created. */
@@ -166,8 +167,9 @@ const serverArguments = () => [...serverFlags(), ...process.execArgv, programPat
 /** Node opens the channel of `process.send` on this descriptor. */
 const CHANNEL = 'NODE_CHANNEL_FD';
 /**
- * A shell that starts the dialer on its first request and exits with the server. The network
- * process ($2, with the directory $3) outlives the server, so it keeps none of our descriptors.
+ * A shell script that starts the dialer when the server first needs it, and exits with the server.
+ * The network process ($2, with the directory $3) outlives the server, so it must not inherit our
+ * descriptors.
  */
 const DIALER_SCRIPT = `dialer=$1 network=$2 dir=$3
 shift 3
@@ -260,7 +262,10 @@ async function listenOnFirst(
   return await (others.length > 0 ? listening.catch(() => listenOnFirst(host, others)) : listening);
 }
 
-/** Node has no public way to read a socket's descriptor; inheriting needs it. */
+/**
+ * Returns a socket's file descriptor, so that a child can inherit it. Node has no public API for
+ * this.
+ */
 function descriptorOf(socket: Server | Socket | UdpSocket): number {
   const isStream = socket instanceof Server || socket instanceof Socket;
   const holder = isStream ? socket : udpState(socket);

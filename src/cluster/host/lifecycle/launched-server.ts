@@ -95,7 +95,8 @@ function exitCode(child: ChildProcess): Promise<number> {
 }
 
 /**
- * Cleans up after the server exits. If it was killed, its pods keep running and its context stays.
+ * Cleans up after the server exits. If the server was killed, its pods keep running and its
+ * kubeconfig context is kept.
  */
 async function tidy(directory: DataDirectory): Promise<void> {
   removeUnusedNamespace(directory.runtime);

@@ -46,8 +46,9 @@ export function registryPorts(
 }
 
 /**
- * A cluster in a container uses the same port numbers as the host, so these arguments list the
- * host's busy ports. Throws OrdinalError `ORD_LISTEN` if a requested port is busy.
+ * Returns the `--taken-ports` argument, which tells a cluster in a container which ports are busy
+ * on the host. The container must use the same port numbers as the host. Throws OrdinalError
+ * `ORD_LISTEN` if a requested port is busy.
  */
 export async function takenPortWords(options: PortOptions): Promise<string[]> {
   for (const name of ['http', 'https', 'registry'] as const) {
@@ -65,7 +66,8 @@ export async function takenPortWords(options: PortOptions): Promise<string[]> {
 }
 
 /**
- * For a port that is not open yet, reports the one that the first Ingress would get. 0 means any.
+ * The HTTP and HTTPS ports for `status`. If a port is not open yet, reports the port that the first
+ * Ingress would get, where 0 means any free port.
  */
 export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord) {
   const mappings = (options?.['layout'] as Layout | null | undefined)?.ports;

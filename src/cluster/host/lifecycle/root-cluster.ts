@@ -1,5 +1,5 @@
-// Represents a cluster that root runs to the user who started it with sudo: a directory in the
-// user's home with a kubeconfig and the server record, but no data.
+// When root runs a cluster through sudo, the calling user gets a directory in their home that
+// represents the cluster. That directory has a kubeconfig and the server record, but no data.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -36,7 +36,10 @@ export function assertNotOfRoot(directory: DataDirectory, ...words: readonly str
   });
 }
 
-/** Finds the user's directory that represents root's unreadable data directory. */
+/**
+ * Given root's data directory, which the user cannot read, finds the directory in the user's home
+ * that represents the same cluster.
+ */
 export function seenFrom(dataDir: string): string | undefined {
   const home = dataHome(process.env);
   const { root } = dataDirectory(dataDir);

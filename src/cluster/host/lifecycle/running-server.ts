@@ -46,7 +46,10 @@ const ANY: Readonly<Record<string, unknown>> = {
   runtime: 'auto',
 };
 
-/** Access restrictions, which are never assumed to be in effect if the record lacks them. */
+/**
+ * The options that restrict access. If an older server record lacks one of them, a requested
+ * restriction counts as not in effect.
+ */
 const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess', 'registryAccess']);
 
 export interface Call {

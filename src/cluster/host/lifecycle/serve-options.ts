@@ -48,11 +48,17 @@ export interface ServeOptions {
   readonly emulatedVersion: RuleContext['emulatedVersion'];
   /** Absolute path of the audit log; absent: there is none. */
   readonly auditLog: string | undefined;
-  /** Absolute path of the audit policy; absent: everything, without bodies. */
+  /**
+   * The absolute path of the audit policy. Without a policy, all requests are logged without their
+   * bodies.
+   */
   readonly auditPolicy: string | undefined;
   readonly listen: ListenAddress;
   readonly dnsListen: DnsListener;
-  /** A UDP socket of the host's network namespace, to ask its resolvers. */
+  /**
+   * The descriptor of a UDP socket in the host's network namespace, for queries to the host's DNS
+   * resolvers.
+   */
   readonly forwardFd: number | undefined;
   readonly resolvers: readonly Resolver[];
   /** Absolute path of CAs that are trusted besides those of Node.js. */
@@ -71,7 +77,10 @@ export interface ServeOptions {
   /** Ports of Ingresses and Gateways. */
   readonly http: Pick<HttpSettings, 'asked' | 'takenPorts'>;
   readonly layout: Layout | undefined;
-  /** A listening socket of the machine's loopback; absent: there is no registry. */
+  /**
+   * The descriptor of the registry's listening socket on the host's loopback interface. Absent if
+   * there is no registry.
+   */
   readonly registryFd?: number | undefined;
   /** The host's resolver settings, for pods that inherit them. */
   readonly machineDns: MachineDns;

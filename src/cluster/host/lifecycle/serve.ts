@@ -255,7 +255,10 @@ function watchOver(watched: WatchedServer): RunningServer {
   };
 }
 
-/** Also records the pods that the server waits for, so that `down` can print them. */
+/**
+ * Wraps a stop request, so that the pods that the server waits for are also written to the server
+ * record, where `down` reads them.
+ */
 function tellingWaits(how: StopRequest, tell: ReturnType<typeof recordWriter>): StopRequest {
   return {
     hurry: how.hurry,
@@ -320,7 +323,8 @@ async function createStore(
 }
 
 /**
- * The process runtime has no images, because plain processes have no root file system of their own.
+ * Creates the nodes' image service. Returns undefined for the process runtime, because plain
+ * processes have no root file system of their own.
  */
 function nodeImages(
   { runtime, images }: ServeOptions,

@@ -38,8 +38,8 @@ export interface StopPodsOptions {
 }
 
 /**
- * Stops all containers gracefully, then their sandboxes; the pods' objects stay and start again
- * later.
+ * Stops all containers gracefully, and then their sandboxes. The Pod objects are kept, so the pods
+ * start again later.
  */
 export async function stopPods({ nodes, ...options }: StopPodsOptions): Promise<void> {
   const byUid = new Map(options.pods.map((pod) => [uidOf(pod), pod]));

@@ -99,7 +99,10 @@ export async function seeRootCluster(input: string): Promise<SeenCluster> {
   return { kubeconfig: directory.kubeconfig, context };
 }
 
-/** Chooses the default data directory for the name, unless the user has a cluster there. */
+/**
+ * Chooses the user's directory that represents root's cluster: the default data directory for
+ * `name` if possible, or a separate folder if, for example, the user has a cluster there.
+ */
 function folderFor(name: string, { isPlain, record }: Pick<Shown, 'isPlain' | 'record'>) {
   const usual = dataDirectory(defaultDataDirectory(process.env, name));
   if (isPlain && isFree(usual)) return usual;

@@ -1,5 +1,5 @@
-// Runs `ordinal up` for the lifetime of this process. A shell takes the cluster down when a pipe
-// that only this process holds closes, however the process exits.
+// Runs `ordinal up` for the lifetime of this process. A helper shell reads from a pipe that only
+// this process holds, and stops the cluster when the pipe closes, however this process exits.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -121,8 +121,8 @@ function ownEnvironment(): NodeJS.ProcessEnv {
 }
 
 /**
- * Sets whether the shell keeps this process alive. Its pipes are included, since they may outlive
- * it.
+ * Sets whether the helper shell keeps this process alive. The same is set for the shell's pipes,
+ * because they may outlive the shell.
  */
 function attend(guard: ChildProcess, how: 'ref' | 'unref'): void {
   guard[how]();

@@ -273,8 +273,8 @@ function serveOptions({
 }
 
 /**
- * Reuses the previous server's ports unless others are specified. Another cluster may be using the
- * default port.
+ * Chooses the API and DNS ports. Unless ports are specified, the previous server's are preferred,
+ * because another cluster may be using the default port.
  */
 export async function choosePorts({ port, dnsPort, given }: UpOptions, directory: DataDirectory) {
   const { port: lastPort, dnsPort: lastDnsPort } = readLastStart(directory);

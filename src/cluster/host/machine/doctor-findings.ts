@@ -52,7 +52,8 @@ const DOCKER_OPTIONS = [
 ].join(' ');
 
 const refusedInContainer: Look = ({ sandbox, isContainer, isFiltered }) => {
-  // With tools missing, the probe did not run, so only the seccomp filter indicates a refusal.
+  // If tools are missing, the probe did not run. Then only an active seccomp filter indicates that
+  // the sandbox is refused.
   const isTried = sandbox.missingTools.length === 0 || isFiltered;
   if (sandbox.refusal === undefined || !isContainer || !isTried) return undefined;
   return {

@@ -1,5 +1,5 @@
-// The facts that `ordinal doctor` collects besides the probe of the sandbox: settings that explain
-// a refusal.
+// The facts that `ordinal doctor` collects in addition to the sandbox probe: host settings that
+// explain why the sandbox is refused.
 import { existsSync, watch } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemErrorCode } from '../../../core/base/errors.ts';

@@ -52,8 +52,9 @@ interface Waiting {
 }
 
 /**
- * Connects and listens by way of the launcher's channel (`process.send`), which starts the dialer
- * at the first use. Call it once in a process.
+ * Connects and listens in the host's network by sending requests to the dialer process over the
+ * launcher's channel (`process.send`). The first request starts the dialer. Call this only once in
+ * a process.
  */
 export function createOutsideDialer({
   isClusterAddress,

@@ -1,6 +1,7 @@
-// The program that connects and listens, in the host's network namespace, for a server that lives
-// in the cluster's. It talks with dial-host.ts over a private channel, hands over its sockets, and
-// ends with the server. Arguments: those of the network process, which it starts on request.
+// The dialer process, which connects and listens in the host's network namespace on behalf of a
+// server in the cluster's network namespace. It talks with dial-host.ts over a private channel,
+// passes the sockets to the server, and exits with the server. On request it also starts the
+// network process, and passes on its own arguments to that process.
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
@@ -29,7 +30,8 @@ process.on('message', (request: Request) => {
   else if (request.listens) listen(request);
   else dial(request);
 });
-// Exits even while a child runs, because the child exits with this process.
+// Exit when the server disconnects, even if a child process is running. The child exits with this
+// process.
 process.on('disconnect', () => process.exit());
 answer({});
 

@@ -5,8 +5,8 @@ import { machineFile, RESOLV_CONF } from './machine-files.ts';
 const DNS_PORT = 53;
 
 /**
- * Returns the IPv4 resolvers. `known` is the launcher's list, for a server that cannot read
- * resolv.conf because it links into /run.
+ * Returns a getter for the host's IPv4 resolvers. It falls back to `known`, the launcher's list,
+ * because the server cannot read a resolv.conf that is a symlink into /run.
  */
 export function hostResolvers(known: readonly Resolver[] = []): () => readonly Resolver[] {
   const present = machineFile(RESOLV_CONF, resolversIn);

@@ -1,5 +1,5 @@
-// The files that identify a cluster's network process. It outlives the server, and the next server
-// has to reuse or stop it.
+// The files that identify a cluster's network process. That process outlives the server, so the
+// next server has to find it to reuse or stop it.
 import { openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isAlive, readIdentity, sendSignal } from '../../node/runtime/process-identity.ts';

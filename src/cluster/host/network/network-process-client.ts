@@ -1,6 +1,6 @@
-// The server's client of the network process. It connects to a running process or starts one for
-// the first pod, sends it the DNS records, and restarts it when it exits. Meanwhile the server
-// answers the pods' DNS queries itself.
+// The server's client of the network process. It connects to a running network process, or starts
+// one when the first pod needs it. It sends the DNS records, and restarts the process if that
+// exits. While no network process runs, the server answers the pods' DNS queries itself.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
@@ -32,9 +32,9 @@ import type {
 import { controlPath, endLostProcess } from './network-files.ts';
 
 export interface NetworkProcessClientOptions {
-  /** Where the cluster namespace keeps its holder's identity. */
+  /** The directory that records which process holds the cluster namespace open. */
   readonly runtimeDir: string;
-  /** Is this the build of the network process that would be started now? */
+  /** Whether `build` identifies the installed build of the network process. */
   readonly isCurrent: (build: string) => boolean;
   readonly plan: AddressPlan;
   readonly policy: AccessPolicy;

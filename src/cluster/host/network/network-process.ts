@@ -1,5 +1,5 @@
-// The program that carries the egress of a cluster and answers its DNS. It lives in the machine's
-// network, outlives the server that started it, and serves the next server.
+// The network process, which relays a cluster's egress traffic and answers its DNS queries. It runs
+// in the host's network, outlives the server that started it, and then serves the next server.
 import { rmSync, watchFile } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -42,7 +42,8 @@ control.listen(path);
 setTimeout(() => {
   if (!service) end();
 }, FIRST_ORDER_MS).unref();
-// The holder is read once, because the directory may later be replaced by an older copy.
+// Read the identity of the namespace's holder process only once, because the data directory may
+// later be replaced by an older copy.
 const holder = clusterNamespaceHolder(runtimeDir);
 setInterval(() => {
   if (!isAlive(holder)) end();

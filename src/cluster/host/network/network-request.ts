@@ -22,7 +22,10 @@ export function watchNetworkRequests(runtimeDir: string, logger: Logger, want: (
   }
 }
 
-/** Returns false if no server has ever run that would act on the request. */
+/**
+ * Asks the server to start the pod network. Returns false if no server that handles such requests
+ * has ever run.
+ */
 export function requestNetwork(runtimeDir: string): boolean {
   const folder = join(runtimeDir, FOLDER);
   if (!existsSync(folder)) return false;

@@ -64,7 +64,10 @@ export function machineDns(): MachineDns {
   return { searches, options };
 }
 
-/** `runtimeDir` is where the cluster namespace keeps its holder's identity. Throws OrdinalError. */
+/**
+ * Opens egress and DNS for a cluster. `runtimeDir` records which process holds the cluster
+ * namespace open. Throws OrdinalError.
+ */
 export async function openNetworkService(
   runtimeDir: string,
   orders: NetworkConfig,

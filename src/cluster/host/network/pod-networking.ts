@@ -1,6 +1,6 @@
 // The server's part in the pod network. It passes the DNS names, the targets of Services and the
-// NetworkPolicies to the kernel and the network process. Both keep working while the server is
-// down.
+// NetworkPolicies to the kernel and to the network process, which both keep working while the
+// server is down.
 import { systemClock } from '../../../core/base/clock.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { EmbeddedOptions } from '../../embedded/embedded-options.ts';
@@ -25,13 +25,16 @@ import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
-  /** The pod network as the tunnels of cluster links use it. */
+  /** The interface through which the tunnels to linked clusters use the pod network. */
   readonly pods: CarriedPods;
   /** Called when no pod is left. */
   end(): Promise<void>;
 }
 
-/** This file is in the cluster namespace and disappears with it, as the policy rules do. */
+/**
+ * A marker file that shows that the kernel has NetworkPolicy rules. Like the rules, it exists only
+ * in the cluster namespace and disappears with that namespace.
+ */
 const POLICY_MARKER = '/run/ordinal/policies';
 
 export function createPodNetworking(

@@ -29,9 +29,10 @@ export interface RunOptions {
 const EGRESS_TRIES = 60;
 
 /**
- * $1 holds resolver files that hide the host's. $2 and $3 are the caller's user and group, if the
- * cluster has a user namespace. $4 is how often to poll for the egress route, which may not exist
- * yet. The program follows.
+ * Runs a program with the cluster's DNS. $1 is a directory of resolver files that are mounted over
+ * the host's. $2 and $3 are the caller's user and group, if the cluster has a user namespace. $4 is
+ * the number of polls for the egress route, which may not exist yet. The remaining arguments are
+ * the program.
  */
 const SCRIPT = `set -e
 dir=$1 user=$2 group=$3 tries=$4
@@ -48,7 +49,10 @@ rm -r "$dir"
 [ -z "$user" ] || set -- unshare --user --map-user="$user" --map-group="$group" -- "$@"
 exec "$@"`;
 
-/** Ends as the program does: with its exit code, or by the same signal. */
+/**
+ * Runs the program in the cluster's network. This process then exits with the program's exit code,
+ * or by the same signal.
+ */
 export async function run({ dataDir, namespace, argv }: RunOptions): Promise<never> {
   const directory = dataDirectory(dataDir);
   assertNotOfRoot(directory, 'run');

@@ -19,7 +19,10 @@ export type LivenessReply =
   | { readonly state: 'silent' }
   | { readonly state: 'gone' };
 
-/** The signals that can be sent through the endpoint, since Windows can only kill a process. */
+/**
+ * The signals that can be sent through the liveness endpoint. The endpoint delivers them because
+ * Windows can kill a process but not signal it.
+ */
 export type StopSignal = 'SIGTERM' | 'SIGUSR2';
 
 const ANSWER_MS = 10_000;

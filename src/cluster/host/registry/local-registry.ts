@@ -35,7 +35,10 @@ export async function startRegistry(fd: number, directory: DataDirectory): Promi
 
 const NAME = { namespace: 'kube-public', name: 'local-registry-hosting' };
 const KEY = 'localRegistryHosting.v1';
-/** Records the text that Ordinal wrote. Any other text is the user's and is kept. */
+/**
+ * An annotation with a copy of the text that Ordinal wrote to the ConfigMap. If the ConfigMap has
+ * any other text, the user wrote it, and it is kept.
+ */
 const ANNOUNCED = 'ordinal.dev/announced';
 
 /**

@@ -1,6 +1,6 @@
-// Stores the registry's images as files. All clusters of a user share them, so each change is one
-// rename. There are `blobs/DIGEST`, `uploads/ID`, and in `repositories/NAME` `manifests/DIGEST` and
-// `tags/TAG`.
+// Stores the registry's images as files: `blobs/DIGEST`, `uploads/ID`,
+// `repositories/NAME/manifests/DIGEST` and `repositories/NAME/tags/TAG`. All clusters of a user
+// share these files, so each change is one atomic rename.
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import {
@@ -59,8 +59,8 @@ export function partsOf(content: Buffer): string[] {
 }
 
 /**
- * The largest layer that hosted registries accept, and the free space reserved for the cluster's
- * store.
+ * `blobBytes` limits the size of a layer, as hosted registries do. `reserveBytes` is the disk space
+ * that uploads must leave free for the cluster's store.
  */
 const LIMITS = { blobBytes: 10 * 2 ** 30, reserveBytes: 2 ** 30 };
 
@@ -83,8 +83,8 @@ export class PushedImages {
   }
 
   /**
-   * Also touches the blob to protect it from pruning, since the client may be pushing an image that
-   * uses it.
+   * Returns a blob's size, or undefined if it is missing. Also updates the blob's timestamp to
+   * protect it from pruning, because the client may be pushing an image that uses the blob.
    */
   async blobSize(digest: string): Promise<number | undefined> {
     const now = new Date();

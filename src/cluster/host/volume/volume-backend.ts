@@ -23,8 +23,8 @@ import { provideVolume, snapshotPath } from './snapshot-backend.ts';
  */
 const HOST_PATH_ROOT = '/tmp';
 /**
- * The metadata of a larger file system would be slow to create. An image file on ext4 is limited to
- * 16 TiB.
+ * The maximum size of a volume's disk image. The metadata of a larger file system would be slow to
+ * create, and an image file on ext4 is limited to 16 TiB.
  */
 const DISK_BYTES_MAX = 4 * 2 ** 40;
 
@@ -130,7 +130,8 @@ async function createFrom(
   const from =
     'volume' in origin ? localPath(origin.volume) : snapshotPath(directory, origin.snapshotHandle);
   const to = localPath(volume);
-  // A read-only volume needs no copy of a snapshot, which is immutable.
+  // Snapshots are immutable, so a read-only volume can share the snapshot's data instead of copying
+  // it.
   const isOnlyRead = volume.spec?.accessModes?.every((mode) => mode === 'ReadOnlyMany') === true;
   if ('snapshotHandle' in origin && isOnlyRead && !isBlock(volume) && disks) {
     const fsType = (await exists(diskFile(from))) && (await disks.share(from, to, bytes));
@@ -157,7 +158,10 @@ async function removeDisk(path: string, disks: VolumeDisks | undefined): Promise
   else await rm(diskFile(path), { force: true });
 }
 
-/** Throws Error for a path outside of the directories that are ours to remove. */
+/**
+ * The path of a volume's data. Throws Error if it is outside the directories from which Ordinal may
+ * delete data.
+ */
 function dataPath(volume: PersistentVolume, directory: string): string | undefined {
   const { local, hostPath } = volume.spec ?? {};
   if (local) return within(directory, local.path, volume);

@@ -13,7 +13,10 @@ import type { ServeOptions } from '../lifecycle/serve-options.ts';
 import { createSnapshotBackend } from './snapshot-backend.ts';
 import { createVolumeBackend } from './volume-backend.ts';
 
-/** In the memory file system of the cluster's own mount namespace. */
+/**
+ * The directory for the helper program of volume disks. It is on a tmpfs in the cluster's own mount
+ * namespace.
+ */
 const PROGRAM_DIRECTORY = '/run/ordinal/disks';
 
 /** `directory` is where the volumes of the local class are. */
@@ -64,7 +67,7 @@ function unpacker(logger: Logger): (path: string) => Promise<boolean> {
   };
 }
 
-/** Undefined where the size of volumes can't be enforced. */
+/** Creates the disks that enforce volume sizes. Undefined if the runtime cannot enforce them. */
 function volumeDisks(runtime: ServeOptions['runtime']): VolumeDisks | undefined {
   if (runtime.name !== 'sandbox' || !runtime.abilities.runtime.volumeSizes) return undefined;
   return createVolumeDisks({

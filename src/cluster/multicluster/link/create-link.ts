@@ -1,5 +1,6 @@
-// Links two clusters through their APIs: each gets an account for the other, and two embedded
-// clusters also get the keys of a tunnel. Linking again repairs the link and replaces the keys.
+// Links two clusters through their APIs. Each cluster gets a ServiceAccount for the other to use,
+// and two embedded clusters also get the keys of a tunnel. Linking again repairs the link and
+// replaces the keys.
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { isJsonObject, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
@@ -111,7 +112,7 @@ async function joinByTunnel(one: Half, two: Half): Promise<void> {
     const patch = { type: 'merge', body: { metadata: { annotations }, data: told.data } } as const;
     await end.client.resource(secrets).patch(splitKey(keyOf(told)), patch);
   }
-  // Check the dialing side first, because it has the better error.
+  // Check the dialing side first, because its error message is more informative.
   for (const [end, peer] of two.address ? halves : halves.toReversed()) {
     await untilState(end, peer, ({ isUp }) => isUp);
   }
@@ -170,7 +171,8 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
 async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
   const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
   const { connection, server = connection.server } = peer;
-  // If the user's context skips verification or has another address, the cluster's own CA is used.
+  // Use the cluster's own CA if the user's context skips verification, or if the link uses a
+  // different address than the context.
   const isOwn = connection.insecureSkipTlsVerify || peer.hasTunnels || peer.server !== undefined;
   const ca = (isOwn && account.ca) || connection.ca?.toString();
   const tlsServerName = peer.server === undefined ? connection.tlsServerName : undefined;

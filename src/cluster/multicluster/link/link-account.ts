@@ -1,6 +1,6 @@
-// The objects that a cluster has for a linked one: a ServiceAccount with the permissions of a link
-// and a long-lived token, and the permission for its own `ordinal controller` to read the link's
-// Secret.
+// The objects that a cluster creates for a linked cluster: a ServiceAccount with a link's
+// permissions and a long-lived token, and RBAC that lets the local `ordinal controller` read the
+// link's Secret.
 import { may, policyRules } from '../../../core/api/custom/rights.ts';
 import type { ClusterRoleBinding, Secret } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';

@@ -209,7 +209,10 @@ export class LinkController implements ClusterSet, Runnable {
     this.#import(kept);
   }
 
-  /** Assigns the networks of all peers together, because overlapping ones need NAT addresses. */
+  /**
+   * Decides under which local CIDR each peer's pods are reached. All peers are handled together,
+   * because overlapping pod networks need NAT addresses.
+   */
   #place(): void {
     const { carrier } = this.#options;
     if (carrier.podNetwork === undefined) return;

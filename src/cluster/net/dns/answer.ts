@@ -5,7 +5,10 @@ import { extendsHostName } from './machine-names.ts';
 import { CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
 import type { Zone } from './zone.ts';
 
-/** Names move with their pods, so answers may be kept for one second only (SS-913). */
+/**
+ * The TTL of answers. It is only one second, because a name resolves to a new address when its pod
+ * is replaced (SS-913).
+ */
 const TTL_SECONDS = 1;
 
 const FLAG_AUTHORITATIVE = 1 << 10;

@@ -1,5 +1,5 @@
-// The cluster's DNS server, which answers with the names of the Services and pods in the API. It
-// passes the same names to the process that answers while the server is down.
+// The cluster's DNS server, which resolves the names of the Services and pods in the API. It also
+// passes its records to the network process, which answers while the server is down.
 import type { InformerFactory } from '../../../core/client/informer.ts';
 import { feedClusterSet } from './clusterset-feeder.ts';
 import { hostRecords } from './machine-names.ts';

@@ -13,8 +13,8 @@ const POINTER_MAX = 0x3fff;
 type Places = Map<string, number>;
 
 /**
- * Truncates to `bytesMax`. Sets the TC flag so that the client can retry over TCP, unless only
- * additional records were dropped.
+ * Encodes a response, truncated to `bytesMax`. A truncated response gets the TC flag so that the
+ * client can retry over TCP, unless only additional records were dropped.
  */
 export function encodeAnswer(packet: Packet, bytesMax: number): Buffer {
   const { answers = [], authorities = [], additionals = [] } = packet;
@@ -42,7 +42,9 @@ export function encodeAnswer(packet: Packet, bytesMax: number): Buffer {
 const recordBytes = (record: Answer) =>
   encode({ type: 'response', answers: [record] }).subarray(HEADER_BYTES);
 
-/** `bytes` begins with a name and will be written at offset `at`. */
+/**
+ * Compresses the name at the start of `bytes`, which will be written at offset `at` of the message.
+ */
 function compress(bytes: Buffer, places: Places, at: number): Buffer {
   const end = endOfName(bytes);
   for (let start = 0; start < end - 1; start += (bytes[start] ?? 0) + 1) {

@@ -10,11 +10,14 @@ import { askByTcp } from './ask-by-tcp.ts';
  * How long to wait for a resolver before asking the next one. Programs in pods time out after 5 s.
  */
 const TRY_MS = 1500;
-/** How long an unresponsive resolver is tried last, so that it delays only one query. */
+/**
+ * After a timeout, a resolver moves to the end of the list for this long, so that it delays only
+ * one query.
+ */
 const SILENT_MS = 30_000;
 /** The number of attempts per resolver before SERVFAIL. */
 const ROUNDS = 2;
-/** Queries waiting at once; more are refused at once instead of piling up. */
+/** The maximum number of pending queries. Further queries are refused immediately. */
 const PENDING_MAX = 1000;
 const RCODE_MASK = 15;
 /** The response codes after which the next resolver is tried: SERVFAIL, NOTIMP and REFUSED. */
@@ -28,7 +31,7 @@ export interface Resolver {
 }
 
 export interface ForwarderOptions {
-  /** Not connected; opened in the machine's network namespace, closed by stop(). */
+  /** An unconnected UDP socket in the host's network namespace. stop() closes it. */
   readonly socket: UdpSocket;
   /** The socket for IPv6 resolvers. */
   readonly socket6?: UdpSocket | undefined;
@@ -173,8 +176,8 @@ function nameOf({ address, port }: Resolver): string {
 }
 
 /**
- * Both messages carry the same first question (its bytes, spelling included): a guard against
- * forged answers.
+ * Whether the answer repeats the query's first question byte for byte, including letter case. This
+ * guards against forged answers.
  */
 function sameQuestion(query: Buffer, answer: Buffer): boolean {
   let end = 12;

@@ -71,8 +71,9 @@ async function resolve(
 }
 
 /**
- * Stops waiting for an AAAA response if the resolvers are answering other queries. The A query may
- * have been answered just before this one arrived, or only by the next resolver.
+ * Waits for an AAAA response, but gives up if the resolvers are answering other queries meanwhile.
+ * That includes answers from shortly before this AAAA query arrived, and later ones, because only
+ * the next resolver may answer the matching A query.
  */
 async function unlessIgnored(
   { clock, forwarder }: ResolveOptions,

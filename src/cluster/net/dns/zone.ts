@@ -19,7 +19,7 @@ export class Zone {
   onReplace: ((owner: string, records: readonly DnsRecord[]) => void) | undefined;
   readonly #byOwner = new Map<string, readonly DnsRecord[]>();
   readonly #byName = new Map<string, DnsRecord[]>();
-  /** How many records stand at or below each name: a name with none does not exist. */
+  /** The number of records at or below each name. A name without any does not exist. */
   readonly #below = new Map<string, number>();
 
   constructor(name: string) {

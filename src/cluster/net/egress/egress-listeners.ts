@@ -3,7 +3,10 @@
 import type { Server, Socket } from 'node:net';
 
 export interface ListenersOptions {
-  /** Listens in the pods' network; slow the first time, as a program must be started there. */
+  /**
+   * Listens on a port in the pods' network. The first call is slow, because it must start a helper
+   * program there.
+   */
   readonly open: (port: number) => Promise<Server>;
   readonly accept: (pod: Socket) => void;
 }
@@ -14,7 +17,10 @@ export interface Listeners {
   stop(): void;
 }
 
-/** The least recently used listener is closed; the connections that it has accepted continue. */
+/**
+ * The maximum number of listeners. Beyond it, the least recently used listener is closed, but its
+ * accepted connections stay open.
+ */
 const LISTENERS_MAX = 1000;
 
 export function createListeners({ open, accept }: ListenersOptions): Listeners {

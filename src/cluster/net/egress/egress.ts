@@ -1,5 +1,5 @@
-// Egress from pods, run in the machine's network. It receives their packets, decides where they
-// may go, and opens the sockets that carry them.
+// The pods' egress, which runs in the host's network. It receives the pods' packets, applies the
+// access policy, and opens the sockets that carry the traffic.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import type { Server, Socket } from 'node:net';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';

@@ -4,7 +4,8 @@ const HEADER_BYTES = 20;
 const MORE = 0x2000;
 const OFFSET_MASK = 0x1fff;
 /**
- * The limit of incomplete datagrams for all pods together. The oldest is evicted, so none lingers.
+ * The maximum number of incomplete datagrams, for all pods together. Beyond it the oldest is
+ * evicted, so abandoned fragments cannot accumulate.
  */
 const UNFINISHED_MAX = 64;
 const DATAGRAM_BYTES_MAX = 65_535;

@@ -25,7 +25,10 @@ const ETHERNET_BYTES = 14;
 const HEADER_BYTES = VXLAN_BYTES + ETHERNET_BYTES;
 const HAS_NETWORK = 0x08;
 const IPV4 = 0x0800;
-/** Room for some thousand packets that come at once; the kernel may allow less. */
+/**
+ * The socket's buffer size, enough for a burst of a few thousand packets. The kernel may allow
+ * less.
+ */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
 /** Reads from `socket`, which is bound, until closed. */

@@ -104,7 +104,10 @@ export const UNREACHABLE = {
   host: 1,
   /** "Connection refused", for UDP */
   port: 3,
-  /** "No route to host"; `ping` and others say that it is forbidden */
+  /**
+   * Programs get "No route to host", and tools such as `ping` report that the traffic is
+   * prohibited.
+   */
   prohibited: 13,
 } as const;
 

@@ -17,14 +17,16 @@ export interface TcpGatewayOptions {
   readonly connect: (addresses: readonly string[], port: number) => Promise<Socket>;
   /** Connects in the cluster, or in a linked one. */
   readonly lead: (target: Destination, client: string) => Promise<Socket>;
-  /** Makes the kernel accept connections to `port` of every address, which go to `accept`. */
+  /**
+   * Makes the kernel accept connections to `port` on any address. They are then passed to `accept`.
+   */
   readonly listen: (port: number) => Promise<void>;
 }
 
 export interface TcpGateway {
   /** Handles a SYN or its retransmission. */
   onFirst(packet: Packet): void;
-  /** A connection of a pod that the kernel has accepted. */
+  /** Handles a pod's connection after the kernel has accepted it. */
   accept(pod: Socket): void;
   /** Closes the connections that the policy no longer allows. */
   review(): void;

@@ -1,5 +1,5 @@
 // Manages the host ports of Ingresses and Gateways. A port that the user did not specify is opened
-// with the first such object, and released when a pod needs it.
+// when the first Ingress or Gateway is created, and is released if a pod needs that port.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { RequestListener } from './plan/change-request.ts';
 import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';

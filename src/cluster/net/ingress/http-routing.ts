@@ -33,11 +33,14 @@ export interface HttpRoutingOptions extends PortListenersOptions {
   readonly arePodsPlain: boolean;
   readonly servesIngresses: boolean;
   readonly servesGateways: boolean;
-  /** Called with which ports are open, whenever that may have changed. */
+  /** Called with the open ports whenever they may have changed. */
   readonly onPorts: (ports: Ports) => void;
 }
 
-/** Separate queue keys, so that no request waits for a status to be written. */
+/**
+ * Planning routes and writing statuses have separate queue keys, so that no HTTP request waits for
+ * a status write.
+ */
 const [PLAN, STATUS] = ['plan', 'status'];
 /** The retry interval for a port that another program uses. */
 const AGAIN_MS = 15_000;

@@ -1,5 +1,5 @@
-// Keeps a pass over all routes to a small share of the time. Without that, adding N objects one by
-// one would cost N passes over up to N objects.
+// Pauses between passes over all routes, so that they take only a small share of the time.
+// Otherwise, adding N objects one by one would cost N passes over up to N objects.
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 
 /** The length of the pause after a pass, as a multiple of the pass's duration. */
@@ -20,7 +20,7 @@ export class WorkShare {
     return Math.max(this.#pauseUntilMs - steadyMs(this.#clock), 0);
   }
 
-  /** Runs synchronous work, and lengthens the pause for it. */
+  /** Runs synchronous work, and extends the next pause in proportion to the time that it took. */
   count<T>(work: () => T): T {
     const startMs = steadyMs(this.#clock);
     const result = work();

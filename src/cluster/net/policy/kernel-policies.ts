@@ -43,7 +43,10 @@ const REASON_LENGTH_MAX = 200;
 export class KernelPolicies implements PolicyEnforcer {
   readonly #options: KernelPoliciesOptions;
   #plan: () => PolicyPlan | undefined = () => undefined;
-  /** The rules currently in the kernel. Undefined if they are from an earlier server. */
+  /**
+   * The rules currently in the kernel. Undefined if an earlier server wrote them, so that they are
+   * unknown.
+   */
   #written: string | undefined;
   #failure: string | undefined;
   #retry: Timer | undefined;

@@ -1,5 +1,5 @@
 // Keeps the enforcer of NetworkPolicies in sync with the policies, pods and namespaces. If policies
-// cannot be enforced, that is noted on them.
+// cannot be enforced, each policy is annotated with the reason.
 import type { NetworkPolicy, Pod } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';

@@ -38,7 +38,10 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
   let wanted: (() => readonly Traffic[]) | undefined;
   let working: Promise<void> | undefined;
   let isRefused = false;
-  /** An earlier server's sets are read from the kernel, because they hold session affinity. */
+  /**
+   * The nftables sets and marks in the kernel. Those of an earlier server are read back at first,
+   * because the sets hold the session affinity state.
+   */
   let known: Pick<NftRules, 'sets' | 'marks'> | undefined;
   const write = async (traffic: readonly Traffic[]) => {
     const isFirst = known === undefined;

@@ -1,4 +1,5 @@
-// The sockets of port-listeners.ts: on the machine, or passed in from the cluster's network.
+// The sockets that port-listeners.ts uses. They are either opened on the host, or passed in from
+// the cluster's network.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Destination } from '../egress/plan/access.ts';

@@ -43,7 +43,7 @@ export class ServiceTable {
     return this.#byFrontend.get(frontendKey(protocol, frontend));
   }
 
-  /** Does a Service have this address, at whatever port? */
+  /** Whether any Service has this address, on any port. */
   has(address: string): boolean {
     return [...this.#byOwner.values()].some(({ virtual }) => virtual.includes(address));
   }

@@ -1,10 +1,11 @@
-// Opens a flow over a stream: the client sends the destination, and one byte says whether it is
-// open. The data follows, as bytes or as datagrams with their lengths.
+// Opens a flow over a stream. The client sends the destination, and the server replies with one
+// byte that says whether the flow was opened. The data follows, as raw bytes or as length-prefixed
+// datagrams.
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 
-/** A connection, or the datagrams between two sockets. */
+/** A TCP connection, or the UDP datagrams between two sockets. */
 export interface Flow {
   readonly protocol: 'tcp' | 'udp';
   /** The client's address in its own cluster. */

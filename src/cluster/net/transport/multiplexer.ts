@@ -92,8 +92,8 @@ function setUp(session: Http2Session, wire: Duplex, { pingClock }: SessionOption
 }
 
 /**
- * Counts intervals instead of elapsed time, so that the peer can still respond after this machine
- * slept.
+ * Pings the peer to detect a dead connection. Unanswered intervals are counted instead of elapsed
+ * time, so that the peer still has time to respond after this machine wakes from sleep.
  */
 function keepAlive(session: Http2Session, clock: Clock): void {
   let silent = 0;

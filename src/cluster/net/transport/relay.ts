@@ -41,7 +41,10 @@ function giveBack(buffer: Buffer): void {
 
 const flows = new WeakMap<Socket, Flow>();
 
-/** Like `connect()`, for a socket that will be relayed. It must be paused until then. */
+/**
+ * Like `connect()`, for a socket that will be relayed. The caller must keep the socket paused until
+ * the relay starts.
+ */
 export function connectForRelay(options: TcpNetConnectOpts): Socket {
   const flow = new Flow();
   const socket = connect({ ...options, allowHalfOpen: true, onread: flow.onread });

@@ -1,5 +1,5 @@
-// Tells the cluster which CSI drivers a node has: in its CSINode, and in labels and an annotation
-// of its Node, by which provisioners and schedulers choose.
+// Publishes a node's CSI drivers in its CSINode, and in labels and an annotation of its Node.
+// Provisioners and schedulers use these to choose nodes.
 import type { CSINode, CSINodeDriver, Node } from '../../../core/api/generated/types.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { isAlreadyExists, isInvalid, isNotFound } from '../../../core/api/meta/status-error.ts';
@@ -15,7 +15,10 @@ export interface NodeOfDrivers {
   readonly nodeName: string;
 }
 
-/** Throws StatusError, and Error if the driver's topology contradicts the node's labels. */
+/**
+ * Publishes one driver of the node. Throws StatusError, or Error if the driver's topology
+ * contradicts the node's labels.
+ */
 export async function announceDriver(
   place: NodeOfDrivers,
   name: string,

@@ -1,4 +1,4 @@
-// The calls of a node to storage drivers: csi.v1 and the registration of a kubelet's plug-ins.
+// The gRPC messages that a kubelet exchanges with storage drivers: csi.v1 and plug-in registration.
 // Fields that we neither send nor read are left out.
 import {
   flag,

@@ -86,7 +86,8 @@ export class CsiVolumes {
     await this.#turns.take(uniqueVolumeName(volume), async () => {
       const attachmentID = isAttached(volume, about) ? attachmentName(volume, nodeName) : '';
       await this.#records.add(podUid, volume, { nodeName, attachmentID });
-      // Report it as in use first, so that it is not detached.
+      // Report the volume as in use before mounting it, so that the attach/detach controller does
+      // not detach it.
       if (!known && attachmentID !== '') await reportInUse();
       const { stagingTargetPath } = publication;
       if (stagingTargetPath !== '' && !isSettled) {

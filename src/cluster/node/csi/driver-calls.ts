@@ -26,7 +26,10 @@ export interface Publication {
   readonly about: CSIDriver | undefined;
   /** From the attachment. */
   readonly publishContext: Readonly<Record<string, string>>;
-  /** Both paths are as the driver sees them. The first is empty if it does not stage volumes. */
+  /**
+   * Both paths are as the driver sees them. `stagingTargetPath` is empty if the driver does not
+   * stage volumes.
+   */
   readonly stagingTargetPath: string;
   readonly targetPath: string;
 }

@@ -31,7 +31,10 @@ export interface PluginRegistryOptions extends NodeOfDrivers {
   readonly logger: Logger;
 }
 
-/** Registration backs off, because a dead driver leaves its socket until it restarts. */
+/**
+ * The back-off for failed registrations. The socket of a dead driver remains until the driver
+ * restarts.
+ */
 const RETRY = { initialMs: 250, maxMs: 30_000 };
 /** The polling interval, in case the machine has run out of inotify watches. */
 const POLL_MS = 5000;

@@ -1,5 +1,5 @@
-// Protobuf messages from tables of their fields: as much of the format as the protocols between a
-// node and its plug-ins use.
+// Encodes and decodes protobuf messages from tables of their fields. It covers only the part of the
+// format that the protocols between a kubelet and its plug-ins use.
 import {
   expectBytes,
   expectVarint,
@@ -21,7 +21,10 @@ export interface Field<T> {
 type Fields = Readonly<Record<string, Field<unknown>>>;
 type ValueOf<F> = F extends Field<infer T> ? T : never;
 
-/** Absent fields have the value that protobuf gives them: nothing, zero, false. */
+/**
+ * The value of a message with the fields `F`. An absent field stands for protobuf's default: empty,
+ * zero or false.
+ */
 export type MessageOf<F extends Fields> = {
   readonly [Name in keyof F]?: ValueOf<F[Name]> | undefined;
 };

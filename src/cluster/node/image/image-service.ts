@@ -39,7 +39,7 @@ export interface ImageService {
   hasRun(image: string): boolean;
   /** Protects the image from garbage collection while its container is being created. */
   noteUse(image: NodeImage): void;
-  /** A container has started from an image of this name. */
+  /** Records that a container has started from an image of this name. */
   noteRun(image: string): void;
   /** If the disk is nearly full, removes unused images, the least recently used first. */
   makeRoom(): Promise<RoomMade>;

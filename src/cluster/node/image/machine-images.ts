@@ -18,7 +18,10 @@ import { ImagePullError } from './registry/pull-error.ts';
 import type { StoredImage } from './store/image-records.ts';
 import { openImageStore, type ImageStore } from './store/image-store.ts';
 
-/** Plain data, because it is sent to the image-pulling process. */
+/**
+ * The options of the image store. They are plain data, because they are sent to the image-pulling
+ * process.
+ */
 export interface MachineImagesOptions {
   /** The directory of the image store. */
   readonly directory: string;

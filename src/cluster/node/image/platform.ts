@@ -46,7 +46,10 @@ export function formatPlatform({ os, architecture, variant = '' }: Platform): st
   return [os, architecture, variant].filter((part) => part !== '').join('/');
 }
 
-/** How well `offered` suits `machine`: 0 is best, undefined does not run at all. */
+/**
+ * Ranks how well the platform `offered` suits `machine`. 0 is best, and undefined means that the
+ * machine cannot run it.
+ */
 export function platformRank(machine: Platform, offered: Platform): number | undefined {
   if (machine.os.toLowerCase() !== offered.os.toLowerCase()) return undefined;
   const own = normalize(machine);

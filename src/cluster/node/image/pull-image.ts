@@ -1,5 +1,5 @@
-// Fetches one image into the store: asks the registry what it is made of, downloads what is
-// missing, unpacks it and gives it its name.
+// Pulls one image into the store: resolves its manifest at the registry, downloads and unpacks the
+// missing layers, and names the image.
 import type { Keyring } from './registry/credentials.ts';
 import type { RegistryClient } from './registry/client.ts';
 import type { Platform } from './platform.ts';

@@ -92,7 +92,8 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     list: () => images.list(),
     pull(request) {
       const name = canonical(request.image);
-      // Only pulls with the same credentials are shared, because others may have another result.
+      // Share a running pull only if the credentials are the same, because other credentials may
+      // give a different result.
       const key = JSON.stringify([name, request.secrets.map(({ data }) => data)]);
       const running = pulls.get(key);
       running?.listeners.add(request.onProgress);

@@ -1,4 +1,5 @@
-// From lines in CRI format (`<time> <stream> <F|P> <text>`) to what a reader of the log gets. PURE.
+// Converts lines in CRI format (`<time> <stream> <F|P> <text>`) to the output that a reader of the
+// log gets. Pure.
 import { parseTime } from '../../../core/base/pure/time.ts';
 
 export interface LineOptions {

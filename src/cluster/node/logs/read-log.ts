@@ -13,7 +13,7 @@ export interface LogSource {
   readonly path: string;
   /** True once the container writes no more. */
   isEnded(): boolean;
-  /** Calls back when that may have changed; returns the unsubscriber. */
+  /** Calls the listener when `isEnded()` may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
 
@@ -118,7 +118,7 @@ async function* readFrom({ handle }: LogFile, offset: number, end: number): Asyn
   }
 }
 
-/** The files newer than `last`, or all if rotation has deleted that one. */
+/** The log files newer than `last`, or all log files if rotation has deleted `last`. */
 async function newerFiles(path: string, last: LogFile | undefined): Promise<LogFile[]> {
   const files = await openLogFiles(path);
   const known = files.findIndex(({ inode }) => inode === last?.inode);

@@ -16,7 +16,10 @@ function sum(containers: readonly Container[], resource: string): bigint {
   return containers.reduce((total, container) => total + requestOf(container, resource), 0n);
 }
 
-/** The pod's request in milli-units: the sum of its containers, or a larger init container's. */
+/**
+ * The pod's request in milli-units: the sum of its containers' requests, or an init container's
+ * request if that is larger.
+ */
 function podRequest({ spec }: Pod, resource: string): bigint {
   const init = spec?.initContainers ?? [];
   const sidecars = init.filter(isSidecar);
@@ -29,7 +32,7 @@ function podRequest({ spec }: Pod, resource: string): bigint {
   return [steady, ...peaks].reduce((a, b) => (a > b ? a : b)) + extra;
 }
 
-/** `TCP/8080@0.0.0.0` for every port of the host that the pod takes. */
+/** The host ports that the pod's containers use, each with its protocol and host IP. */
 function hostPorts({ spec }: Pod): { port: number; protocol: string; ip: string }[] {
   return (spec?.containers ?? []).flatMap(({ ports = [] }) =>
     ports
@@ -97,7 +100,7 @@ export function admitPod(
     const capacity = quantityMillis(parseQuantity(text));
     const used = others.reduce((total, other) => total + podRequest(other, resource), 0n);
     if (used + requested <= capacity) continue;
-    // Upstream shows processor time in thousandths and everything else in whole units.
+    // Upstream's message shows CPU in millicores, and all other resources in whole units.
     const unit = resource === 'cpu' ? 1n : 1000n;
     return outOf(resource, {
       requested: requested / unit,

@@ -1,6 +1,6 @@
-// Chooses a container's root file system: its image, or the host's. For manifests of earlier
-// releases, a container with a `command` falls back to host programs. If the host lacks the
-// program, it waits for its image.
+// Chooses a container's root file system: its image, or the host's. For compatibility with
+// manifests of earlier releases, a container with a `command` can fall back to host programs. If
+// the host lacks the program, the container waits for its image.
 import type { Container } from '../../../core/api/generated/types.ts';
 
 /** The name that asks for the machine's own files. */

@@ -1,5 +1,5 @@
-// The status of each container as the API shows it, from what the runtime knows and what the API
-// showed before.
+// Computes the API status of each container from the runtime's state and the previously reported
+// status.
 import type {
   Container,
   ContainerState,
@@ -108,7 +108,10 @@ function unknownStates(item: ContainerInput): States {
   return { state: { waiting: waitingState(item) }, lastState: previous?.lastState ?? {} };
 }
 
-/** A container that has ended: `terminated` for good, or `waiting` for its next start. */
+/**
+ * The states of a container that has exited: `terminated` if it will not restart, and otherwise
+ * `waiting`.
+ */
 function endedStates(item: ContainerInput, view: ContainerView): States {
   const { input, container, kind, previous } = item;
   const { snapshot, runtimeName, ended } = input;

@@ -1,5 +1,5 @@
-// Everything that is decided about a pod in one sync: the resources that the node grants it, the
-// actions, its status and its probes. Pure: the worker carries it out, and syncs again after a
+// Makes all decisions of one pod sync: the resources that the node grants the pod, the actions, the
+// pod's status and its probes. Pure: the worker carries the decisions out, and syncs again after a
 // change.
 import type { Container, Pod, PodStatus } from '../../../core/api/generated/types.ts';
 import { computePodActions } from './compute-pod-actions.ts';

@@ -8,8 +8,8 @@ const ENTRY =
   /[ \t]*(?:(?:#.*)?|([^\s=#](?:[^=\n]*[^\s=])?)=(?:'([^']*)'(?:[ \t]+#.*|[ \t]*)|[ \t]+(?:#.*)?))(?:\n|$)/y;
 
 /**
- * The value of `key`; undefined when the file lacks it. Throws Error for a malformed line before
- * it.
+ * Returns the value of `key`, or undefined if the file lacks it. Throws Error for a malformed line
+ * that precedes the key.
  */
 export function envFileValue(text: string, key: string): string | undefined {
   const plain = text.replaceAll('\r\n', '\n');

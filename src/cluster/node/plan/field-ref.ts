@@ -43,7 +43,10 @@ export function fieldValue(pod: Pod, fieldPath: string, facts: PodFacts): string
   return values[fieldPath]?.();
 }
 
-/** A quantity as an exact fraction, so that huge and tiny divisors divide alike. */
+/**
+ * Parses a quantity as an exact fraction, so that division is exact for both huge and tiny
+ * divisors.
+ */
 function fraction(text: string): { numerator: bigint; denominator: bigint } {
   const { mantissa, exponent } = parseQuantity(text);
   const power = 10n ** BigInt(Math.abs(exponent));
@@ -63,8 +66,8 @@ function divide(value: string, divisor: string): string {
 }
 
 /**
- * `limits.memory` and the like of a container in units of the divisor; undefined for unknown
- * resources.
+ * The value of a container resource such as `limits.memory`, in units of the divisor. Undefined for
+ * an unknown resource.
  */
 export function resourceValue(
   container: Container,

@@ -1,4 +1,4 @@
-// What the node grants a pod: whether it may run here, how long, and with which resources.
+// Decides whether a pod may run on this node, for how long, and with which resources.
 import type { Pod, PodStatus } from '../../../core/api/generated/types.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { PodVerdict } from './pod-snapshot.ts';

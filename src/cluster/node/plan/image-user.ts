@@ -1,4 +1,5 @@
-// The user that an image names: by name or number, by the image's own files.
+// Resolves the user that an image specifies by name or number, using the image's own passwd and
+// group files.
 
 export interface ImageUser {
   readonly uid: number;

@@ -1,5 +1,5 @@
-// The conditions of the Node object: the usual ones, and one for each ability the runtime lacks
-// here.
+// The conditions of the Node object: the standard conditions, and one for each feature that the
+// runtime lacks on this host.
 import type { NodeCondition } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';

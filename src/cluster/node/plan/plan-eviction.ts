@@ -1,5 +1,5 @@
-// Chooses the pod to evict under memory or disk pressure, in a kubelet's order. It evicts only if
-// that helps, because on a laptop the cause is seldom a pod.
+// Chooses the pod to evict under memory or disk pressure, in a kubelet's order. A pod is evicted
+// only if that would relieve the pressure, because on a laptop the cause is seldom a pod.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import {
   formatQuantity,

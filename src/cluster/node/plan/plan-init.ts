@@ -48,8 +48,8 @@ function planInitContainer(actions: ActionList, step: Step): InitProgress {
 }
 
 /**
- * Init containers of a pod whose sandbox is up. Once a regular container exists, only sidecars are
- * managed.
+ * Plans the init containers of a pod whose sandbox is up. Once a regular container exists, only the
+ * sidecars are managed.
  */
 export function planInit(
   actions: ActionList,

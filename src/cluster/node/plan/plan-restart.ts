@@ -1,4 +1,4 @@
-// Whether and when one container that does not run is started (again).
+// Decides whether and when to start or restart a container that is not running.
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { goDurationText } from '../../../core/api/meta/go-duration.ts';
 import { newestContainer, podText, steadyTime } from './pod-snapshot.ts';

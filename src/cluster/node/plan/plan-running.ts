@@ -5,7 +5,10 @@ import type { ActionList } from './action-list.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import { resizeOf } from './resize.ts';
 
-/** Why a running container has to be stopped, and with which grace; undefined: leave it alone. */
+/**
+ * Returns the reason and the grace period if a running container has to be stopped, and otherwise
+ * undefined.
+ */
 function fault(
   snapshot: PodSnapshot,
   container: Container,

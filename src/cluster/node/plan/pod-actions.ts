@@ -1,4 +1,4 @@
-// What a planner may ask for: data only, carried out by the pod worker.
+// The actions that a planner can request. They are plain data, and the pod worker carries them out.
 import type { Container } from '../../../core/api/generated/types.ts';
 import type { RestartBackoff } from './restart-backoff.ts';
 

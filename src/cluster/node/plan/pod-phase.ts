@@ -43,7 +43,7 @@ export function hasStarted(statuses: readonly ContainerStatus[]): boolean {
   );
 }
 
-/** Its last attempt has ended, and it will not be started again. */
+/** True if the container's last attempt has ended, and the container will not be restarted. */
 function isOver(spec: PodSpec, { name, state, lastState }: ContainerStatus): boolean {
   const all = [...(spec.initContainers ?? []), ...spec.containers];
   const container = all.find((one) => one.name === name) ?? { name };
@@ -84,7 +84,7 @@ function initialization({ spec, initStatuses, statuses, ended }: PhaseInput): {
   return { pending, failed };
 }
 
-/** The pod's phase; the caller keeps phases that are final already. */
+/** Computes the pod's phase. The caller ensures that a pod in a terminal phase stays in it. */
 export function podPhase(input: PhaseInput): PodPhase {
   const { spec, initStatuses, statuses, ended } = input;
   const { pending, failed } = initialization(input);

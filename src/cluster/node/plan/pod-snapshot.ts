@@ -31,7 +31,10 @@ export interface ContainerView {
   readonly imageDigest?: string | undefined;
   /** The resources it runs with; undefined if that is no longer known. */
   readonly resources?: ResourceRequirements | undefined;
-  /** All containers of the pod have been restarted since, or are about to be. */
+  /**
+   * True if all containers of the pod have been restarted since this attempt began, or are about to
+   * be.
+   */
   readonly isSuperseded?: boolean;
 }
 
@@ -58,7 +61,7 @@ export interface VolumesView {
   readonly mounted: boolean;
   /** True if pod metadata in the volumes has changed. */
   readonly isStale: boolean;
-  /** When they are to be mounted (again), or brought up to date. */
+  /** When to mount the volumes, retry mounting them, or refresh their contents. */
   readonly nextMs: number;
 }
 

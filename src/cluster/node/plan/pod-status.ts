@@ -40,7 +40,10 @@ function verdictOf(
   };
 }
 
-/** Addresses are those of the newest sandbox that is up; an ended pod keeps the last one shown. */
+/**
+ * The addresses for the pod's status, from its newest ready sandbox. A pod that has ended keeps its
+ * last reported IP.
+ */
 function addresses({ snapshot, previous, hostIP }: StatusInput): PodStatus {
   const sandbox = snapshot.sandboxes.find((item) => item.ready && item.ip !== '');
   const hostNetwork = snapshot.pod.spec?.hostNetwork === true;

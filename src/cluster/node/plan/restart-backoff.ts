@@ -1,5 +1,5 @@
-// How long a container that has ended waits for its next start: 10 s, doubled up to 5 min,
-// forgotten after 10 min without a restart. The first restart never waits.
+// The back-off before an exited container is restarted. It starts at 10 s, doubles up to 5 min, and
+// is reset after 10 min without a restart. The first restart is immediate.
 
 export interface RestartBackoff {
   readonly delayMs: number;

@@ -15,7 +15,10 @@ function ruleAction({ restartPolicyRules = [] }: Container, exitCode: number | u
   })?.action;
 }
 
-/** Restart rules take precedence over the container's policy, and that over the pod's. */
+/**
+ * Whether an exited container is restarted. Restart rules take precedence over the container's
+ * restart policy, which takes precedence over the pod's.
+ */
 export function shouldRestart(
   spec: PodSpec | undefined,
   container: Container,

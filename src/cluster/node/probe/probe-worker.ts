@@ -1,6 +1,6 @@
-// Runs one probe of one container periodically and counts towards its thresholds. A container that
-// has never been ready gets extra runs between periods. They can only make it ready earlier: a
-// failed extra run is neither counted nor reported.
+// Runs one probe of one container periodically, and applies the probe's thresholds. A container
+// that has never been ready gets extra runs between periods. Extra runs can only make the container
+// ready earlier, because a failed extra run is neither counted nor reported.
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';

@@ -5,8 +5,8 @@ import { callerProgram } from './calls/machine-code.ts';
 
 /**
  * Installs the program in `dir` and returns its path. A different version is replaced by a rename,
- * because a running executable cannot be written. An identical one is kept, so that pods can
- * terminate on a full disk.
+ * because a running executable cannot be written. An identical file is not rewritten, so that pods
+ * can still terminate when the disk is full.
  */
 export function installCaller(dir: string): string {
   mkdirSync(dir, { recursive: true, mode: 0o711 });

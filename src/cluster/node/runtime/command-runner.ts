@@ -1,5 +1,6 @@
-// How the runtime starts programs of the machine. The server lives inside the cluster namespace,
-// so its prefix is empty; tests live outside and prefix every command with nsenter.
+// Starts host programs for the runtime, optionally behind a command prefix. The server runs inside
+// the cluster namespace and needs no prefix. Tests run outside it, and prefix every command with
+// nsenter.
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { accessSync, constants, realpathSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -23,8 +24,8 @@ export interface CommandRunner {
   /** Runs `argv` to its end, giving it `input` on stdin. */
   run(argv: readonly string[], input?: string): Promise<CommandResult>;
   /**
-   * Starts `argv` detached. Resolves once its READY descriptor is closed, with a function to call
-   * after the program has exited.
+   * Starts `argv` detached, and resolves once the program has closed its READY descriptor. The
+   * result is a function that the caller calls after the program has exited.
    */
   start(argv: readonly string[]): Promise<() => void>;
 }

@@ -1,5 +1,6 @@
-// The kernel's metrics of a container beyond CPU time and memory usage. They come from its cgroups.
-// A container without requests or limits has none, so its processes are added up.
+// The kernel's metrics of a container beyond CPU time and memory usage, read from its cgroups. A
+// container without requests or limits has no cgroups, so the values of its processes are summed
+// instead.
 import { join } from 'node:path';
 import type { ContainerDetails, TrafficCount } from '../../../core/base/node-connection.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';

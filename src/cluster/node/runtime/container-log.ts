@@ -29,7 +29,7 @@ const LINE_BYTES_MAX = 16 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 /** Disk space of raw output is freed in steps of this size. */
 const PUNCH_BYTES = 8 * 1024 * 1024;
-/** The most earlier output that a late client gets. */
+/** The maximum amount of earlier output that is replayed to a client that attaches late. */
 const REPLAY_BYTES_MAX = 1024 * 1024;
 const CHECKPOINT_DELAY_MS = 200;
 const RETRY_DELAY_MS = 1000;
@@ -40,7 +40,10 @@ const RETRY_DELAY_MS = 1000;
 const RELAY_WAIT_MS_MAX = 2000;
 const RELAY_POLL_MS = 2;
 
-/** Shared by all reads. With a buffer for each, V8 collected its whole heap every few seconds. */
+/**
+ * One buffer for all reads. With a new buffer for each read, V8 ran a full garbage collection every
+ * few seconds.
+ */
 const scratch = Buffer.allocUnsafe(CHUNK_BYTES);
 
 export type StreamName = 'stdout' | 'stderr';
@@ -164,7 +167,7 @@ export class ContainerLog {
     this.#release();
   }
 
-  /** Closes the files. A later object on the same directory continues the log. */
+  /** Closes the files. A new instance for the same directory can continue the log later. */
   close(): void {
     if (this.#state !== 'open') return;
     this.#checkpoint(false);
@@ -314,8 +317,9 @@ function replay(raw: RawStream, listener: OutputListener): void {
 }
 
 /**
- * Whole lines of `chunk` and parts of overlong ones; with `flush` also its unfinished last line. It
- * uses a latin1 string to avoid a buffer per line.
+ * Formats the complete lines of `chunk`, and parts of overlong lines, as CRI log lines. With
+ * `flush`, an unterminated last line is included. Works on a latin1 string to avoid a buffer per
+ * line.
  */
 function formatLines(
   chunk: Buffer,

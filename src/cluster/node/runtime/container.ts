@@ -369,7 +369,10 @@ export function notStarted(message: string, finishedAtMs: number): Outcome {
   return { exitCode: EXIT_CODE_NOT_STARTED, reason: 'StartError', message, finishedAtMs };
 }
 
-/** What the shim wrote, or undefined while the file is empty; the end is the file's mtime. */
+/**
+ * Reads the exit code that the shim wrote, and takes the file's mtime as the finish time. Returns
+ * undefined while the file is empty.
+ */
 function readExit(path: string): { exitCode: number; finishedAtMs: number } | undefined {
   const exitCode = Number.parseInt(readTextOrEmpty(path), 10);
   if (Number.isNaN(exitCode)) return undefined;

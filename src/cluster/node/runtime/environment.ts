@@ -6,8 +6,9 @@ import type { ContainerConfig } from './runtime.ts';
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
- * Exactly the container's variables as `NAME=value`, with the usual defaults for absent ones (PATH,
- * HOME, TERM) and those in `added`, which pods may override. `passwd` is the container's file.
+ * The container's complete environment, as `NAME=value`. It consists of the container's own
+ * variables, the usual defaults (PATH, HOME, TERM) and the variables in `added`. The container's
+ * own values take precedence. `passwd` is the container's passwd file.
  */
 export function environmentOf(
   config: ContainerConfig,

@@ -28,13 +28,13 @@ export interface ExecCallsOptions {
 const [STDIN, STDOUT, STDERR] = [0, 1, 2];
 const TERMINAL = 100;
 /**
- * With a terminal, our streams move to these descriptors, because the program's streams replace the
- * standard ones in this process too.
+ * With a terminal, the client's streams are moved to these descriptors, because the terminal
+ * replaces the standard streams in this process too.
  */
 const CLIENT_INPUT = 101;
 const CLIENT_OUTPUT = 102;
 
-/** Writes the calls to `file`, which they delete once loaded. */
+/** Writes the list of system calls to `file`. The first call in the list deletes the file. */
 export function writeExecCalls(file: string, options: ExecCallsOptions): void {
   const list = new CallList({ errors: STDERR });
   list.call('unlinkat', [AT_FDCWD, list.text(file), 0], { onError: 'continue' });

@@ -1,6 +1,6 @@
-// Output pipes for exec'd programs. Node connects children through sockets, which can't be opened
-// again: `echo x > /dev/stderr` would fail. FIFOs can; making one costs a process, so they are made
-// in batches and used again.
+// Output pipes for exec'd programs. Node connects children through sockets, which cannot be
+// reopened by path, so `echo x > /dev/stderr` would fail. FIFOs can be reopened. Creating FIFOs
+// needs a process, so they are created in batches and reused.
 import { constants, mkdirSync, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { runOrThrow, type CommandRunner } from './command-runner.ts';
 const BATCH_SIZE = 12;
 const { O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 
-/** The child's end as a descriptor, ours as a stream. */
+/** A pipe, with the child's end as a file descriptor and our end as a stream. */
 export interface ExecPipe {
   /** Close it once the child has been started. */
   readonly childFd: number;

@@ -15,7 +15,7 @@ import type { ExecResult, ExecSession } from './runtime.ts';
 
 /** Probes and hooks have no use for more output than this; the rest is read and dropped. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
-/** An attached client that reads nothing is cut off beyond this. */
+/** An attached client is disconnected when its unread output exceeds this size. */
 const ATTACH_BACKLOG_BYTES_MAX = 4 * 1024 * 1024;
 /** How long to wait for a new container to open its stdin. */
 const READER_WAIT_MS_MAX = 500;
@@ -128,8 +128,8 @@ export function attachSession(options: AttachOptions): ExecSession {
 }
 
 /**
- * The stdin of the container in `dir`; undefined when nobody reads it any more. A reader that is
- * only just starting is waited for.
+ * Opens the stdin of the container in `dir`, waiting briefly for a container that is still
+ * starting. Returns undefined if no process reads that stdin any more.
  */
 export async function openInput(dir: string, clock: Clock): Promise<Writable | undefined> {
   const deadlineMs = steadyMs(clock) + READER_WAIT_MS_MAX;

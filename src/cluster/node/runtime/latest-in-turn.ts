@@ -2,8 +2,8 @@
 // effect.
 
 /**
- * Applies values one after the other, so that the last one is in effect at the end; those that were
- * overtaken while they waited are skipped. `apply` never rejects.
+ * Returns a function that applies values one at a time, so that the last value is in effect at the
+ * end. A waiting value is skipped if a newer value arrives. `apply` must never reject.
  */
 export function latestInTurn<Value>(
   apply: (value: Value) => Promise<void>,

@@ -1,5 +1,6 @@
 // File descriptors that child processes would inherit and that must not reach a container. Node.js
-// sets close-on-exec on its own, but parent processes and native add-ons may not.
+// sets close-on-exec on the descriptors that it opens, but parent processes and native add-ons may
+// not.
 import { openSync, readFileSync, readdirSync } from 'node:fs';
 
 /** O_CLOEXEC of Linux, in the octal flags of /proc. */

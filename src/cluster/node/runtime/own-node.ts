@@ -5,8 +5,9 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 /**
- * The root of the Node.js installation of `program`. Undefined if `folders` already contain a node,
- * or if the directory is not a dedicated installation and would expose other files.
+ * The root of the Node.js installation that `program` belongs to. Undefined if one of `folders`
+ * already has a `node` program, or if the directory is not a dedicated installation and would
+ * expose other files.
  */
 export function nodeInstallation(
   program: string,

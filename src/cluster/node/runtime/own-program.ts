@@ -1,6 +1,7 @@
 // Lets a container that uses the host's programs run Ordinal itself, as the fencing sidecar does.
-// Home directories are empty in such containers, and Node.js or the package may be in one. The node
-// mounts them itself, because Pod Security forbids hostPath volumes.
+// Such a container sees empty home directories, but Node.js or the Ordinal package may be installed
+// in a home directory. The kubelet mounts both itself, because Pod Security forbids hostPath
+// volumes.
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

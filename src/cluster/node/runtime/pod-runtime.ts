@@ -1,5 +1,5 @@
-// The container runtime proper: keeps pods and containers as records and directories under its
-// state directory and leaves their isolation to a driver (sandbox/ or process/).
+// The core of the container runtime. It keeps pods and containers as records and directories under
+// its state directory, and leaves their isolation to a driver (sandbox/ or process/).
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -402,13 +402,15 @@ export class PodRuntime implements ContainerRuntime {
     try {
       await rm(dir, { recursive: true, force: true });
     } catch {
-      // Files with other owners or modes (overlayfs, the pod's programs) may need the namespace's
-      // privileges.
+      // Deleting files with other owners or modes (from overlayfs or the pod's programs) may need
+      // the privileges of the cluster namespace.
       await this.#driver.runner.run(['rm', '-rf', '--', dir]);
     }
   }
 
-  /** Sets the size of the terminal that `rootPid` or a descendant has, once there is one. */
+  /**
+   * Waits until `rootPid` or one of its descendants has a terminal, and sets that terminal's size.
+   */
   async #resize(container: Container, rootPid: number, size: TerminalSize): Promise<void> {
     const { clock, logger } = this.#options;
     const deadlineMs = steadyMs(clock) + TERMINAL_WAIT_MS_MAX;
@@ -445,7 +447,10 @@ export class PodRuntime implements ContainerRuntime {
     return join(this.#options.stateDir, EXEC_DIRECTORY, `calls-${++this.#callLists}`);
   }
 
-  /** 64 hex digits, by which log collectors recognise a container's file. */
+  /**
+   * Generates an ID of 64 hex digits, which log collectors expect in the name of a container's log
+   * file.
+   */
   #newId(): string {
     const { random } = this.#options;
     return (random.uuid() + random.uuid()).replaceAll('-', '');

@@ -23,7 +23,10 @@ interface ProcessStat {
   readonly startTicks: number;
 }
 
-/** Reads a line of the form above; undefined when it is empty, torn or not of that form. */
+/**
+ * Parses a line of the form `<boot id> </proc/PID/stat line>`. Returns undefined if the line is
+ * empty, truncated or malformed.
+ */
 export function parseIdentity(line: string): ProcessIdentity | undefined {
   const space = line.indexOf(' ');
   const stat = space > 0 ? parseStat(line.slice(space + 1)) : undefined;

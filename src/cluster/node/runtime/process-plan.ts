@@ -1,5 +1,6 @@
-// How a program is started in a pod, as system calls: first those of the process that waits
-// outside, then those of the program's own process.
+// Describes how a program is started in a pod, as system calls. The calls of the parent process,
+// which waits outside the container, come first, followed by the calls of the program's own
+// process.
 import type { Argument, CallList, Word } from './calls/call-list.ts';
 import { CLONE, CLOSE_RANGE_CLOEXEC, F_SETFD, FD_CLOEXEC, OPEN } from './calls/linux-calls.ts';
 import { close, fork, open } from './calls/processes.ts';
@@ -46,7 +47,8 @@ const DESCRIPTORS_END = 0xffff_ffff;
 
 /**
  * Forks the program's process, waits until it has called exec or failed, and returns its PID. Until
- * then both share a descriptor table, so what the child opens is open here too.
+ * then parent and child share a descriptor table, so files that the child opens are open in the
+ * parent too.
  */
 export function runProgram(list: CallList, plan: ProcessPlan, steps: ProgramSteps): Word {
   const { setUp, become, newNamespaces, pidNamespace, program } = plan;
@@ -71,8 +73,9 @@ export function runProgram(list: CallList, plan: ProcessPlan, steps: ProgramStep
 }
 
 /**
- * Joining a PID namespace affects only later children. So an intermediate process joins it and
- * forks the program with CLONE_PARENT. It shares our memory, which is how we learn the PID.
+ * Forks into an existing PID namespace. Joining one affects only later children, so an intermediate
+ * process joins the namespace and forks the program with CLONE_PARENT. The intermediate process
+ * shares our memory, which is how we learn the PID.
  */
 function forkInto(
   list: CallList,

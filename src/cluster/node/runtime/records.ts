@@ -33,7 +33,7 @@ export interface ContainerRecord {
   readonly sandboxId: string;
   readonly config: ContainerConfig;
   readonly createdAtMs: number;
-  /** The cgroups that were created for it, and are deleted with it. */
+  /** The cgroups that were created for the container, and are deleted with it. */
   readonly cgroups: readonly string[];
   /** Written when its end has been noticed. */
   readonly outcome: Outcome | undefined;
@@ -78,7 +78,7 @@ export function containerDirectory(stateDir: string, id: string): string {
   return join(stateDir, 'c', shortId(id));
 }
 
-/** The pods under the runtime's state directory of which a container is running. */
+/** The pods in the runtime's state directory that have at least one running container. */
 export function runningPods(stateDir: string): PodRecord[] {
   const parent = join(stateDir, 'c');
   const podIds = (existsSync(parent) ? readdirSync(parent) : [])

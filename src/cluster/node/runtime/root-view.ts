@@ -1,7 +1,6 @@
-// What a container will see as its file system, worked out before anything is mounted: layers of
-// host directories under container paths. Answers where a container path lies on the host,
-// following symbolic links as the container would, and makes mount points and files in the writable
-// layers.
+// Models a container's file system before anything is mounted, as layers of host directories under
+// container paths. It maps a container path to its host path, following symbolic links as the
+// container would, and creates mount points and files in the writable layers.
 import {
   chmodSync,
   chownSync,
@@ -117,7 +116,8 @@ export class RootView {
   }
 
   /**
-   * Gives `path` and those above it a directory in the writable layer, with the lower one's mode.
+   * Creates the directory `path` and its parents in the writable layer, each with the mode that it
+   * has in the lower layer.
    */
   #copyUp(path: string): void {
     const layer = this.#layer(path);
@@ -170,7 +170,8 @@ export class RootView {
 }
 
 /**
- * The host paths that an overlay of `bases` shows at `path`, top first: one file, or directories.
+ * The host paths that an overlay of `bases` shows at `path`, top layer first. The result is either
+ * a single file, or all the directories that are merged there.
  */
 export function mergedPaths(
   bases: readonly string[],

@@ -15,7 +15,7 @@ export interface RuntimeDriver {
 
   /** Resolves with the path of the program that makes system calls (calls/machine-code.ts). */
   start(): Promise<string>;
-  /** An address for a new pod; `inUse` are those of the others. */
+  /** Allocates an address for a new pod. `inUse` are the addresses of the other pods. */
   allocateAddress(inUse: ReadonlySet<string>, hostNetwork: boolean): string;
   /**
    * The network namespace file for a new `hostNetwork` pod; see `nodeNetwork` in PodRecord.
@@ -44,13 +44,18 @@ export interface RuntimeDriver {
   prepareContainer(pod: PodRecord, container: ContainerRecord, dir: string): ContainerPlan;
   /** SIGKILL for every process of the container (`init` is its first); the shim stays. */
   killContainer(container: ContainerRecord, init: ProcessIdentity): void;
-  /** Called once its main process has ended: kills what may have stayed behind. */
+  /** Kills any remaining processes of the container. Called after its main process has exited. */
   sweepContainer(container: ContainerRecord): void;
-  /** Deletes what the container has outside of `dir`, after its end and again at its removal. */
+  /**
+   * Deletes the container's resources outside its directory. Called after the container has exited,
+   * and again when it is removed.
+   */
   cleanUpContainer(container: ContainerRecord): Promise<void>;
   wasOomKilled(container: ContainerRecord): boolean;
 
-  /** The container's config for its program `argv`, with paths of the file system that it sees. */
+  /**
+   * The container's config for running the program `argv`, with paths as that program sees them.
+   */
   programConfig(
     of: Pick<ExecRequest, 'pod' | 'container' | 'dir'>,
     argv: readonly string[],

@@ -79,7 +79,10 @@ export interface ContainerMount {
   readonly readOnly: boolean;
   /** `hostPath` is a block device: the container may use it, also below /dev. */
   readonly isDevice?: boolean;
-  /** Absent: later mounts on one side are not seen on the other. */
+  /**
+   * The mount propagation mode. If absent, the host and the container do not see each other's later
+   * mounts.
+   */
   readonly propagation?: MountPropagation | undefined;
 }
 
@@ -141,7 +144,10 @@ export interface ContainerConfig {
   readonly tty: boolean;
   /** The container whose PID namespace to join, unless the pod shares one. */
   readonly targetId?: string | undefined;
-  /** `SIGINT`, or in an image's notation: `SIGRTMIN+3`, `QUIT`, `15`; SIGTERM when absent. */
+  /**
+   * The signal that stops the container, such as `SIGINT`, or in an image's notation `SIGRTMIN+3`,
+   * `QUIT` or `15`. Default: SIGTERM.
+   */
   readonly stopSignal?: string | undefined;
   /**
    * Where the log in CRI format goes (`<RFC 3339 nano> stdout F <line>`); rotated files get `.1`,
@@ -268,8 +274,8 @@ export interface ContainerRuntime extends Runnable {
   /** Runs a command to its end, for probes and hooks; kills it after `timeoutMs`. */
   execSync(containerId: string, argv: readonly string[], timeoutMs: number): Promise<ExecResult>;
   /**
-   * Connects to a port as a program of the pod would at localhost. Throws an error with Node's
-   * `code` when nobody listens there.
+   * Connects to a port on the pod's localhost. Throws an error with a Node.js error `code` if
+   * nothing listens there.
    */
   dial(sandboxId: string, port: number): Promise<Duplex>;
   /**

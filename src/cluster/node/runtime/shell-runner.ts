@@ -13,7 +13,7 @@ interface Running {
 
 /**
  * Wraps `runner` so that one shell handles `start` and commands without input. `dir` receives the
- * output of commands. It is in memory, so that they also run on a full disk.
+ * output of commands, and is in memory so that commands still run when the disk is full.
  */
 export function shellRunner(runner: CommandRunner, dir: string): CommandRunner {
   let shell: Shell | undefined;

@@ -66,7 +66,10 @@ export const SWEEP_DESCRIPTOR = 9;
 
 const STAT_BYTES_MAX = 4096;
 const EXIT_CODES = 256;
-/** Exit code texts such as `137\n` have a fixed length, so that the code is an index. */
+/**
+ * The fixed length of an exit code text such as `137\n`, so that the exit code can index a table of
+ * these texts.
+ */
 const EXIT_TEXT_BYTES = 4;
 
 /**

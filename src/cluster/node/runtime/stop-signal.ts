@@ -2,7 +2,10 @@
 // Node.js knows only names, and not those of real-time signals.
 import { constants } from 'node:os';
 
-/** As libc numbers them: it reserves the first two real-time signals. */
+/**
+ * The range of real-time signals as libc numbers them. libc reserves the kernel's first two for
+ * itself.
+ */
 const RTMIN = 34;
 const RTMAX = 64;
 

@@ -1,5 +1,5 @@
-// Where the files that a container writes are stored on the machine. It is recorded at the start of
-// the container, when the links in its mount paths are resolved.
+// Records which host directories store the files that a container writes. The record is made when
+// the container starts, because that is when the symlinks in its mount paths are resolved.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readRecord } from './disk-record.ts';

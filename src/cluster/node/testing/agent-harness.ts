@@ -79,7 +79,10 @@ export class AgentHarness {
     this.runtime = new FakeRuntime({ ...options, clock: this.clock });
   }
 
-  /** Starts a kubelet; after `stopAgent` a new one on the same directory and runtime. */
+  /**
+   * Starts a kubelet. After `stopAgent`, it starts a new kubelet with the same directory and
+   * runtime.
+   */
   async startAgent(runtime: ContainerRuntime = this.runtime): Promise<NodeAgent> {
     const { client, clock, random } = this;
     const logger = silentLogger;

@@ -1,5 +1,5 @@
-// A container runtime in memory, for tests of the kubelet and its callers. Containers run until the
-// test (or a behaviour) ends them; exec answers come from a function.
+// An in-memory container runtime for tests of the kubelet and its callers. Containers run until the
+// test or one of its callbacks ends them, and a callback supplies the results of exec.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -33,7 +33,7 @@ const ABILITIES: RuntimeAbilities = {
 export interface FakeContainer {
   readonly status: ContainerStatus;
   readonly config: ContainerConfig;
-  /** Signals and grace periods it was sent: `TERM 30`, `KILL`. */
+  /** The signals that the container was sent, with their grace periods: `TERM 30`, `KILL`. */
   readonly signals: string[];
 }
 

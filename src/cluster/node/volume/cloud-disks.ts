@@ -1,5 +1,5 @@
-// The kubelet's part of attaching cloud disks: a pod gets a disk only while that is attached to the
-// node, and the node reports the disk as in use until its last pod has released it.
+// The kubelet's part of attaching cloud disks. A pod gets a disk only while the disk is attached to
+// the node, and the node reports the disk as in use until the last pod has released it.
 import { cloudIdentity } from '../../../core/api/storage/cloud-disk.ts';
 import { attachmentName, uniqueVolumeName } from '../../../core/api/storage/csi-volume.ts';
 import type { PodDirectories } from '../pod-directories.ts';
@@ -31,8 +31,9 @@ export class CloudDisks {
   }
 
   /**
-   * Throws VolumeError until the disk is attached. Resolves with a check for the moment before a
-   * container starts, which throws if another node has taken the disk since.
+   * Records that the pod holds the disk. Throws VolumeError until the disk is attached. Resolves
+   * with a function to call just before a container starts, which throws if another node has taken
+   * the disk in the meantime.
    */
   async acquire(podUid: string, volumeName: string, nameInPod: string): Promise<() => void> {
     const holders = this.#holders;
@@ -59,7 +60,7 @@ export class CloudDisks {
   async release(podUid: string): Promise<void> {
     const names = await this.#holders.ofPod(podUid);
     for (const name of names) await this.#holders.remove(podUid, name);
-    // If the API server is unreachable, the next heartbeat reports it.
+    // If the API server is unreachable, the next heartbeat reports that the disks were released.
     if (names.length > 0) await this.#options.reportInUse().catch(() => {});
   }
 

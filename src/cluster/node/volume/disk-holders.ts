@@ -68,7 +68,10 @@ export class DiskHolders {
 
 export interface DiskHolder {
   readonly podUid: string;
-  /** Bars the pod from starting containers, lets `stop` end those that run, and forgets the pod. */
+  /**
+   * Stops the pod from starting containers, calls `stop` to end its running containers, and then
+   * removes the record that the pod holds the disk.
+   */
   revoke(this: void, stop: () => Promise<void>): Promise<void>;
 }
 

@@ -40,7 +40,10 @@ export async function attachDevice(
 
 const NO_DEVICE = 'the volume has no loop device';
 
-/** After the file has grown: programs that have it open see the new size. Throws OrdinalError. */
+/**
+ * Resizes the loop devices of a file that has grown, so that programs that have a device open see
+ * the new size. Throws OrdinalError.
+ */
 export async function growDevices(runner: CommandRunner, file: string): Promise<void> {
   for (const { name } of (await loopDevices(runner)).filter((one) => one.file === file)) {
     await runOrThrow(

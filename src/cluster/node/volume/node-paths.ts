@@ -1,5 +1,6 @@
-// Resolves the path of a `hostPath` volume. Most are host paths. Each node has its own kubelet
-// directories, and its own copy of places where agents expect to write but the user cannot.
+// Resolves the path of a `hostPath` volume. Most paths refer directly to the host. But each node
+// has its own kubelet directories, and its own replacement for directories that log agents need to
+// write to but that are not writable for the server's user.
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { HostPathVolumeSource } from '../../../core/api/generated/types.ts';

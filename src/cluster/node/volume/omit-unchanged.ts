@@ -25,7 +25,10 @@ $1 ~ /^[0-9]+:$/ {
   } else if (flags ~ /^(last)?,?(eof)?$/) printf "%.0f 0 1\\n%.0f 0 -1\\n", $4, $5 + 1
 }`;
 
-/** Takes the events in order, and prints the offset and the length of each range to copy. */
+/**
+ * An awk program that reads the sorted boundaries of data ranges and omitted ranges, and prints the
+ * offset and length of each range to copy.
+ */
 const RANGES = `
 function emit() { if (end > start) printf "%.0f %.0f\\n", start * 1024, (end - start) * 1024 }
 {

@@ -1,5 +1,5 @@
-// Owners of files in volumes. `fsGroup` makes a volume belong to a group that can read and write
-// it, and keeps it so for new files (set-group-id directories).
+// Sets the owners of files in volumes. `fsGroup` gives a group read and write access to the volume,
+// and the setgid bit on directories makes new files inherit that group.
 import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';

@@ -128,8 +128,8 @@ export function downwardFiles(
 }
 
 /**
- * A token is private to the pod's user, if all containers share one. `fsGroup` access is granted
- * with the whole volume.
+ * Returns the mode and owner of a token file. If all containers run as the same user, only that
+ * user can read the token. Access for `fsGroup` is granted separately, for the whole volume.
  */
 function tokenAccess(pod: Pod, mode: number): Pick<VolumeFile, 'mode' | 'owner'> {
   const owner = commonUser(pod);

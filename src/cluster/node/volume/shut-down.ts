@@ -12,8 +12,9 @@ const STDERR = 2;
 const DIRECTORY = 3;
 
 /**
- * On a directory that is not mounted, the call would shut down the machine's own file system. So
- * the script checks that the very descriptor for the call is on a loop device of the disk image.
+ * The script that makes the shutdown ioctl. If nothing is mounted on the directory, the ioctl would
+ * shut down the host's own file system. So the script first checks that the descriptor it will use
+ * is on a loop device of the disk image.
  */
 const SCRIPT = `exec ${DIRECTORY}<"$1"
 device=$(stat -L -c %d /proc/self/fd/${DIRECTORY}) || exit 1

@@ -1,5 +1,5 @@
-// `subPath` of a volume mount: made if missing, and never outside of the volume, whatever links a
-// container has put there.
+// Resolves the `subPath` of a volume mount, and creates it if it is missing. The result is never
+// outside the volume, whatever symlinks a container has put there.
 import { chmod, lstat, mkdir, realpath, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';

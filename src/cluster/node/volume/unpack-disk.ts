@@ -1,5 +1,5 @@
-// Volumes that root has created each have a disk. A non-root user who has been given the data
-// directory cannot mount them, so their content is unpacked into plain directories.
+// Volumes that root has created each have a disk image. A non-root user who takes over the data
+// directory cannot mount these images, so their content is unpacked into plain directories.
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';

@@ -131,7 +131,8 @@ export type CopyVolumes = (
 export function volumeCopier(runner: CommandRunner): CopyVolumes {
   return async (copies, omitUnchangedSince) => {
     const words = await Promise.all(copies.map(wordsOf));
-    // Concurrent copies would resume each other's writers. Locks are sorted to avoid deadlock.
+    // Lock each source volume, because one copy would unfreeze the writers that a concurrent copy
+    // has frozen. Locks are sorted to avoid deadlock.
     const sources = [...new Set(words.map(([_kind, _path, source = '/']) => source))].toSorted();
     const locks = sources.flatMap((source) => ['flock', source]);
     const since = `${omitUnchangedSince ?? ''}`;

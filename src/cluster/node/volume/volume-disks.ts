@@ -18,13 +18,16 @@ import { installShutDown, shutDownCommand } from './shut-down.ts';
 import { Turns } from './turns.ts';
 import type { EmptyVolume } from './volume-directory.ts';
 
-/** `path` is always that of the volume's directory. All throw OrdinalError `ORD_VOLUME_DISK`. */
+/**
+ * Manages the disks of volumes. `path` is always the volume's directory. All methods throw
+ * OrdinalError `ORD_VOLUME_DISK`.
+ */
 export interface VolumeDisks {
   /** Creates the volume's disk if it is missing and returns its file system type. */
   create(path: string, bytes: number): Promise<DiskFormatName>;
   /**
-   * Creates a read-only volume that shares the disk of `copy`. Undefined if that is smaller than
-   * `bytes`.
+   * Creates a read-only volume that shares the disk of `copy`. Returns undefined if that disk is
+   * smaller than `bytes`.
    */
   share(copy: string, path: string, bytes: number): Promise<DiskFormatName | undefined>;
   /** Creates the disk of a raw block volume, or resizes an existing one. */
@@ -39,7 +42,10 @@ export interface VolumeDisks {
   attach(path: string, format: string, podUid: string, options?: EmptyVolume): Promise<boolean>;
   /** Records that a pod has used the volume since before a server restart. */
   recall(path: string, podUid: string): void;
-  /** Unmounts what no other pod uses; `only` limits that to the volume at this path. */
+  /**
+   * Unmounts the pod's volumes that no other pod uses. With `only`, releases just the volume at
+   * that path.
+   */
   release(podUid: string, only?: string): Promise<void>;
   /** Drops all writes that were not flushed, and fails all later ones, until `recover`. */
   cutPower(path: string): Promise<void>;
@@ -95,7 +101,7 @@ export function createVolumeDisks(options: VolumeDisksOptions): VolumeDisks {
 
 class Disks implements VolumeDisks {
   readonly #options: VolumeDisksOptions;
-  /** Pods by the path of a volume that is mounted for them. */
+  /** The UIDs of the pods that use each mounted volume, by the volume's path. */
   readonly #users = new Map<string, Set<string>>();
   /** Volumes that the kernel does not let us grow while they are mounted. */
   readonly #refused = new Set<string>();

@@ -2,7 +2,7 @@
 
 export class VolumeError extends Error {
   override name = 'VolumeError';
-  /** Another component is working on it and will probably finish soon. */
+  /** True if another component is preparing the volume and will probably finish soon. */
   readonly isWaiting: boolean;
   /** A cloud disk is not attached yet. The controller that attaches it reports why. */
   readonly isAttaching: boolean;

@@ -1,5 +1,5 @@
-// One small file of a volume, read for a container. Programs of the pod may change the volume at
-// the same time, so what was opened is checked, not its name.
+// Reads one small file of a volume for a container. The pod's programs may change the volume at the
+// same time, so the checks apply to the opened file and not to its path.
 import { constants } from 'node:fs';
 import { open, readlink, realpath } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -47,8 +47,9 @@ export type MountedVolumes = ReadonlyMap<string, MountedVolume>;
 
 export interface VolumeManager {
   /**
-   * Provides all volumes of the pod. With `running`, files made of API objects are brought up to
-   * date and owners are left alone. Throws VolumeError naming the first volume that fails.
+   * Sets up all volumes of the pod. With `running`, it refreshes the files that come from API
+   * objects, such as ConfigMaps, and does not change file ownership. Throws VolumeError naming the
+   * first volume that fails.
    */
   mount(pod: Pod, facts: PodFacts, options: { running: boolean }): Promise<MountedVolumes>;
   /** Removes the pod's own volumes and keeps the data of PVCs and host paths. Idempotent. */

@@ -1,4 +1,4 @@
-// For tests: makes a program of a test's child process, without the start-up time of tsx.
+// For tests: bundles the script of a child process, so that it starts without the delay of tsx.
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 

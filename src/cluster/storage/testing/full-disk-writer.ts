@@ -1,5 +1,6 @@
-// For tests: a process on a small disk of its own, which others fill. Run by disk-store.test.ts as
-// `full-disk-writer DIRECTORY`; ends with 0 if nothing was lost at any time.
+// For tests: a process that writes to a store on a small disk while other files fill that disk.
+// disk-store.test.ts runs it as `full-disk-writer DIRECTORY`. It exits with 0 if no data was ever
+// lost.
 import { appendFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert } from '../../../core/base/pure/assert.ts';

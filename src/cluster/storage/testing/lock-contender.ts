@@ -1,6 +1,7 @@
-// For tests: a process that wants the lock of a directory. Run by directory-lock.test.ts as
-// `lock-contender DIRECTORY`. On `go` it tries once, prints 1 or 0 and stays; on `repeat` it takes
-// the lock many times, fails if another has it meanwhile, and prints how often it got it.
+// For tests: a process that competes for a directory lock. directory-lock.test.ts runs it as
+// `lock-contender DIRECTORY`. On `go` it tries once, prints 1 or 0, and keeps running. On `repeat`
+// it takes the lock many times, fails if another process holds the lock at the same time, and
+// prints how often it got the lock.
 import { once } from 'node:events';
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +20,10 @@ function tryLock(directory: string): DirectoryLock | undefined {
   }
 }
 
-/** Makes and removes a file that must not exist yet; throws if two do so at once. */
+/**
+ * Creates and removes a file that must not exist yet. Throws if two processes do so at the same
+ * time.
+ */
 function useAlone(directory: string): void {
   const path = join(directory, 'in-use');
   closeSync(openSync(path, 'wx'));

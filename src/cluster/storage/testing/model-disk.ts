@@ -12,7 +12,10 @@ class File {
   synced = Buffer.alloc(0);
 }
 
-/** Ends the program that uses the disk: none of its calls returns any more. */
+/**
+ * A simulated power cut. It stops the program that uses the disk, because none of the program's
+ * disk calls returns afterwards.
+ */
 export class PowerCut extends Error {}
 
 function fault(code: string, call: string): Error {
@@ -24,7 +27,7 @@ export class ModelDisk {
   /** By path; `undefined` names a directory. */
   #names = new Map<string, File | undefined>();
   #syncedNames = new Map<string, File | undefined>();
-  /** Changes of names since their directory was synced, in order. */
+  /** The changes to directory entries since the last directory sync, in order. */
   #changes: ((names: Map<string, File | undefined>) => void)[] = [];
   readonly #open = new Map<number, File>();
   #descriptors = 2;

@@ -1,5 +1,5 @@
-// Takes the place of node:fs in a bundle of the store: its calls go to a disk in memory. Only what
-// the log uses is here. The file that makes the bundle: scripts/store-sim.mjs.
+// Replaces node:fs in the bundle of the store that scripts/store-sim.mjs builds, so that file calls
+// go to an in-memory disk. It implements only the functions that the log uses.
 import { type ModelDisk, PowerCut } from './model-disk.ts';
 
 let disk: ModelDisk;

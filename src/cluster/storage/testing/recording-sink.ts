@@ -1,4 +1,4 @@
-// For tests: a watch sink that remembers what it received, as texts; and values that are texts.
+// For tests: a watch sink that records its events as strings, and helpers for string values.
 import type { StoreEvent, WatchSink } from '../store.ts';
 
 export interface RecordingSink extends WatchSink {

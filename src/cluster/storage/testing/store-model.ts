@@ -1,5 +1,5 @@
-// For tests: random histories, run on a store and on the simplest model of one (a log of all
-// events, from which everything is recomputed), which must agree.
+// For tests: runs random sequences of operations on a store and on a simple model, and checks that
+// both agree. The model is a log of all events, from which every result is recomputed.
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import type { StoreFactory, StoreUnderTest } from './store-under-test.ts';
@@ -47,7 +47,10 @@ interface WatchedPrefix {
   watch: Watch;
 }
 
-/** Runs random histories; throws with the seed and the shortest failing one if they differ. */
+/**
+ * Runs random sequences of operations. If the store and the model differ, throws with the seed and
+ * the shortest failing sequence.
+ */
 export async function conformsToModel(factory: StoreFactory): Promise<void> {
   const history = fc.record({
     historyLimit: fc.constantFrom(0, 1, 5, 20, 10_000),

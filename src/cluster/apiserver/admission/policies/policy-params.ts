@@ -11,7 +11,7 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { convertCustom } from '../object-forms.ts';
 import { whenDone } from '../when-done.ts';
 
-/** A policy or a binding can't be used as it is; the message is upstream's. */
+/** A policy or a binding is misconfigured. The message has upstream's wording. */
 export class PolicyConfigurationError extends Error {
   override name = 'PolicyConfigurationError';
 }

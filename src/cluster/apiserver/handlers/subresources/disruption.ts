@@ -98,7 +98,10 @@ function exhaustedCondition({ metadata, status }: PodDisruptionBudget, left: num
   return { ...status, conditions: [...setCondition(status?.conditions, condition, now)] };
 }
 
-/** The budget's controller has not caught up: try again in 10 s. */
+/**
+ * The error for a PDB whose status the disruption controller has not updated yet. It asks the
+ * client to retry in 10 s.
+ */
 export function tooManyRequests({ metadata }: PodDisruptionBudget): StatusError {
   const name = metadata.name ?? '';
   const message = `The disruption budget ${name} is still being processed by the server.`;

@@ -1,7 +1,7 @@
 // Prefixes the absolute links of proxied HTML pages with the proxy's path, as upstream (API-708).
 import { Transform } from 'node:stream';
 
-/** A longer tag is passed on without being rewritten. */
+/** The maximum length of an HTML tag that is rewritten. A longer tag is passed on unchanged. */
 const TAG_LENGTH_MAX = 64 * 1024;
 const TAG = /<[a-z][^<>]*>/gi;
 const LINK = new RegExp(
@@ -10,7 +10,7 @@ const LINK = new RegExp(
   'gi',
 );
 
-/** Passes a page on, with `prefix` before the paths that its tags link to. */
+/** A stream that inserts `prefix` before the paths that an HTML page's tags link to. */
 export function prefixLinks(prefix: string): Transform {
   const isBehind = (path: string) => path === prefix || path.startsWith(`${prefix}/`);
   const rewrite = (text: string) =>

@@ -48,7 +48,10 @@ function qosCauses(pod: Pod, old: Pod): StatusCause[] {
   return [invalidValue(SPEC, before, 'Pod QOS Class may not change as a result of resizing')];
 }
 
-/** A kubelet that supports resizing reports the resources of running containers. */
+/**
+ * Rejects a resize if the pod's kubelet does not support it. A kubelet that does reports the
+ * resources of running containers in the pod's status.
+ */
 function supportCauses({ status }: Pod): StatusCause[] {
   const running = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
   if (!running || running.resources !== undefined) return [];

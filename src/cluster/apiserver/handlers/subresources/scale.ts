@@ -1,4 +1,5 @@
-// The scale subresource of workloads (API-702, API-626): a small object over spec.replicas.
+// The scale subresource of workloads (API-702, API-626), a small object through which clients read
+// and write spec.replicas.
 import { define } from '../../../../core/api/define-resource.ts';
 import { textAt, valueAt, withValueAt } from '../../../../core/api/apiextensions/member-path.ts';
 import type { LabelSelector, Scale } from '../../../../core/api/generated/types.ts';
@@ -102,7 +103,10 @@ function scaleManagement(context: HandlerContext): FieldManagement {
   return { ...typingOf(scaleResource), filter: (set) => set, subresource: 'scale', now };
 }
 
-/** The Scale of a workload with the owners of its replicas (API-649). */
+/**
+ * The Scale of a workload, with managedFields that show who owns the workload's replicas field
+ * (API-649).
+ */
 function ownedScale(target: ResourceRequest, current: Scalable): KubernetesObject {
   const scale = scaleOf(target, current) as unknown as KubernetesObject;
   const owners = ownersOfScale(current.metadata.managedFields, scaledType(target));
@@ -126,7 +130,7 @@ function tracked(
 interface ScaleWrite {
   readonly dryRun: boolean;
   readonly warnings: readonly string[];
-  /** The wanted Scale, with the owners of its fields. */
+  /** Returns the desired Scale, including its managedFields. */
   readonly scale: (current: Scalable) => KubernetesObject;
   readonly uidIsPrecondition: boolean;
 }

@@ -131,7 +131,10 @@ export function deadlineInMs(
   return sinceMs + (deployment.spec?.progressDeadlineSeconds ?? 0) * 1000 - nowMs;
 }
 
-/** Copies ReplicaFailure from a ReplicaSet, preferably the new one, which users wait for. */
+/**
+ * Copies the ReplicaFailure condition from a ReplicaSet. The new ReplicaSet takes precedence,
+ * because users are waiting for its pods.
+ */
 function withFailure(sets: Sets, conditions: Conditions, nowMs: number): Conditions {
   const type = 'ReplicaFailure';
   const ordered = sets.newSet ? [sets.newSet, ...sets.oldSets] : sets.oldSets;

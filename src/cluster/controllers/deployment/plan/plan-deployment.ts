@@ -175,7 +175,9 @@ function createdCondition({ deployment, sets, conditions, nowMs }: StatusQuestio
   return state(conditions, { type: 'Progressing', status: 'True', reason, message }, { nowMs });
 }
 
-/** Old sets beyond the history's limit that have no pods, the oldest revisions first. */
+/**
+ * The old ReplicaSets that exceed `revisionHistoryLimit` and have no pods, oldest revision first.
+ */
 function outdated({ spec }: Deployment, { oldSets }: Sets): ReplicaSet[] {
   const living = oldSets.filter((set) => !isTerminating(set));
   const tooMany = Math.max(living.length - (spec?.revisionHistoryLimit ?? living.length), 0);

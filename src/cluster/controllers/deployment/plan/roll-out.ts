@@ -1,4 +1,4 @@
-// One step from the old replica sets to the new one.
+// Plans one step of a rolling update, which moves replicas from the old ReplicaSets to the new one.
 import type { Deployment, ReplicaSet } from '../../../../core/api/generated/types.ts';
 import { isObserved } from '../../../../core/api/meta/object.ts';
 import { isRolling, maxSurge, maxUnavailable, replicasOf } from './fenceposts.ts';

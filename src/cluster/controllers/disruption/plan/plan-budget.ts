@@ -29,11 +29,14 @@ export interface BudgetPlan {
   readonly status: BudgetStatus | undefined;
   /** Pods that were to be evicted and are still there. */
   readonly notDeleted: readonly Pod[];
-  /** When the oldest granted eviction is forgotten, in milliseconds. */
+  /** The time at which the oldest granted eviction expires, in milliseconds. */
   readonly recheckAtMs: number | undefined;
 }
 
-/** False for an integer `minAvailable`, which needs only the matching pods. */
+/**
+ * Whether the PDB needs the replica counts of its pods' controllers. An integer `minAvailable`
+ * needs only the matching pods.
+ */
 export function needsScale({ spec }: PodDisruptionBudget): boolean {
   return spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === 'string';
 }

@@ -82,7 +82,8 @@ function changed(service: Service, slice: EndpointSlice, endpoints: Endpoint[]):
 }
 
 /**
- * `existing`: the slices of this Service that we manage. A Service always has at least one slice.
+ * Plans the changes to a Service's EndpointSlices. `existing` are the Service's slices that we
+ * manage. A Service always has at least one slice.
  */
 export function planSlices(
   service: Service,

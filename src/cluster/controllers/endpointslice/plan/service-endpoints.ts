@@ -27,7 +27,10 @@ export function isPodReady(pod: Pod): boolean {
   return isConditionTrue(pod.status?.conditions, 'Ready');
 }
 
-/** A fingerprint of the pod state that affects endpoints; empty if the pod cannot be one. */
+/**
+ * A fingerprint of the pod state that affects endpoints. It is empty if the pod cannot be an
+ * endpoint.
+ */
 export function standing(pod: Pod | undefined): string {
   if (!pod || !isBehindService(pod)) return '';
   const facts = [uidOf(pod), pod.status?.podIP, pod.spec?.nodeName];

@@ -10,7 +10,10 @@ import {
 } from '../../../../core/api/meta/quantity.ts';
 import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
 
-/** Samples from this initialization period are unreliable, because starting pods use more. */
+/**
+ * How long a new pod counts as initializing. Its usage samples are unreliable during this period,
+ * because starting pods use more.
+ */
 const STARTING_MS = 300_000;
 /** A pod that became unready this soon after its start counts as never having been ready. */
 const FIRST_READY_MS = 30_000;

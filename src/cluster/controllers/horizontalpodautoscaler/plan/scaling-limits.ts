@@ -141,7 +141,10 @@ function shrinkLimit(question: LimitQuestion): number {
   return rules.selectPolicy === 'Disabled' ? current : Math.min(limit, current);
 }
 
-/** What each policy allows, counted from the size at the beginning of its period. */
+/**
+ * The replica limit that each scaling policy allows, based on the number of replicas at the start
+ * of the policy's period.
+ */
 function limitsOf(
   { current, history, nowMs }: LimitQuestion,
   { policies = [] }: HPAScalingRules,

@@ -1,6 +1,9 @@
 // Sets of completion indexes, stored as ordered intervals because a Job may have a million indexes.
 
-/** First and last index; intervals neither touch nor overlap. */
+/**
+ * A set of completion indexes, as intervals with a first and a last index. The intervals neither
+ * touch nor overlap.
+ */
 export type IndexSet = readonly (readonly [first: number, last: number])[];
 
 /**

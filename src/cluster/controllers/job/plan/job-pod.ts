@@ -32,7 +32,10 @@ export function earlierFailures(pod: Pod): { counted: number; ignored: number } 
   return { counted, ignored };
 }
 
-/** True for jobs that replace a pod only when it has ended, not when it starts terminating. */
+/**
+ * True if the Job replaces a pod only after the pod has ended, and not as soon as the pod is
+ * terminating.
+ */
 export function waitsForEnd(spec: JobSpec): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
 }

@@ -11,7 +11,9 @@ import { COMPLETED, type Outcome } from './job-outcome.ts';
 import { isOfJob, type JobView } from './job-view.ts';
 import { judgeFailure } from './policies.ts';
 
-/** The most UIDs in one status. The next sync continues. */
+/**
+ * The maximum number of uncounted pod UIDs in one status. The next sync handles the remaining pods.
+ */
 const UNCOUNTED_MAX = 500;
 
 /** The pod creations and deletions that succeeded. */
@@ -201,7 +203,10 @@ function suspendedStatus(view: JobView): JobStatus {
 
 type Statement = Pick<JobCondition, 'type' | 'status' | 'reason' | 'message'>;
 
-/** Sets a condition. A False one only updates an existing condition. */
+/**
+ * Sets a condition. A condition with the status False is not added, and only updates an existing
+ * condition of its type.
+ */
 function state(conditions: JobCondition[], wanted: Statement, nowMs: number): JobCondition[] {
   const { type, status, reason, message } = wanted;
   const known = findCondition(conditions, type);

@@ -41,7 +41,10 @@ export interface IndexView {
   readonly succeeded: IndexSet;
   /** Set only with `backoffLimitPerIndex`. */
   readonly failed: IndexSet | undefined;
-  /** The last failed pod of each index that awaits a replacement. It has the failure count. */
+  /**
+   * For each index that awaits a replacement, its last failed pod, which carries the index's
+   * failure count.
+   */
   readonly lastFailed: ReadonlyMap<number, Pod>;
 }
 

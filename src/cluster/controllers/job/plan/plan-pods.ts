@@ -50,7 +50,10 @@ function wantedPods({ spec, active, succeeded }: JobView): number {
   return Math.min(Math.max(completions - succeeded, 0), parallelism);
 }
 
-/** At least `least` pods to delete, including those with a duplicate or invalid index. */
+/**
+ * Selects at least `least` pods to delete. Pods with a duplicate or invalid index are always
+ * included.
+ */
 function surplusPods({ active, indexes }: JobView, least: number): readonly Pod[] {
   const ordered = inDeletionOrder(active, {});
   if (!indexes) return ordered.slice(0, least);

@@ -6,11 +6,14 @@ import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 
 /** The state of a node that is kept between checks. */
 export interface NodeHealth {
-  /** Its Ready condition as last seen, or as we wrote it. */
+  /** The node's Ready condition, as last observed or as this controller wrote it. */
   readonly ready: NodeCondition | undefined;
   /** When we last saw a sign of life. */
   readonly seenMs: number;
-  /** `renewTime` of its lease as last seen; its clock may have been set back since. */
+  /**
+   * The last observed `renewTime` of the node's Lease. The node's clock may have been set back
+   * since then.
+   */
   readonly renewTime: string | undefined;
 }
 

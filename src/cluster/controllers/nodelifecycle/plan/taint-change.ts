@@ -27,9 +27,9 @@ const NOT_READY: Taint = { key: TAINT.notReady, effect: 'NoExecute' };
 const UNREACHABLE: Taint = { key: TAINT.unreachable, effect: 'NoExecute' };
 
 /**
- * SS-941: NoSchedule taints follow conditions and `spec.unschedulable`. A node keeps its initial
- * taint until it first reports. Upstream removes it earlier, which causes conflicts with that first
- * status write.
+ * SS-941: derives the NoSchedule taints from the node's conditions and `spec.unschedulable`. A node
+ * keeps its initial taint until its kubelet first reports a status. Upstream removes the taint
+ * earlier, which causes conflicts with that first status write.
  */
 export function planNoSchedule(node: Node): TaintChange {
   const hasReported = findCondition(node.status?.conditions, 'Ready') !== undefined;

@@ -72,7 +72,10 @@ export function planDisruption(
   return { turn: isFull ? 'enter' : wasFull ? 'leave' : undefined, states, rates };
 }
 
-/** A fully disrupted zone gets the normal rate, because other zones show that our network works. */
+/**
+ * The tainting rate of a zone. A fully disrupted zone gets the normal rate, because the ready nodes
+ * of other zones show that the control plane's network works.
+ */
 function rateOf(state: ZoneState | undefined, size: number): number {
   if (state !== 'PartialDisruption') return RATE_PER_SECOND;
   return size > LARGE_ZONE_NODES ? SECONDARY_RATE_PER_SECOND : 0;

@@ -68,7 +68,7 @@ export function requestedStorage({ spec }: PersistentVolumeClaim): string {
   return spec?.resources?.requests?.['storage'] ?? '0';
 }
 
-/** The size that a bound claim asks for, when it is more than it has (SS-874). */
+/** The size that a bound PVC requests, if it exceeds the PVC's current capacity (SS-874). */
 export function grownSize(claim: PersistentVolumeClaim): string | undefined {
   const wanted = requestedStorage(claim);
   const present = claim.status?.capacity?.['storage'] ?? '0';

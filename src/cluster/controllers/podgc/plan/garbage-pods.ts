@@ -16,7 +16,7 @@ export interface GarbageQuestion {
 
 export interface GarbagePod {
   readonly pod: Pod;
-  /** True if its node was deleted, which is recorded in the pod's status (SS-946). */
+  /** True if the pod's node was deleted. This reason is recorded in the pod's status (SS-946). */
   readonly isOrphan: boolean;
 }
 

@@ -1,4 +1,4 @@
-// How many pods a replica set lacks, or which of them are too many.
+// Computes how many pods a ReplicaSet must create, or which pods it must delete.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { inDeletionOrder } from '../../../../core/workload/plan/deletion-order.ts';
 import { isActive } from '../../../../core/workload/plan/pod-state.ts';

@@ -1,4 +1,4 @@
-// The status of a replica set: what its pods add up to.
+// Computes the status of a ReplicaSet from its pods.
 import type { Pod, ReplicaSetCondition } from '../../../../core/api/generated/types.ts';
 import { findCondition, removeCondition } from '../../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';

@@ -1,5 +1,5 @@
-// The scheduler's cache of nodes and scheduled pods. Pods that it has just placed are assumed,
-// before the informer shows them.
+// The scheduler's cache of nodes and scheduled pods. A pod that was just placed counts on its node
+// (is "assumed") before the informer reports the binding.
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import {

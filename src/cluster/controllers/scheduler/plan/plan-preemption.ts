@@ -65,7 +65,8 @@ function fitsWithout(facts: PodFacts, cluster: ClusterView) {
 }
 
 /**
- * Spares as many pods as possible, PDB-protected and high-priority ones first. Returns the rest.
+ * Spares as many pods from preemption as possible, PDB-protected and high-priority pods first.
+ * Returns the remaining pods, which are the victims.
  */
 function spare(
   lower: readonly PodFacts[],

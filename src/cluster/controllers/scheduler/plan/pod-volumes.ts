@@ -1,4 +1,5 @@
-// The volumes of a pod: which nodes reach them, and what to do for claims that wait for a node.
+// Determines which nodes can access a pod's volumes, and how to bind the PVCs that wait for a node
+// to be chosen.
 import { foreignClaimFault } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import type {
   Node,
@@ -27,7 +28,7 @@ export interface VolumeView {
   /** All volumes of a storage class. */
   volumesOf(storageClass: string): readonly PersistentVolume[];
   storageClass(name: string): StorageClass | undefined;
-  /** Key of the claim that a volume was promised to. */
+  /** The key of the PVC for which the scheduler has reserved this volume. */
   reservation(volumeName: string): string | undefined;
   /** The CSI drivers of a node, with their volume limits. */
   drivers(node: string): ReadonlyMap<string, number>;
@@ -143,7 +144,10 @@ function canProvision(
   );
 }
 
-/** Small claims choose first, so that they leave the large volumes to the others. */
+/**
+ * Sorts PVCs by requested size. Small PVCs are matched first, so that large volumes remain for
+ * large PVCs.
+ */
 function bySize(left: PersistentVolumeClaim, right: PersistentVolumeClaim): number {
   const size = ({ spec }: PersistentVolumeClaim) =>
     parseQuantityToNumber(spec?.resources?.requests?.['storage'] ?? '0');

@@ -71,7 +71,10 @@ const memberName = ({ info }: Pick<Member, 'info'>) => info.snapshotHandle ?? ''
 
 export const memberContentName = (handle: string) => handle.replace(MEMBER, 'snapcontent-');
 
-/** The content for one volume. It gets `memberContentStatus` before it is bound to its snapshot. */
+/**
+ * Builds the VolumeSnapshotContent for one volume of a group. Its status (`memberContentStatus`) is
+ * written before the content is bound to its snapshot.
+ */
 export function memberContent(
   { group, content, info }: Member,
   volume: PersistentVolume | undefined,

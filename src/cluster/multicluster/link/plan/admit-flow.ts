@@ -11,7 +11,7 @@ import {
   NOT_ENFORCED_ANNOTATION,
 } from '../../../net/policy/plan/policy-meaning.ts';
 
-/** An endpoint of an exported Service with the address that is asked for. */
+/** An endpoint of an exported Service that has the flow's destination address. */
 export interface ExportedEndpoint {
   readonly service: Service;
   readonly slice: EndpointSlice;

@@ -1,5 +1,6 @@
-// The two mutual TLS connections of a tunnel, one for the requests of each side. Both go to one
-// port of the reachable cluster, and the dialer selects the role with ALPN.
+// A tunnel has two mutual TLS connections, so that each side has one for its own requests. Both go
+// to the same port of the reachable cluster, and the dialing side selects each connection's role
+// with ALPN.
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

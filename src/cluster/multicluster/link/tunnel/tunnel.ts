@@ -143,7 +143,7 @@ export class LinkTunnel implements Tunnel {
     const { settings } = this.#options;
     if (!settings.listen || this.#listener) return;
     const at = (port: number) => this.#tools.listen({ address: settings.listen?.host ?? '', port });
-    // Changing the port helps only if we can reach the peer to announce it.
+    // Moving to another port helps only if we can reach the peer to announce the new port.
     const mayMove = settings.listen.port === 0 && this.#peerPort !== undefined;
     let listener: Server | undefined;
     try {

@@ -58,8 +58,8 @@ export function absentMemberRecords(
 ): DnsRecord[] {
   const endpointsOf = (slices: readonly EndpointSlice[]) =>
     slices.flatMap(({ endpoints }) => endpoints ?? []);
-  // A pod that is starting here has no record yet, and its name must not resolve to a remote pod
-  // meanwhile.
+  // Collect the local hostnames, including those of starting pods. Such a pod has no record yet,
+  // and its name must not resolve to a remote pod meanwhile.
   const here = new Set(
     endpointsOf(own)
       .filter((endpoint) => isReady(endpoint) || endpoint.conditions?.terminating !== true)

@@ -5,7 +5,10 @@ export interface AddressRecord {
   readonly name: string;
   readonly type: 'A' | 'AAAA';
   readonly address: string;
-  /** The name also has an SRV record for each of these ports, whose target has this address. */
+  /**
+   * If set, the name also has an SRV record for each of `ports`. These records point to `target`,
+   * which resolves to this record's address.
+   */
   readonly serves?: { readonly target: string; readonly ports: readonly number[] };
 }
 
@@ -16,7 +19,7 @@ export type DnsRecord =
   | { readonly name: string; readonly type: 'CNAME' | 'PTR'; readonly target: string }
   | { readonly name: string; readonly type: 'TXT'; readonly text: string };
 
-/** The zone of the Services that clusters share; KEP-1645 allows no other. */
+/** The DNS zone of multi-cluster Services. KEP-1645 allows no other name. */
 export const CLUSTERSET_ZONE = 'clusterset.local';
 
 /** The name under which an address is looked up backwards (RFC 1035 3.5, RFC 3596 2.5). */

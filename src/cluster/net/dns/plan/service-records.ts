@@ -52,12 +52,18 @@ function clusterRecords(service: Service, name: string): DnsRecord[] {
     ]);
 }
 
-/** The names of a namespace exist even if it has no Service or pod. */
+/**
+ * Empty records that make a namespace's `svc` and `pod` names exist, even if the namespace has no
+ * Service or pod.
+ */
 export function namespaceRecords(namespace: string, zone: string): DnsRecord[] {
   return ['svc', 'pod'].map((kind) => ({ name: `${namespace}.${kind}.${zone}`, type: 'none' }));
 }
 
-/** SS-907; endpoints without a hostname are named after their address (SS-910). */
+/**
+ * The DNS label of an endpoint: its hostname (SS-907), or else a label derived from its address
+ * (SS-910).
+ */
 export function endpointLabel(endpoint: Endpoint, address: string): string {
   if (endpoint.hostname) return endpoint.hostname.toLowerCase();
   return address.replaceAll('.', '-').replaceAll(':', '-');
@@ -67,7 +73,10 @@ type Port = Pick<NonNullable<EndpointSlice['ports']>[number], 'name' | 'port' | 
 
 const numbersOf = (ports: readonly Port[]) => ports.flatMap(({ port }) => port ?? []);
 
-/** SS-909: the name of a Service has all ports, and each named port has a name below it. */
+/**
+ * SS-909: builds the address and SRV records of a Service. The Service's name gets SRV records for
+ * all ports, and each named port also gets its own name, `_port._protocol.NAME`.
+ */
 export function servedRecords(
   name: string,
   { address, target, ports }: { address: string; target: string; ports: readonly Port[] },

@@ -6,9 +6,12 @@ export type Access = 'all' | 'none';
 
 /** The access options, which may change while connections are open. */
 export interface AccessPolicy {
-  /** `--host-access`: the machine itself, by whichever of its addresses. */
+  /** `--host-access`: access to the host itself, at any of its addresses. */
   readonly host: Access;
-  /** `--link-local-access`: addresses at which clouds keep a machine's credentials. */
+  /**
+   * `--link-local-access`: access to link-local addresses, where cloud metadata services expose a
+   * machine's credentials.
+   */
   readonly linkLocal: Access;
   /** `--registry-access none`: a port of the machine that is closed even if the others are open. */
   readonly closedPort?: number | undefined;
@@ -19,8 +22,8 @@ export interface AccessSnapshot {
   /** The virtual address at which pods reach the host. */
   readonly hostAddress: string;
   /**
-   * The cluster's CIDRs, such as `10.244.0.0/16`. Existing addresses in them are reached without
-   * egress.
+   * The cluster's CIDRs, such as `10.244.0.0/16`. Traffic to an existing address in these networks
+   * never passes through egress.
    */
   readonly clusterNetworks: readonly string[];
   /** Addresses of the machine's interfaces, of both families. */

@@ -45,8 +45,8 @@ export function redirectLocation(
   const host = redirect.hostname ?? request.host;
   const { listenerPort = entrance.port } = rule;
   const named = redirect.port ?? (redirect.scheme ? USUAL_PORT[scheme] : listenerPort);
-  // A client that arrived on a remapped port could not follow a redirect to the Gateway's declared
-  // port.
+  // Redirect to the port that the host actually serves. A client that arrived on a remapped port
+  // could not follow a redirect to the Gateway's declared port.
   const isOurs =
     host === request.host ||
     entrance.site.rules.some((other) => other.hostname !== '' && servesHost(other, host));

@@ -1,5 +1,5 @@
-// Our Gateways with the routes that attach to them: what each listener serves, and the status of
-// each route for its parents.
+// Attaches routes to our Gateways. Computes what each listener serves, and each route's status for
+// each of its parents.
 import {
   GATEWAY_GROUP,
   type Gateway,

@@ -1,4 +1,5 @@
-// The rules of an HTTPRoute or a GRPCRoute, whichever Gateway takes them.
+// Translates the rules of an HTTPRoute or a GRPCRoute, independently of the Gateway that it
+// attaches to.
 import type {
   BackendReference,
   Route,
@@ -100,7 +101,10 @@ function matchOf({ path, method, headers = [], queryParams = [] }: RouteMatch): 
   return { pathType, path: path?.value ?? '/', method, ...values };
 }
 
-/** A call of gRPC is a request for `/service/method`. */
+/**
+ * Converts a gRPC method match to a path match, because a gRPC call is a request for
+ * `/service/method`.
+ */
 function callOf({ type, service, method }: Extract<RouteMatch['method'], object>): Match {
   if (type !== 'RegularExpression' && service) {
     return { pathType: method ? 'exact' : 'prefix', path: `/${service}/${method ?? ''}` };

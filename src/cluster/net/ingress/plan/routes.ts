@@ -14,7 +14,10 @@ export const USUAL_PORT: Readonly<Record<Scheme, number>> = { http: 80, https: 4
 /** The fallbacks for when ports 80 and 443 are unavailable. */
 const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 };
 
-/** The ports to try, in order, except those that are mapped to other node ports. */
+/**
+ * The host ports to try for a scheme, in order. Ports that the configuration maps to other node
+ * ports are left out.
+ */
 export function usualPorts(scheme: Scheme, mappings: readonly PortMapping[] = []): number[] {
   const others = mappings.filter(({ nodePort }) => nodePort !== USUAL_PORT[scheme]);
   const ports = [

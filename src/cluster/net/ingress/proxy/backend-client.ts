@@ -38,7 +38,10 @@ export class NotSent extends Error {
   override name = 'NotSent';
 }
 
-/** Request line and headers, in bytes: cookies of single sign-on are long. */
+/**
+ * The size limit of the request line and headers, in bytes. It is generous because single sign-on
+ * cookies are long.
+ */
 export const HEADER_BYTES_MAX = 64 * 1024;
 /**
  * The connection timeout, because a connection to a pod on a partitioned node hangs instead of

@@ -5,7 +5,10 @@ import type { RequestFacts } from '../plan/match-request.ts';
 import { USUAL_PORT, type Refusal } from '../plan/routes.ts';
 import type { Exchange } from './exchange.ts';
 
-/** Codes of gRPC: unimplemented, deadline exceeded; all else is unavailable. */
+/**
+ * Maps HTTP statuses to the gRPC codes UNIMPLEMENTED and DEADLINE_EXCEEDED. Any other status
+ * becomes UNAVAILABLE.
+ */
 const GRPC_STATUS: Readonly<Record<number, string>> = { 404: '12', 504: '4' };
 
 export const isGrpc = ({ headers }: Exchange): boolean =>

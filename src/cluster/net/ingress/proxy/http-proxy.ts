@@ -1,5 +1,5 @@
-// The servers behind the ports of Ingresses and Gateways: HTTP/1.1 and HTTP/2 at each, with or
-// without TLS. Node's own modules read and write the protocols.
+// The HTTP servers behind the ports of Ingresses and Gateways. Each port serves HTTP/1.1 and
+// HTTP/2, with or without TLS, using Node's own protocol modules.
 import { createServer as createPlainServer, IncomingMessage } from 'node:http';
 import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo, Server, Socket } from 'node:net';

@@ -1,6 +1,6 @@
-// Terminates TLS, with the certificate of a Secret or else one of the cluster's CA. Each
-// certificate has a server of its own, because in Node.js 20 a server that switches certificates by
-// SNI keeps offering its first one if their key types differ.
+// Terminates TLS with the certificate from a Secret, or else with a certificate issued by the
+// cluster's CA. Each certificate has its own server, because in Node.js 20 a server that switches
+// certificates by SNI keeps offering its first certificate if the key types differ.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';

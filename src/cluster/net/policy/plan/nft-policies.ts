@@ -65,8 +65,8 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
       ...first,
       `ip daddr ${isOfNode} accept`,
       `ip daddr ${network.pods} jump ingress`,
-      // Drops traffic to a Service that has no rules yet. The network process would proxy it from
-      // the node's address.
+      // Drops traffic to a Service that has no rules yet. Otherwise the network process would proxy
+      // the traffic, with the node's address as its source.
       `ip daddr ${network.services} ip daddr != ${oneOf(network.served)} drop`,
     ],
   };

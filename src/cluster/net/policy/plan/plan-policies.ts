@@ -97,7 +97,7 @@ function planDirection({ policies, members, dns }: PolicySnapshot, direction: Di
 }
 
 /**
- * Many policies allow the same traffic, such as DNS, so their pods share a rule. The kernel accepts
+ * Merges rules that allow the same traffic, such as DNS, for different pods. The kernel accepts
  * only a limited number of rules at once from a non-root user.
  */
 function joined(allowRules: readonly AllowRule[], direction: Direction): AllowRule[] {

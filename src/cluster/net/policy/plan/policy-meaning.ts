@@ -68,7 +68,7 @@ export function rulesOf({ spec }: NetworkPolicy, direction: Direction): PolicyRu
     : (spec?.egress ?? []).map(({ to = [], ports = [] }) => ({ peers: to, ports }));
 }
 
-/** Is the party among the peers of a rule of this policy? */
+/** Whether `party` matches the peers of a rule of this policy. */
 export function isPeer(policy: NetworkPolicy, { peers }: PolicyRule, party: Party): boolean {
   const { address, pod, namespaceLabels } = party;
   const fits = ({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer) => {
@@ -131,7 +131,10 @@ export function judge(
   return { isAllowed: isolating.length === 0, policies: isolating };
 }
 
-/** Represents the built-in DNS as a pod, because policies select the DNS pods of other clusters. */
+/**
+ * Represents the built-in DNS as a CoreDNS pod, because policies that were written for other
+ * clusters allow DNS by selecting such pods.
+ */
 export function dnsParty(address: string, namespaceLabels: Party['namespaceLabels']): Party {
   const ports = [
     { name: 'dns', protocol: 'UDP', containerPort: 53 },

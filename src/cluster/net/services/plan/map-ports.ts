@@ -11,7 +11,10 @@ export interface PortMapping {
 
 const LOOPBACK = '127.0.0.1';
 
-/** A mapped port opens only at its target, because its own number may be privileged or in use. */
+/**
+ * Applies the port mappings. A mapped node port is opened only at the host port that it is mapped
+ * to, because its own number may be privileged or in use.
+ */
 export function mapPorts(traffic: Traffic, mappings: readonly PortMapping[]): Traffic {
   if (mappings.length === 0) return traffic;
   const ports = traffic.ports.map((port) => ({

@@ -15,7 +15,10 @@ interface AffinitySet {
 export interface NftRules {
   /** For `nft --file`. */
   readonly text: string;
-  /** Names of the sets that it uses, which keep their elements. */
+  /**
+   * The names of the nftables sets that the script uses. Existing sets with these names keep their
+   * elements.
+   */
   readonly sets: ReadonlySet<string>;
   /** The marks of UDP flows. Each identifies a Service port and an endpoint. */
   readonly marks: ReadonlySet<number>;
@@ -154,7 +157,10 @@ function refusals(virtual: readonly string[]): string[] {
   return [`${asked} meta l4proto tcp reject with tcp reset`, `${asked} reject`];
 }
 
-/** The rules for a client whose node has no endpoint, while other nodes do. */
+/**
+ * The rules that drop a client's traffic if the client's node has no endpoint although other nodes
+ * do.
+ */
 function silentRules(port: PortTraffic): string[] {
   if (!port.near || port.targets.length === 0) return [];
   return port.inside.map((frontend) => `${isAsked(port, frontend)} drop`);

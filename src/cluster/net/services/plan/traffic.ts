@@ -1,5 +1,5 @@
-// Where connections to Services and to ports of the machine go, as plain data: the kernel and the
-// proxy receive the same plan.
+// The traffic plan, which describes as plain data where connections to Services and host ports are
+// routed. The kernel rules and the userspace proxy use the same plan.
 
 export interface Target {
   readonly address: string;

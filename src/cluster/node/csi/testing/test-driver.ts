@@ -1,5 +1,5 @@
-// A small CSI driver, for tests: volumes are directories. It speaks what a node needs of csi.v1,
-// and registers as the sidecar `node-driver-registrar` does.
+// A small CSI driver for tests, whose volumes are directories. It implements the part of csi.v1
+// that a node needs, and registers itself as the `node-driver-registrar` sidecar would.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,9 @@ export interface TestDriverOptions {
   readonly topology?: Readonly<Record<string, string>>;
   /** Numbers as in CAPABILITY. */
   readonly capabilities: readonly number[];
-  /** Where its volumes are, each a directory of its id. */
+  /**
+   * The directory that contains the driver's volumes, each in a subdirectory named after its ID.
+   */
   readonly volumes: string;
   /** The directory for the driver's socket. `endpoint` is the socket's path as the node sees it. */
   readonly socketDirectory: string;

@@ -7,7 +7,10 @@ import { RegistryFailure } from './registry-failure.ts';
 import { requestToken } from './token.ts';
 
 export interface Authorizer {
-  /** The header for the next request; renewed when it is about to run out. */
+  /**
+   * The Authorization header for the next request. A token that is about to expire is renewed
+   * first.
+   */
   header(signal: AbortSignal): Promise<string | undefined>;
   /**
    * Handles a 401 for a request that was sent with `used`. Returns false if a retry cannot help.
@@ -75,7 +78,7 @@ export function createAuthorizer(options: AuthorizerOptions): Authorizer {
     } catch (error) {
       signal.throwIfAborted();
       if (error instanceof RegistryFailure) throw error;
-      // The caller that started the shared renewal has aborted it.
+      // Another caller started the shared renewal and then aborted it, so start a new one.
       await renew(challenge, signal);
     }
   };

@@ -19,7 +19,7 @@ export interface RemoteImage extends Omit<ResolvedImage, 'notices'> {
   readonly reference: ImageReference;
   /** The host that served the image: `docker.io`, `mirror.lan:5000`. */
   readonly host: string;
-  /** Sentences for the user, each only once in the client's life. */
+  /** Warnings for the user. A client returns each warning only once. */
   readonly warnings: readonly string[];
 }
 
@@ -30,8 +30,8 @@ export interface ResolveOptions extends ResolveImageOptions {
 
 export interface RegistryClient {
   /**
-   * Manifest (through an index, by platform) and configuration, each verified by digest. Throws
-   * ImagePullError.
+   * Fetches the image's manifest and configuration, and verifies each against its digest. From an
+   * index, the manifest is chosen by platform. Throws ImagePullError.
    */
   resolve(reference: ImageReference, options: ResolveOptions): Promise<RemoteImage>;
   /**
@@ -62,7 +62,10 @@ const STALL_MS = 60_000;
 const REMEMBERED_MAX = 1_000;
 /** The number of attempts per request. With the pauses between them, they take about 8 s. */
 const TRIES = 5;
-/** Fewer tries, if there is another endpoint to fall back to. */
+/**
+ * The number of tries at any endpoint but the last. It is lower, because there is another endpoint
+ * to fall back to.
+ */
 const TRIES_AT_MIRROR = 2;
 
 export function createRegistryClient(options: RegistryClientOptions): RegistryClient {

@@ -25,7 +25,8 @@ const CONNECT_TIMEOUT_MS = 15_000;
 export function createConnections({ env, tlsOf }: ConnectionsOptions): Connections {
   const dispatchers = new Map<string, Promise<Dispatcher>>();
   const contexts = new Map<string, ReturnType<typeof createTlsContext>>();
-  // Loaded lazily, because that takes 0.2 s and the CAs of Node.js are usually enough.
+  // The host's CAs. They are loaded lazily, because loading takes 0.2 s and the CAs of Node.js are
+  // usually enough.
   let authorities: Promise<string[]> | undefined;
 
   const tlsOptions = async (files: TlsFiles = {}) => {

@@ -22,7 +22,10 @@ export interface HelperAnswer {
 const TIMEOUT_MS = 15_000;
 const OUTPUT_LENGTH_MAX = 1024 * 1024;
 
-/** `server` is the host, or for Docker Hub what `docker login` calls it. Never throws. */
+/**
+ * Asks a credential helper for the login of `server`, which is the registry's host or, for Docker
+ * Hub, the name that `docker login` uses. Never throws.
+ */
 export async function askHelper(
   name: string,
   server: string,

@@ -1,5 +1,5 @@
-// Finds the logins for an image: those of its pod, those of registries.yaml, and those that the
-// user has from `docker login` and `podman login`. Logins are never part of a message.
+// Finds the logins for an image in the pod's pull secrets, in registries.yaml, and in the user's
+// `docker login` and `podman login` files. Credentials never appear in a message.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Secret } from '../../../../core/api/generated/types.ts';

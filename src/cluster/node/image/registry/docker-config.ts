@@ -7,7 +7,7 @@ import { hostName } from './endpoints.ts';
 export interface Login {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
-  /** For the token server only; takes the place of a password. */
+  /** A token that replaces the password. It is sent only to the token server. */
   readonly identityToken?: string | undefined;
   /** A bearer token that is sent to the registry unchanged. */
   readonly registryToken?: string | undefined;
@@ -25,7 +25,7 @@ export interface DockerConfig {
   readonly helpers: ReadonlyMap<string, string>;
   /** The program for all other hosts. */
   readonly store: string | undefined;
-  /** Entries that can't be read; their content is left out. */
+  /** A message for each malformed entry. The messages do not include the entries' content. */
   readonly faults: readonly string[];
 }
 

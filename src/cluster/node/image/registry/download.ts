@@ -1,5 +1,5 @@
-// Downloads one blob into a file: resumes where an earlier try stopped, and trusts nothing that the
-// digest does not confirm. Memory stays flat whatever the size.
+// Downloads one blob into a file, resuming where an earlier try stopped, and verifies the result
+// against the digest. Memory use does not depend on the blob's size.
 import type { Clock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { connectionFailure } from './connection-failure.ts';

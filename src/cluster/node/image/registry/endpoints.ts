@@ -7,7 +7,10 @@ import type { TlsFiles } from './tls-context.ts';
 
 /** What registries.yaml says (registries-file.ts reads it). */
 export interface Registries {
-  /** By registry as in names of images, or `*` for all that have no entry of their own. */
+  /**
+   * The mirrors, keyed by the registry as written in image names. `*` applies to all registries
+   * without their own entry.
+   */
   readonly mirrors: ReadonlyMap<string, Mirror>;
   /** Keyed by `host[:port]`, or `*` for all hosts that have no entry of their own. */
   readonly configs: ReadonlyMap<string, HostConfig>;
@@ -22,7 +25,7 @@ export interface Mirror {
 export interface MirrorEndpoint {
   /** `http:` or `https:` */
   readonly protocol: string;
-  /** Includes an explicit port, even the default one. */
+  /** The host, including the port if the user wrote one, even if that is the default port. */
   readonly host: string;
   /** `/v2`, or what the user wrote instead. */
   readonly path: string;

@@ -5,7 +5,7 @@ import { systemErrorCode } from '../../../../core/base/errors.ts';
 import { noRegistries } from './endpoints.ts';
 import { readRegistriesFile, type RegistriesFile } from './registries-file.ts';
 
-/** The permissions of other users to read a file, and to pass a folder. */
+/** The mode bits that let other users read a file, and traverse a folder. */
 const OTHERS_READ = 0o044;
 const OTHERS_PASS = 0o011;
 

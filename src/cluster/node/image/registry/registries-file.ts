@@ -162,7 +162,10 @@ function compileRewrite(
   };
 }
 
-/** Groups are named `$1`, `${1}`, `$name`; `$$` is a dollar. Unknown groups are empty. */
+/**
+ * Expands a replacement template. `$1`, `${1}` and `$name` refer to capture groups, and `$$` is a
+ * literal dollar sign. Unknown groups expand to nothing.
+ */
 function expand(template: string, matcher: Matcher): string {
   const names = matcher.pattern().namedGroups();
   return template.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (...[, bare, braced]: string[]) => {

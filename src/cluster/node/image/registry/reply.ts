@@ -38,7 +38,7 @@ export interface FailureContext {
   readonly nowMs: number;
 }
 
-/** Makes a RegistryFailure of an answer that is not what was asked for. */
+/** Converts an unexpected response to a RegistryFailure. */
 export async function failureOf(
   reply: HttpReply,
   { host, signal, redact, nowMs }: FailureContext,

@@ -75,7 +75,10 @@ export async function resolveImage(
 interface FoundManifest {
   readonly content: Pick<Content, 'digest' | 'bytes'>;
   readonly document: ImageManifest;
-  /** True if an index has confirmed the platform. Otherwise the configuration must. */
+  /**
+   * True if an index has confirmed that the manifest is for this platform. Otherwise the platform
+   * must be checked in the image's configuration.
+   */
   readonly isForMachine: boolean;
 }
 

@@ -10,8 +10,8 @@ import { retrying } from './retrying.ts';
 export interface Session {
   readonly endpoint: Endpoint;
   /**
-   * Asks once for `blobs/sha256:…` and the like. Throws RegistryFailure unless the status is 200
-   * or one that the caller `accepts`.
+   * Sends one request, without retries, for a path such as `blobs/sha256:…`. Throws RegistryFailure
+   * unless the status is 200 or is one that the caller `accepts`.
    */
   open(request: SessionRequest): Promise<HttpReply>;
   /** Loads a small document into memory, with retries. */

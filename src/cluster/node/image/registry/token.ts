@@ -1,4 +1,4 @@
-// Gets a token from the token server that a registry names. Logins go there and nowhere else.
+// Gets a token from the token server that a registry names. The login is sent only to that server.
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { Challenge } from './challenge.ts';
 import { requireSafe, type Http, type HttpRequest } from './http.ts';

@@ -1,4 +1,4 @@
-// Reads a small YAML file of settings field by field; what is wrong is named with its line.
+// Reads a small YAML settings file field by field, and reports errors with their line numbers.
 import { LineCounter, parseDocument, type Document } from 'yaml';
 import { yamlFault } from '../../../../core/client/connection/yaml-fault.ts';
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
@@ -20,7 +20,9 @@ export interface YamlFields {
   describe(path: FieldPath, message: string): string;
 }
 
-/** The file is not what it should be; the message names line and field, never their contents. */
+/**
+ * The file is invalid. The message names the line and the field, but never includes their contents.
+ */
 export class FieldError extends Error {
   override name = 'FieldError';
 }

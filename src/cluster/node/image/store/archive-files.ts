@@ -1,5 +1,5 @@
-// The files of an archive or directory of images, read where they are: layers can be large, so none
-// is kept in memory, and a file on disk is not copied.
+// Reads the files of an image archive or directory in place. Layers can be large, so no layer is
+// kept in memory, and a file on disk is not copied.
 import {
   closeSync,
   createReadStream,

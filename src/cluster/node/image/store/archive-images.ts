@@ -12,7 +12,10 @@ export interface ArchivedImage {
   readonly config: Buffer;
   /** Files of the archive, lowest layer first. */
   readonly layers: readonly string[];
-  /** As they were written: `postgres:17`, `docker.io/library/postgres:17`, or only a tag. */
+  /**
+   * The image's names as the archive has them: `postgres:17`, `docker.io/library/postgres:17`, or
+   * only a tag.
+   */
   readonly names: readonly string[];
   readonly manifestDigest: string | undefined;
 }
@@ -87,7 +90,10 @@ async function dockerImage(
   return { config, layers: Layers.map(String), names, manifestDigest };
 }
 
-/** Chooses the best platform among the images that share a name, or that have none. */
+/**
+ * Keeps one image for each name: the one whose platform fits best. Unnamed images form one such
+ * group.
+ */
 function withOneOfEachName(descriptors: readonly Descriptor[], platform: Platform): Descriptor[] {
   const groups = new Map<string, Descriptor[]>();
   for (const descriptor of descriptors) {

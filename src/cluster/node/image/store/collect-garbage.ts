@@ -31,7 +31,9 @@ export interface CollectedGarbage {
 /** How long partial downloads are kept. */
 const DOWNLOAD_KEPT_MS = 24 * 3_600_000;
 
-/** The prefix of an image's ID in the name of a claim. */
+/**
+ * The prefix for claims that protect an image from garbage collection. The image's ID follows it.
+ */
 export const IMAGE_CLAIM = 'image-';
 
 export async function collectGarbage(

@@ -110,7 +110,7 @@ function unzstd(source: Readable): Unpacker {
 }
 
 interface ZlibCounter {
-  /** Bytes that were unpacked. */
+  /** The number of compressed input bytes that the decompressor has consumed. */
   readonly bytesWritten: number;
 }
 

@@ -30,7 +30,10 @@ export interface OverlayLayers {
   readonly lower: readonly string[];
 }
 
-/** The directories of an overlay that shows the layers of a chain, which is given bottom first. */
+/**
+ * Returns the directories to mount as an overlay for the layers in `chain`, which is ordered bottom
+ * first.
+ */
 export async function overlayLayers(
   context: StoreContext,
   workspace: Workspace,
@@ -78,7 +81,10 @@ async function flatten(
   }
 }
 
-/** A merged tree as an archive: its directories, and hard links to the files of the layers. */
+/**
+ * Yields a merged tree as archive entries: its directories, and hard links to the files in the
+ * layers.
+ */
 function* mergedEntries(
   directory: DirectoryNode,
   chain: readonly string[],

@@ -32,7 +32,7 @@ export interface ParsedConfig {
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Throws OrdinalError `ORD_IMAGE_LAYER` when it is no configuration of an image. */
+/** Throws OrdinalError `ORD_IMAGE_LAYER` if the text is not an image configuration. */
 export function parseImageConfig(text: string): ParsedConfig {
   const image = parseObject(text);
   const { rootfs } = image;

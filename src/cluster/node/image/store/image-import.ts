@@ -1,5 +1,5 @@
-// Imports one image: downloads its blobs, unpacks its layers in order, and names it. Its layers are
-// claimed against garbage collection until the import is closed.
+// Imports one image: downloads its blobs, unpacks its layers in order, and names it. The layers are
+// protected from garbage collection until the import is closed.
 import { mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -65,7 +65,10 @@ const BLOBS = 'blobs';
 export class ImageImport {
   readonly #context: StoreContext;
   readonly #workspace: Workspace;
-  /** The merged tree of the layers that were added last: most imports continue from there. */
+  /**
+   * Caches the merged tree of the layers added so far, because the next layer is usually added on
+   * top of them.
+   */
   #merged: { chain: readonly string[]; tree: DirectoryNode } | undefined;
   #closed: Promise<void> | undefined;
 
@@ -76,8 +79,8 @@ export class ImageImport {
   }
 
   /**
-   * The download file for a blob, which may hold the start from a failed import. The caller fetches
-   * the rest and verifies the digest.
+   * The file to download a blob into. It may already contain the first part of the blob from a
+   * failed import. The caller fetches the rest and verifies the digest.
    */
   blobFile(digest: string): string {
     const name = digestName(digest);
@@ -214,7 +217,10 @@ export class ImageImport {
   }
 }
 
-/** Names an image, and protects it from removal meanwhile. Undefined if it does not exist. */
+/**
+ * Gives a stored image these names, and protects the image from garbage collection meanwhile.
+ * Returns undefined if the image does not exist.
+ */
 export async function nameImage(
   context: StoreContext,
   id: string,

@@ -56,7 +56,9 @@ export interface StoredImage {
   readonly sizeBytes: number;
   /** Milliseconds since 1970. */
   readonly lastUsedAt: number;
-  /** Absolute, top first, never empty: for the `lowerdir` of an overlay. */
+  /**
+   * The absolute paths for the `lowerdir` of an overlay, top layer first. The list is never empty.
+   */
   readonly lowerDirectories: readonly string[];
 }
 

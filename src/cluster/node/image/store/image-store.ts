@@ -43,7 +43,7 @@ export interface ImageStoreOptions {
    * `unshare --user --map-root-user`; empty for the machine's root.
    */
   readonly prefix?: readonly string[];
-  /** `single`: the namespace has one user, who becomes the owner of everything. */
+  /** With `single`, the user namespace maps only one user, who becomes the owner of all files. */
   readonly ids: 'all' | 'single';
   readonly limits?: Partial<LayerLimits>;
   /** The maximum length of `lowerdir=` in an overlay's mount options. */

@@ -36,7 +36,10 @@ export interface RewriterOptions {
   readonly mapAttributes: (attributes: FileAttributes) => FileAttributes;
   /** The path of a lower layer's file, as the target of a hard link. */
   readonly lowerFile: (layer: number, path: string) => string;
-  /** False if whiteout devices cannot be created. Merging the layers then applies them. */
+  /**
+   * False if whiteout devices cannot be created. The deletions are then applied when the layers are
+   * flattened.
+   */
   readonly takesWhiteouts: boolean;
   /** Entries beyond this number are refused. */
   readonly entriesMax: number;
@@ -66,7 +69,9 @@ export class LayerRewriter implements TarHandler {
   readonly #root: Place;
   /** Paths of devices, which are left out: a container has its own /dev. */
   readonly #devices = new Set<string>();
-  /** The last entry's directory, which most of the time is the next one's too. */
+  /**
+   * Caches the previous entry's directory, because the next entry is usually in the same directory.
+   */
   #last: { directory: string; place: Place } | undefined;
   #entries = 0;
   /** The data size of the current entry; undefined if its data is skipped. */
@@ -198,7 +203,7 @@ export class LayerRewriter implements TarHandler {
     const { layer, lowerFile } = this.#options;
     const isSymlink = node instanceof SymlinkNode;
     this.#replace(link, isSymlink ? new SymlinkNode(node.target, layer) : layer);
-    // Layers never change, so they can share the file instead of copying it.
+    // Layers never change, so a hard link can point to a lower layer's file instead of a copy.
     const holder = isSymlink ? node.layer : node;
     const file = holder === layer ? path : lowerFile(holder, path);
     this.#emit({ name: link.path, type: 'link', linkName: file, attributes: DEFAULT_ATTRIBUTES });

@@ -1,5 +1,6 @@
-// The layers of a store: `layers/<chain id>/` with `files/` (one directory of an overlay),
-// `listing.json` (their names) and `layer.json`. Each appears there as a whole and never changes.
+// The layers of a store. Each is a directory `layers/<chain id>/` with `files/` (a lower directory
+// of an overlay), `listing.json` (the names of those files) and `layer.json`. A layer appears
+// atomically and never changes.
 import {
   existsSync,
   mkdirSync,
@@ -99,7 +100,10 @@ export function chainTo(context: StoreContext, chainId: string | undefined): str
   return chain;
 }
 
-/** The merged tree of layers, bottom first; its nodes have their positions in the chain. */
+/**
+ * Merges the trees of the layers in `chain`, which is ordered bottom first. Each file node records
+ * the position of its layer in the chain.
+ */
 export function readTree({ directory }: StoreContext, chain: readonly string[]): DirectoryNode {
   const merged = new DirectoryNode(DEFAULT_ATTRIBUTES);
   for (const [index, id] of chain.entries()) {

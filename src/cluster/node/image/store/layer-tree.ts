@@ -24,7 +24,10 @@ export class DirectoryNode {
   attributes: FileAttributes;
   /** True for an opaque directory, which hides its lower layers. Unused in a merged tree. */
   hidesLower = false;
-  /** True if the directory exists only to hold a whiteout. It is dropped if it is hidden itself. */
+  /**
+   * True if the directory exists only to hold a whiteout. Such a directory is dropped if a later
+   * whiteout hides the directory itself.
+   */
   isImplied = false;
   readonly entries = new Map<string, TreeNode>();
 
@@ -66,7 +69,9 @@ export function formatListing(own: DirectoryNode): string {
   return JSON.stringify(list(own));
 }
 
-/** The own tree of the layer with this number, from its listing. */
+/**
+ * Parses a layer's listing into the tree of that layer alone. `layer` is its position in the chain.
+ */
 export function parseListing(text: string, layer: number): DirectoryNode {
   const read = ([attributes, entries]: Exclude<Listed, string | 0 | null>): DirectoryNode => {
     const directory = new DirectoryNode(attributes);

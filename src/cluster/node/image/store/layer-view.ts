@@ -1,5 +1,5 @@
-// The image as it looks while a layer is being written: its own tree over the merged one below.
-// Paths are followed as they would be inside a container whose root this is.
+// A view of the image while a layer is being written: the new layer's tree on top of the merged
+// tree of the lower layers. Paths are resolved as they would be in a container with this root.
 import { damaged } from '../../../../core/archive/tar-entry.ts';
 import { DirectoryNode, SymlinkNode, WHITEOUT, type TreeNode } from './layer-tree.ts';
 
@@ -45,7 +45,7 @@ export function rootPlace(own: DirectoryNode, lower: DirectoryNode | undefined):
   return { path: '', name: '', parent: undefined, own, lower };
 }
 
-/** What is at `name` in the directory `place`: of this layer, or of those below. */
+/** The entry `name` in the directory `place`, from this layer or else from the lower layers. */
 export function entryAt(place: Place, name: string): TreeNode | undefined {
   const own = place.own?.entries.get(name);
   return own ?? visibleBelow(place)?.entries.get(name);
@@ -56,7 +56,7 @@ export function visibleBelow(place: Place): DirectoryNode | undefined {
   return place.own?.hidesLower ? undefined : place.lower;
 }
 
-/** Where the directory `parts` is when all links are followed; it need not exist. */
+/** Resolves the directory path `parts`, following all symlinks. The directory need not exist. */
 export function resolveDirectory(root: Place, parts: readonly string[]): Place {
   const pending = [...parts].reverse();
   let place = root;
@@ -80,7 +80,7 @@ export function resolveDirectory(root: Place, parts: readonly string[]): Place {
   return place;
 }
 
-/** Path of a place from the root of the layer, or of `name` in it. */
+/** The path of a directory, or of the entry `name` in it, relative to the layer's root. */
 export function pathOf({ path: directory }: Place, name = ''): string {
   const path = directory === '' || name === '' ? directory + name : `${directory}/${name}`;
   if (path.length <= PATH_BYTES_MAX) return path;

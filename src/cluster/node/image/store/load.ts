@@ -1,5 +1,5 @@
-// Brings images of a file into the store: what `docker save`, `podman save`, `skopeo copy` or
-// `docker buildx build --output` write, also through a pipe.
+// Loads images into the store from a file or a pipe, in the formats that `docker save`, `podman
+// save`, `skopeo copy` and `docker buildx build --output` write.
 import type { Readable } from 'node:stream';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { openArchive, type ArchiveFiles } from './archive-files.ts';

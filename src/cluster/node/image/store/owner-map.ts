@@ -18,7 +18,7 @@ const PORTABLE = /^(user\.|trusted\.|security\.capability$|system\.posix_acl_)/;
 /** overlayfs would interpret these attributes, so they have to be escaped. */
 const OVERLAY = /^(user|trusted)\.overlay\./;
 
-/** Finds out which owners there are by asking inside the runner's namespace. */
+/** Builds the attribute map from the user and group IDs that the runner's user namespace maps. */
 export async function attributeMap(
   runner: CommandRunner,
   ids: 'all' | 'single',

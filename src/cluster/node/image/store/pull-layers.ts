@@ -20,7 +20,10 @@ export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly onLayer?: (layer: Descriptor, was: 'present' | 'pulled') => void;
 }
 
-/** The default of Docker and containerd. More downloads would only share the bandwidth. */
+/**
+ * The number of concurrent layer downloads, as in Docker and containerd by default. More downloads
+ * would only share the bandwidth.
+ */
 const DOWNLOADS_AT_ONCE = 3;
 
 /** Returns the chain ids. Layers that the store has already are not downloaded. */

@@ -1,4 +1,4 @@
-// Where things are in a store's directory, and what all its parts work with.
+// The layout of an image store's directory, and the context that all parts of the store share.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, type Clock } from '../../../../core/base/clock.ts';
@@ -14,7 +14,10 @@ export interface StoreContext {
   readonly ids: 'all' | 'single';
   /** Reduces file attributes to those that the runner can write. */
   readonly attributes: () => Promise<AttributeMap>;
-  /** Probes once whether whiteouts can be created. They cannot on an overlay, as in a container. */
+  /**
+   * Probes once whether whiteout devices can be created. That is impossible if the store is itself
+   * on an overlay, as it is in a container.
+   */
   readonly takesWhiteouts: (workspace: string) => Promise<boolean>;
   readonly clock: Clock;
   readonly limits: LayerLimits;

@@ -76,7 +76,10 @@ export class TarExtraction implements RewriterOutput {
     await this.#tar.write(bytes);
   }
 
-  /** tar cannot delete, so end this process, delete the path, and continue with a new one. */
+  /**
+   * Deletes an extracted path. tar cannot delete, so the tar process is ended first, and a new tar
+   * process continues afterwards.
+   */
   async #remove(path: string): Promise<void> {
     await this.#endTar();
     const { runner, directory } = this.#options;
@@ -112,8 +115,8 @@ function startTar({ runner, directory, ids }: ExtractionOptions): RunningTar {
   // Large reads save context switches.
   const input = ['--file=-', `--blocking-factor=${READ_BLOCKS}`];
   const argv = ['tar', '--extract', ...input, '--directory', directory, ...owners, ...attributes];
-  // We have sanitized all names, so tar need not look for dangerous ones, which would cost it a
-  // second pass over links. Directories get their times when everything is in them.
+  // We have sanitized all names, so tar need not check for dangerous names, which would cost a
+  // second pass over links. The timestamps of directories are set after their contents are written.
   const order = ['--absolute-names', '--delay-directory-restore', '--warning=no-timestamp'];
   const child = runner.spawn([...argv, ...order], ['pipe', 'ignore', 'pipe']);
   let errors = '';

@@ -14,7 +14,7 @@ import { TarReader } from '../../../../core/archive/tar-reader.ts';
 export interface LayerLimits {
   /** Bytes of one layer's archive, unpacked. */
   readonly layerBytes: number;
-  /** Files, directories, links and whiteouts in one layer. */
+  /** The maximum number of entries (files, directories, links and whiteouts) in one layer. */
   readonly layerEntries: number;
 }
 

@@ -55,11 +55,15 @@ export function listWorkspaces(parent: string): Workspace[] {
  */
 export async function claim(workspace: Workspace, name: string, clock: Clock): Promise<void> {
   writeFileSync(join(workspace.path, CLAIMS, name), '');
-  // A collector that has begun may not have seen the claim; one that begins now will.
+  // Wait for a garbage collection that is already running, because it may not have seen the claim.
+  // Any later collection will see it.
   while (isCollectorAtWork(join(workspace.path, '..'))) await sleep(clock, COLLECTOR_POLL_MS);
 }
 
-/** Runs the synchronous function `collect` with the claimed names. */
+/**
+ * Calls the synchronous function `collect` with the names that running processes have claimed, and
+ * signals meanwhile that a garbage collection is in progress.
+ */
 export function whileCollecting<T>(
   workspace: Workspace,
   collect: (claimed: ReadonlySet<string>) => T,

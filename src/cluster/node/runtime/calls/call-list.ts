@@ -4,7 +4,7 @@ import { assert } from '../../../../core/base/pure/assert.ts';
 import { callNumber, type CallName } from './linux-calls.ts';
 import { ERROR_TEXT_BYTES, errorTextsAddress, LIST_ADDRESS } from './machine-code.ts';
 
-/** Address of eight bytes whose value is known only when the program runs. */
+/** A reference to an eight-byte word whose value is known only when the program runs. */
 export interface Word {
   readonly word: number;
 }
@@ -48,8 +48,8 @@ const ENTRY_WORDS = 11;
 /** The index of the entry's word that holds the address for the result. */
 const RESULT = 7;
 /**
- * From this word on an entry specifies where to continue: after an error, after 0, after a positive
- * result.
+ * The index of an entry's first jump target. The three targets specify where to continue after an
+ * error, after a result of 0 and after a positive result.
  */
 const NEXT = 8;
 const SUM = -1;

@@ -1,6 +1,6 @@
-// Our only program that is not JavaScript: it executes a list of system calls (call-list.ts).
-// Node.js cannot make most of them, and an image may lack the tools that could. The program never
-// varies, and this file lists all its instructions.
+// Our only program that is not JavaScript. It executes a list of system calls (call-list.ts),
+// because Node.js cannot make most of these calls, and an image may lack the tools that can. The
+// program never varies, and this file lists all its instructions.
 import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -11,11 +11,11 @@ export const LIST_ADDRESS = 0x1000_0000;
 export const BUFFER_ADDRESS = 0x2000_0000;
 
 /**
- * Both architectures' programs map the file that is their first argument at LIST_ADDRESS and start
- * with the entry that its first word points to. An entry has eleven words: number of the call, six
- * arguments, where the result goes, and the next entry for a negative result, zero and a positive
- * one. A negative number is no call but a sum: ((word at argument 1, rotated right by argument 2)
- * and argument 3) + argument 4.
+ * The program for each architecture. It maps the file named by its first argument at LIST_ADDRESS,
+ * and starts at the entry that the file's first word points to. An entry has eleven words: the
+ * system call number, six arguments, the address for the result, and the next entry after a
+ * negative, a zero and a positive result. An entry with a negative call number makes no call, but
+ * computes ((word at argument 1, rotated right by argument 2) and argument 3) + argument 4.
  */
 const MACHINE_CODE: Partial<Record<NodeJS.Architecture, readonly string[]>> = {
   x64: [

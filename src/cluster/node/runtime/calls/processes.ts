@@ -64,8 +64,8 @@ export function copyBytes(list: CallList, from: Argument, to: Argument): void {
 }
 
 /**
- * Copies a terminal's output. If its program writes and ends while we read, Linux can report the
- * end (EIO) before those last bytes, so a second pass fetches them.
+ * Copies a terminal's output. If the program on the terminal writes and exits while we read, Linux
+ * can report the end (EIO) before delivering the last bytes, so a second pass fetches them.
  */
 export function copyOutput(list: CallList, terminal: Argument, to: Argument): void {
   copyBytes(list, terminal, to);
@@ -114,8 +114,8 @@ export function setStandardStreams(list: CallList, streams: readonly Argument[])
 }
 
 /**
- * Gives this process a new terminal as its standard streams, in a session of its own; `master` is
- * the number of the descriptor for the other end.
+ * Starts a new session, and makes a new terminal this process's standard streams. `master` is the
+ * descriptor number for the terminal's master side.
  */
 export function openTerminal(list: CallList, { master, uid }: { master: number; uid: number }) {
   const failure = 'cannot open a terminal';

@@ -1,6 +1,6 @@
-// Reserves a loopback network for a cluster whose pods are plain processes. Reservations are
-// abstract Unix sockets: like loopback addresses they belong to the network namespace, whatever the
-// user or the file system, and they end with their process.
+// Reserves a loopback network for a cluster whose pods are plain processes. A reservation is an
+// abstract Unix socket. Like a loopback address, such a socket belongs to the network namespace,
+// regardless of user and file system. It is released when its process exits.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
@@ -47,7 +47,8 @@ export interface ReservationOptions {
 export async function reserveLoopbackNetwork(options: ReservationOptions): Promise<() => void> {
   const { runtimeDir, runningAddresses, random } = options;
   const last = recordedLoopbackNetwork(runtimeDir);
-  // A random start makes it unlikely that a stopped cluster's clients reach the next cluster.
+  // Start at a random network, so that the clients of a stopped cluster are unlikely to reach the
+  // next cluster.
   const start = random.integer(LOOPBACK_NETWORKS.length);
   const others = [...LOOPBACK_NETWORKS.slice(start), ...LOOPBACK_NETWORKS.slice(0, start)];
   for (const network of others.includes(last) ? [last, ...others] : others) {

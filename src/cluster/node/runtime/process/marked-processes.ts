@@ -1,6 +1,6 @@
 // Finds processes by a variable in their environment. Root without CAP_SYS_PTRACE, as in an
-// ordinary container, may not read the environment of other users' processes, so it reads it as
-// those users.
+// ordinary container, may not read the environment of another user's process, so it switches to
+// that user for the read.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { systemErrorCode } from '../../../../core/base/errors.ts';

@@ -13,7 +13,10 @@ export interface PodNames {
   readonly searches: readonly string[];
 }
 
-/** The file that has the `address:port` of the cluster's DNS while it runs. */
+/**
+ * The path of a file that contains the `address:port` of the cluster's DNS server while that server
+ * is running.
+ */
 export const dnsFile = (runtimeDirectory: string): string => join(runtimeDirectory, 'dns');
 
 /**

@@ -1,11 +1,11 @@
-// The fallback runtime where the kernel refuses namespaces: plain processes of the host.
-// What a pod gets, and what not:
-// - Its own loopback address (loopback-network.ts), free for it to bind; a server that binds
-//   0.0.0.0 takes the port of all pods. Other machines can't reach it.
-// - Volumes can't be mounted, and the host's file system is never touched: a volume for /data is a
+// The fallback runtime for hosts whose kernel refuses namespaces. Pods run as plain host processes:
+// - Each pod has its own loopback address to bind (loopback-network.ts), which other machines
+//   cannot reach. A server that binds 0.0.0.0 takes that port away from all other pods.
+// - Volumes cannot be mounted, and the host's file system is never touched. A volume for /data is a
 //   symbolic link $ORDINAL_ROOT/data, and programs are told to look there (volume-paths.ts).
-// - No host name, hosts file or resolv.conf, but programs that answer for them (pod-programs.ts).
-// - No process isolation and no limits of its own.
+// - A pod has no host name, hosts file or resolv.conf of its own. Replacements for `hostname` and
+//   `getent` give scripts the pod's name and the cluster's DNS instead (pod-programs.ts).
+// - Processes are not isolated, and the runtime enforces no resource limits.
 import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -37,13 +37,19 @@ export interface ProcessRuntimeOptions extends PodRuntimeOptions {
   readonly podNetwork: string;
   /** 0 to 255: chooses the pod addresses. */
   readonly nodeIndex: number;
-  /** Has `address:port` of the cluster's DNS while it runs. */
+  /**
+   * The path of a file that contains the `address:port` of the cluster's DNS server while that
+   * server is running.
+   */
   readonly dnsFile: string;
 }
 
 /** Marks every process of a container, also those that left its session. */
 const MARKER = 'ORDINAL_CONTAINER_ID';
-/** Killing is repeated because processes may fork meanwhile. */
+/**
+ * The maximum number of rounds of killing a container's processes. Several rounds may be needed,
+ * because processes can fork meanwhile.
+ */
 const SWEEPS_MAX = 100;
 
 /** The process runtime of one node. */
@@ -197,7 +203,10 @@ function environment(config: ContainerConfig): string[] {
   return environmentOf(config, { passwd: readTextOrEmpty('/etc/passwd') });
 }
 
-/** Kills until no new process turns up: they may fork meanwhile. */
+/**
+ * Kills the container's processes repeatedly until no new process appears, because they may fork
+ * meanwhile.
+ */
 function killAll(container: ContainerRecord, init: ProcessIdentity | undefined): void {
   const killed = new Set<number>();
   for (let sweep = 0; sweep < SWEEPS_MAX; sweep++) {

@@ -9,7 +9,10 @@ import type { ContainerLimits } from '../runtime.ts';
 /** Where limits can be set on this machine. */
 export interface CgroupAbility {
   readonly version: 1 | 2 | undefined;
-  /** Directories under which groups with that controller can be made (equal in version 2). */
+  /**
+   * The parent directories for new cgroups, one for each controller. In cgroup v2 they are the
+   * same.
+   */
   readonly memory: string | undefined;
   readonly cpu: string | undefined;
 }
@@ -69,9 +72,9 @@ export function createCgroups(
 
 function setMemory(dir: string, isV2: boolean, { memoryBytes }: ContainerLimits): void {
   if (memoryBytes === undefined) return;
-  // Exceeding the limit must cause an OOM kill, not swapping. The cgroup v1 limit covers memory
-  // plus swap and cannot be below the memory limit, so set it before raising that and after
-  // lowering it.
+  // Exceeding the limit must cause an OOM kill, not swapping. In cgroup v1, the memory-plus-swap
+  // limit cannot be below the memory limit. So `limitSwap` runs twice: the first call works when
+  // the limit is raised, and the second when it is lowered.
   const limitSwap = () =>
     isV2
       ? canWrite(join(dir, 'memory.swap.max'), '0')
@@ -115,7 +118,10 @@ export function moveIntoCgroups(dirs: readonly string[], pids: readonly number[]
 /** Where a container sees its cgroups. In cgroup v1 there is a subdirectory per controller. */
 export const CGROUP_VIEW = '/sys/fs/cgroup';
 
-/** Maps the container path where programs read their limits to the cgroup to show there. */
+/**
+ * Returns the cgroup directories to mount in a container, keyed by their path in the container.
+ * Programs read their limits there.
+ */
 export function cgroupView(dirs: readonly string[]): ReadonlyMap<string, string> {
   const [first] = dirs;
   if (first === undefined) return new Map();
@@ -209,8 +215,8 @@ function version2Base(own: string): string | undefined {
 }
 
 /**
- * Also creates the parent. Without cgroups, as in `ip netns exec`, `recursive` would loop forever
- * on Node.js 20.
+ * Creates a cgroup directory and its parent. It avoids `mkdir` with `recursive`, which loops
+ * forever on Node.js 20 if cgroups are not mounted, as in `ip netns exec`.
  */
 function makeGroup(dir: string): void {
   for (const path of [dirname(dir), dir]) if (!existsSync(path)) makeOne(path);

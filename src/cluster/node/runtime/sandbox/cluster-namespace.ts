@@ -63,8 +63,8 @@ export const ROUTE_PODS = `(
 )`;
 
 /**
- * Disables IPv6 on new devices, but not on loopback. Its repeated announcements took a third of all
- * CPU time while a thousand pods started.
+ * The sysctl that disables IPv6 on new devices, but not on loopback. Repeated IPv6 announcements
+ * took a third of all CPU time while a thousand pods started.
  */
 export const NO_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6';
 
@@ -80,7 +80,11 @@ const POD_NETWORK_FILE = 'pod-network';
  */
 const NEIGHBOUR_WAIT_MS = 250;
 
-/** $1 state directory, $2 working directory, then the command; file descriptors 3 to 9 pass. */
+/**
+ * The script that sets up a new cluster namespace and then runs a command in it. $1 is the state
+ * directory, $2 the working directory, and the rest is the command, which inherits file descriptors
+ * 3 to 9.
+ */
 const setUpScript = ({ gateway }: AddressPlan) => `set -e
 umask 022
 ${ROUTE_PODS}
@@ -121,7 +125,9 @@ export interface ClusterNamespaceOptions {
    * be absolute and have no spaces.
    */
   readonly stateDir: string;
-  /** Not the machine's root: needs a user namespace (SandboxAbilities.rootless). */
+  /**
+   * True if we are not the host's root, and so need a user namespace (SandboxAbilities.rootless).
+   */
   readonly rootless: boolean;
   /** `all`: with the ids that /etc/subuid gives the user. */
   readonly ids?: SandboxAbilities['ids'];
@@ -219,7 +225,10 @@ export function endClusterNamespace(stateDir: string): void {
   if (holder) sendSignal(holder.pid, 'SIGKILL');
 }
 
-/** Ends the holder and removes its files. Call it from outside, because some are mounted inside. */
+/**
+ * Ends the holder process and removes its files. Call it from outside the cluster namespace,
+ * because some of the files are mounted inside.
+ */
 export function removeClusterNamespace(stateDir: string): void {
   endClusterNamespace(stateDir);
   for (const name of ['holder', 'holder.fstab', 'dev', POD_NETWORK_FILE]) {

@@ -45,9 +45,9 @@ const MASKED = [
 ];
 
 /**
- * Makes the directories and files of a container's root and returns its view and mounts; the root
- * is `<dir>/root`. `files` receive their content in the image. Throws OrdinalError
- * `ORD_CONTAINER_START` for mounts that are impossible.
+ * Creates the directories and files of a container's root, `<dir>/root`, and returns its view and
+ * mounts. `files` generates the identity files, such as /etc/passwd, and can read the image's
+ * versions through `original`. Throws OrdinalError `ORD_CONTAINER_START` for an impossible mount.
  */
 export function prepareContainerRoot(
   options: ContainerRootOptions,

@@ -1,5 +1,5 @@
-// Deletes UDP conntrack entries by their mark. Otherwise the kernel would route a socket that keeps
-// sending to the pod that it once chose, even after that is gone. `nft` cannot do this.
+// Deletes UDP conntrack entries by their mark, which `nft` cannot do. Otherwise the packets of a
+// socket that keeps sending would go to the same pod even after that pod is gone.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CallList } from '../calls/call-list.ts';

@@ -1,4 +1,5 @@
-// Lines for one `mount -a -T FILE`: mounting one by one costs four times as much.
+// Builds fstab lines for a single `mount -a -T FILE`, because separate `mount` commands cost four
+// times as much.
 import { steadyMs, type Clock } from '../../../../core/base/clock.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { MountPropagation } from '../runtime.ts';
@@ -19,7 +20,7 @@ export interface FstabEntry {
   readonly isTranslated?: boolean;
   /** Instead of `source`: a device file of the container's own. */
   readonly device?: DeviceFile;
-  /** For a bind that continues to share mounts with its source. */
+  /** The propagation mode of a bind mount that keeps sharing mounts with its source. */
   readonly propagation?: MountPropagation | undefined;
 }
 
@@ -89,7 +90,10 @@ export function recentMounts(clock: Clock, read = hostMounts): () => readonly Ho
   };
 }
 
-/** Options that a read-only bind of `path` must repeat where we are not the machine's root. */
+/**
+ * Returns the mount flags that a read-only bind of `path` must keep if we are not the host's root,
+ * because a user namespace may not remove them.
+ */
 export function lockedOptions(path: string, mounts: readonly HostMount[]): string[] {
   const isAbove = (mount: HostMount) =>
     mount.path === '/' || path === mount.path || path.startsWith(`${mount.path}/`);

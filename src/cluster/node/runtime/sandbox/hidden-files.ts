@@ -1,14 +1,15 @@
-// An overlay layer that hides root-only host files from containers that can have only one overlay.
-// With two, the lower overlay hides them by reading as a non-root user.
+// An overlay layer that hides root-only host files, for containers whose root can have only one
+// overlay. A root with two overlays does not need this layer, because its lower overlay reads the
+// host's files as a non-root user.
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 
 /** The directory of this layer, inside the cluster namespace. */
 export const HIDDEN_FILES = '/run/ordinal/hidden';
 
 /**
- * Creates a whiteout for each such file and directory, except executables and paths that each
- * container mounts separately. Parent directories copy the owner and mode of the originals, because
- * an overlay shows those of the top layer.
+ * Creates a whiteout for each root-only file and directory, except executables and paths that each
+ * container mounts separately. Parent directories get the owner and mode of the originals, because
+ * an overlay shows the owner and mode of its top layer.
  */
 const HIDE = `set -e
 like() {

@@ -1,4 +1,5 @@
-// The root of a container that has an image: its layers, shared by all, and one of its own on top.
+// Builds the root of a container that has an image: the image's layers, which containers share,
+// with the container's own writable layer on top.
 import { chownSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { mergedPaths } from '../root-view.ts';
@@ -20,7 +21,10 @@ export function addImageLayers(draft: Draft, layers: readonly string[]): void {
   view.add({ at: '/', writable: upperDirectory(options, 'root'), lowers: layers });
 }
 
-/** Symlinks with short names, because mount options are limited to one page. */
+/**
+ * Creates a symlink with a short name for each layer, because mount options are limited to one
+ * memory page.
+ */
 function linkLayers(draft: Draft, name: string, layers: readonly string[]): string[] {
   const { options } = draft;
   mkdirSync(join(options.dir, name));

@@ -1,5 +1,6 @@
-// The root of a container without an image: the machine's files, copy-on-write, with what is
-// private or volatile there emptied. It sees no more of them than a non-root user of the machine.
+// Builds the root of a container without an image: a copy-on-write view of the host's files, with
+// private and volatile directories emptied. The container can read only the files that a non-root
+// user of the host can read.
 import {
   chmodSync,
   lstatSync,
@@ -25,7 +26,10 @@ import {
   type RootLevel,
 } from './root-draft.ts';
 
-/** Private or volatile on the host: a container gets empty ones. Path → mode. */
+/**
+ * Directories that are private or volatile on the host, with their modes. A container gets empty
+ * directories in their place.
+ */
 const PRIVATE_DIRECTORIES: Readonly<Record<string, number>> = {
   '/run': 0o755,
   '/tmp': 0o1777,
@@ -39,7 +43,7 @@ const KERNEL_DIRECTORIES = ['/proc', '/sys', '/dev'];
  * or removable.
  */
 const OTHER_DIRECTORIES = ['/boot', '/media', '/mnt', '/lost+found', '/snap'];
-/** Where separate file systems of a host hold programs. */
+/** Directories that hold programs and may be separate file systems on the host. */
 const PROGRAM_DIRECTORIES = ['/usr', '/opt', '/nix', '/gnu', '/srv'];
 
 export function addMachineFiles(draft: Draft): void {

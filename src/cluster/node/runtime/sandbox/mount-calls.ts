@@ -127,9 +127,10 @@ function mountDevice(list: CallList, { target }: FstabEntry, device: DeviceFile)
 }
 
 /**
- * An overlay opens its lower files with the credentials of the user who mounted it, so root in a
- * container reads no more of the machine than any user. The kernel drops the file capabilities when
- * the user ID is not root, and restores them with it.
+ * Runs the calls of `work` as `nobody`. An overlay opens its lower files with the credentials of
+ * the user who mounted it, so root in a container can read only the host files that any user can.
+ * The kernel drops the file capabilities while the file system UID is not root, and restores them
+ * afterwards.
  */
 function asNobody(list: CallList, work: () => void): void {
   const groups = list.word();

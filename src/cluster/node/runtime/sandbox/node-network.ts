@@ -1,6 +1,7 @@
-// A network namespace for the `hostNetwork` pods of each node but the first, so that every node has
-// its own ports. Both it and the cluster namespace, where the server answers for the node, have the
-// node's address. Routing rules on both sides choose between them by port.
+// Each node except the first has a network namespace for its `hostNetwork` pods, so that every node
+// has its own ports. The node's address exists both there and in the cluster namespace, where the
+// server answers for the node. Routing rules in both namespaces use the port to decide which of the
+// two gets a packet.
 import { KUBELET_PORT } from '../../../../core/base/node-connection.ts';
 import { BRIDGE_MAC, BRIDGE_NAME, gatewayOf, macOfAddress } from '../cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';

@@ -50,7 +50,10 @@ export interface PodDialersOptions {
   readonly clock: Clock;
 }
 
-/** One per runtime; the programs start when first needed and end when they are idle. */
+/**
+ * Opens connections through helper processes, which start on demand and exit when idle. Each
+ * runtime has one instance.
+ */
 export interface PodDialers {
   /**
    * Connects to a port of `host`, by default localhost, in a network namespace. Throws an error

@@ -1,5 +1,6 @@
-// Detects the sandbox's capabilities by trying each in temporary namespaces. Versions and settings
-// would be unreliable, because kernels, containers and security profiles all differ.
+// Detects which sandbox features work by trying each in temporary namespaces. Inferring this from
+// versions and settings would be unreliable, because kernels, containers and security profiles all
+// differ.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +19,8 @@ export interface SandboxAbilities {
   /** Works through a user namespace because we are not the machine's root. */
   readonly rootless: boolean;
   /**
-   * We are root of a user namespace with many ids already, as in rootless Podman, and use that one.
+   * True if we are already root in a user namespace with many IDs, as in rootless Podman. We then
+   * create no new user namespace.
    */
   readonly keepsUsers?: boolean;
   readonly rootLevel: RootLevel;
@@ -27,7 +29,9 @@ export interface SandboxAbilities {
    * disk.
    */
   readonly changes: 'disk' | 'memory';
-  /** `single`: a container has one user id, whichever it asks for. */
+  /**
+   * With `single`, a container runs as the one UID that it requests, and cannot switch to another.
+   */
   readonly userIds: 'all' | 'single' | 'none';
   /** `all`: the cluster namespace maps the full UID range that images expect. */
   readonly ids: 'all' | 'single';
@@ -101,7 +105,10 @@ step user unshare --user --map-user=1000 --map-group=1000 true
 `;
 
 export interface ProbeOptions {
-  /** Where containers will be kept: decides whether overlays work there. */
+  /**
+   * A directory on the file system that will hold containers. The probe tests whether overlays work
+   * there.
+   */
   readonly scratchDir?: string;
   readonly runner?: CommandRunner;
 }

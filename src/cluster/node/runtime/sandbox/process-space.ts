@@ -1,6 +1,7 @@
-// A container's PID namespace: its own, the pod's (shareProcessNamespace), the host's (hostPID), or
-// another container's (kubectl debug --target). In a shared one, its processes outlive its first
-// process and are identified by their mount namespace.
+// Chooses a container's PID namespace: its own, the pod's (shareProcessNamespace), the host's
+// (hostPID), or another container's (kubectl debug --target). In a shared PID namespace, a
+// container's other processes outlive its first process, so we identify them by their mount
+// namespace.
 import { join } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
@@ -46,7 +47,10 @@ export interface ProcessSpace {
   readonly isNew: boolean;
   /** The PID namespace to join. Without this and `isNew`, the container uses the host's. */
   readonly join: string | undefined;
-  /** Shell script that ends what its first process left behind. */
+  /**
+   * A shell script that kills the processes that remain after the container's first process has
+   * exited.
+   */
   readonly sweep: string | undefined;
 }
 
@@ -63,7 +67,10 @@ const SWEEP = `for round in 1 2 3 4 5 6 7 8 9; do
   [ -n "$left" ] || break
 done 2>/dev/null`;
 
-/** Throws OrdinalError `ORD_CONTAINER_START` when those processes are gone. */
+/**
+ * Returns the PID namespace for a container. Throws OrdinalError `ORD_CONTAINER_START` if it should
+ * join the namespace of a pause process or target container that is no longer running.
+ */
 export function processSpace(
   stateDir: string,
   pod: PodRecord,

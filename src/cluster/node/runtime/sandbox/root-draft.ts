@@ -1,5 +1,6 @@
-// What is collected while a container's root is prepared: its view and its mounts. Each kind of
-// root (machine-root.ts, image-root.ts) adds its own layers; what comes on top is the same for all.
+// The view and the mounts that are collected while a container's root is prepared. Each kind of
+// root (machine-root.ts, image-root.ts) adds its own layers, and the mounts on top of these layers
+// are the same for both kinds.
 import { chmodSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -56,8 +57,9 @@ const deviceOptions = ({ options }: Draft): readonly string[] =>
   options.config.privileged || options.rootless ? [] : ['nodev'];
 
 /**
- * Options of an overlay over `lowers` with the container's own layer `name` on top. Relative to the
- * container's directory, so that no character of its path needs an escape.
+ * Returns the options of an overlay over `lowers` with the container's own layer `name` on top.
+ * Paths are relative to the container's directory, so that special characters in that directory's
+ * path need no escaping.
  */
 export function overlayOptions(
   draft: Draft,

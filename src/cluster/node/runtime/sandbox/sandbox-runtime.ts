@@ -186,7 +186,10 @@ const canOwnUsers = ({ rootless, rootLevel }: SandboxAbilities) =>
 
 const changesInMemory = (containerId: string) => `${CHANGES_MOUNT}/${containerId}`;
 
-/** Every node answers on an address of its own; that of node 0 is the gateway's. */
+/**
+ * Adds the node's own address to the bridge. Node 0 uses the gateway's address, which already
+ * exists.
+ */
 async function addNodeAddress(
   runner: CommandRunner,
   nodeIndex: number,

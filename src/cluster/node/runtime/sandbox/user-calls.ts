@@ -1,5 +1,5 @@
-// The calls that turn the namespace's root into the container's user, with no more privileges than
-// the container has elsewhere.
+// The system calls that switch from the namespace's root to the container's user, and drop the
+// privileges that the container would not have in other runtimes.
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { CLONE, PRCTL, RLIMIT_NOFILE, SIGKILL } from '../calls/linux-calls.ts';
@@ -36,7 +36,7 @@ export function needsUserNamespace(
   return user.uid !== 0 || user.gid !== 0;
 }
 
-/** User, groups, capabilities and privileges of the container. */
+/** Adds the calls that set the container's user, groups, capabilities and privileges. */
 export function becomeUser(list: CallList, options: UserCallsOptions): void {
   const { config, abilities, available, entry } = options;
   const { user, privileged, allowPrivilegeEscalation } = config;
@@ -78,8 +78,8 @@ function inheritNothing(list: CallList): void {
 }
 
 /**
- * Drops all but `kept`, including those that we lack, because a new user namespace grants them
- * again.
+ * Drops all capabilities except `kept`. It also drops capabilities that we lack, because a new user
+ * namespace grants them again.
  */
 function dropCapabilities(list: CallList, kept: readonly string[]): void {
   const last = Number(readTextOrEmpty('/proc/sys/kernel/cap_last_cap'));

@@ -1,5 +1,5 @@
-// What every container runtime does, whatever isolates its pods; differences are declared by its
-// abilities. Run by sandbox/*.test.ts and process/*.test.ts.
+// The conformance suite that every container runtime must pass, however it isolates pods. A runtime
+// declares its differences in its abilities. Run by sandbox/*.test.ts and process/*.test.ts.
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-// Builders and waiting for the tests of the runtimes.
+// Config builders and polling helpers for the runtime tests.
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

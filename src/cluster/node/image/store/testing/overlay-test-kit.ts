@@ -1,5 +1,6 @@
-// For tests: a store, images made for it, and what containers would see of them, as the kernel's
-// overlay shows it in namespaces that end with the command.
+// Test helpers that create an image store, import images into it, and show what a container would
+// see of an image. They mount the image as a real overlay, in temporary namespaces that end with
+// each command.
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +35,10 @@ export interface LayerBench extends Namespace {
   imageOfTars(tars: readonly Buffer[]): Promise<StoredImage>;
 }
 
-/** A store that is removed after the tests of the file, or when `onEnd` says so. */
+/**
+ * Creates an image store for tests. `onEnd` registers its removal, which by default happens after
+ * the file's tests.
+ */
 export async function layerBench(
   namespace: Namespace,
   options: Partial<ImageStoreOptions> = {},
@@ -74,7 +78,10 @@ export async function overlayRefusal(bench: LayerBench): Promise<string | undefi
   }
 }
 
-/** A test that looks into images: skipped where overlays can't be mounted. */
+/**
+ * Returns the `test` function for tests that inspect an image's files. Such tests are skipped if
+ * overlays cannot be mounted.
+ */
 export async function overlayTest(): Promise<typeof test> {
   const ended: (() => Promise<void>)[] = [];
   const bench = await layerBench(OWN_NAMESPACE, {}, (remove) => ended.push(remove));
@@ -85,8 +92,9 @@ export async function overlayTest(): Promise<typeof test> {
 }
 
 /**
- * $1 is a scratch directory, $2 the layers, $3 further options; then the command to run. From 2.39
- * on, mount takes no option longer than 255 bytes unless it is told to use the old system call.
+ * Mounts an overlay and runs a command in it. $1 is a scratch directory, $2 the layers, $3 further
+ * mount options, and the rest is the command. From util-linux 2.39 on, mount rejects options longer
+ * than 255 bytes unless it is told to use the old system call.
  */
 const SHOW = `set -e
 export LIBMOUNT_FORCE_MOUNT2=always

@@ -16,7 +16,9 @@ import type { Context } from './suite-context.ts';
 
 const NAMES = 'for p in /proc/[0-9]*; do tr "\\0" " " <$p/cmdline; echo; done';
 
-/** A running container whose program names itself. */
+/**
+ * Starts a container whose command line contains its name, waits until it runs, and returns its ID.
+ */
 async function running(
   { runtime, harness }: Context,
   podId: string,

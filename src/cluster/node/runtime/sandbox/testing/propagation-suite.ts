@@ -1,4 +1,5 @@
-// Tests of `mountPropagation`: storage drivers mount for others; part of the sandbox suite.
+// Tests of `mountPropagation`, with which storage drivers mount volumes for other containers. Part
+// of the sandbox suite.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
