@@ -8,13 +8,19 @@ import { foresee as foreseeMongoDB } from './mongodb/foresee.ts';
 
 export { createOperator, openCluster } from 'ordinalset';
 
-/** By the names that `--with` and `--controllers` take. Each has one kind. */
+/**
+ * The bundled operators, keyed by the names that `--with` and `--controllers` take. Each operator
+ * manages one custom resource kind.
+ */
 export const operators = {
   cassandra: { definition: cassandraOperator, foresee: foreseeCassandra },
   mongodb: { definition: mongodbOperator, foresee: foreseeMongoDB },
 };
 
-/** For `ordinal up`: past all proxies that the environment names. */
+/**
+ * Creates an operator for `ordinal up`. Its client ignores the proxies that environment variables
+ * specify.
+ */
 export function createInServer(
   name: keyof typeof operators,
   connection: HttpConnection,

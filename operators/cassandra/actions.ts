@@ -47,13 +47,16 @@ function dispatch(action: Action, context: ActionContext): Promise<unknown> {
     case 'replicate-roles':
       return replicateRoles(context, node);
     case 'forget-streamed-ranges':
-      // A decommission would skip what an earlier attempt has streamed, although that is outdated.
+      // Otherwise a new decommission would skip the ranges that an earlier attempt has streamed,
+      // although the data sent then is outdated.
       return runCql(context, node, 'TRUNCATE system.transferred_ranges_v2');
     case 'restart-pod':
-      // With the usual grace period, the decommission that is to be cancelled would continue.
+      // The pod is restarted to cancel its decommission, which would continue during the usual
+      // grace period.
       return deletePod(context, node, 1);
     case 'force-delete-pod':
-      // A pod on an unreachable machine would never terminate.
+      // The grace period is 0, because a pod on an unreachable machine would never finish
+      // terminating.
       return deletePod(context, node, 0);
     case 'delete-claim':
       return deleteData(context, node);
@@ -67,7 +70,8 @@ async function runCql(
 ): Promise<void> {
   const { connection, credentials } = context;
   const socket = await connectToPod(connection, { ...podTarget(context, node), port: CQL_PORT });
-  // The port-forward has chosen the pod, and the user's certificate need not name it.
+  // The host name is not checked: the port-forward already selects the pod, and a user-provided
+  // certificate need not list the pod's name.
   const stream = connect({ socket, ca: credentials.ca, checkServerIdentity: () => undefined });
   socket.on('error', (error) => stream.destroy(error));
   try {
@@ -87,7 +91,10 @@ const withLogin = (context: ActionContext, login: Login): ActionContext => ({
 const canLogIn = (context: ActionContext, node: string) =>
   runCql(context, node).then(() => true, ignoring(isLoginRefused));
 
-/** Makes the login in the user's Secret work, unless it already does. */
+/**
+ * Unless the login in the user's Secret already works, logs in as `previous` and creates or alters
+ * the role to match the Secret.
+ */
 async function applyLogin(context: ActionContext, node: string, previous: Login): Promise<void> {
   if (await canLogIn(context, node)) return;
   const { username, password } = context.credentials;
@@ -114,11 +121,13 @@ async function createSuperuser(context: ActionContext, node: string): Promise<vo
     ? `ALTER ROLE ${role}`
     : `CREATE ROLE IF NOT EXISTS ${role} AND SUPERUSER = true`;
   const asDefault = withLogin(context, DEFAULT_LOGIN);
-  // The default login is refused if this step was done before, or too early. The next login tells.
+  // The default login is refused if this step has already run, or if Cassandra has not created the
+  // default role yet. Only in the first case does the next login succeed.
   await runCql(asDefault, node, create).catch(ignoring(isLoginRefused));
   const disableDefault = 'ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false';
   await runCql(context, node, isDefaultRole ? 'LIST ROLES' : disableDefault);
-  // The node caches roles and passwords, and joins the Service after this step.
+  // The node's caches may still accept the default login. They are invalidated now, because the
+  // node joins the Service after this step.
   for (const cache of ['roles', 'credentials']) {
     if (await canLogIn(asDefault, node))
       await runScript(context, { node }, 'nodetool', `invalidate${cache}cache`);

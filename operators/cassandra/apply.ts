@@ -29,7 +29,10 @@ export function checkNames(context: Context): void {
   for (const object of existing) refuseForeign(object, ownership);
 }
 
-/** The loss of the ledger must not close the Service of a running ring. */
+/**
+ * True if the client Service may select the nodes. A Service that is already open stays open when a
+ * lost ledger has been rebuilt.
+ */
 function isSecured({ cassandra, cached }: Context, { ledger }: Pick<Facts, 'ledger'>): boolean {
   const service = cached(services).get({
     namespace: namespaceOf(cassandra),
@@ -46,7 +49,8 @@ export async function applyObjects(context: Context, known: Pick<Facts, 'ledger'
   await context.own(podDisruptionBudgets, buildDisruptionBudget(cassandra));
 
   const nodes = Object.keys(known.ledger.members);
-  // A node that restarts would break the streams of a decommission.
+  // Rolling updates are paused during a decommission, because a node restart would break its data
+  // streams.
   const paused = decommissionTask(known)?.state === 'running';
   const sets: OrdinalSet[] = [];
   const variants: string[] = [];

@@ -34,7 +34,8 @@ import { specError } from './validate.ts';
 const PAUSE_MS = { busy: 1000, perNode: 200, afterNodetool: 4000, afterError: 4000, idle: 30_000 };
 
 async function reconcile(cassandra: Cassandra, base: ReconcileContext<Cassandra>) {
-  // Otherwise the objects that are being garbage-collected would be created again.
+  // Reconciling a terminating Cassandra would recreate the objects that are being
+  // garbage-collected.
   if (isTerminating(cassandra)) return undefined;
   const context = { ...base, cassandra };
   const outcome = await takeStep(context).catch((error) => failed(error));
@@ -61,7 +62,8 @@ async function takeStep(context: Context): Promise<Result> {
   const certificates = await syncCertificates(context, objects.pods);
   const credentials = { ...login, ca: certificates.ca };
 
-  // That a node is empty is stored before the node is started, or its new host ID would be foreign.
+  // The ledger must record that a node is empty before the node starts. Otherwise the node's new
+  // host ID would be mistaken for another node's data.
   const reports = await readReports(context, stored, objects.pods);
   const ledger = withReports({ ledger: stored, reports });
   await store(ledger);
@@ -167,7 +169,7 @@ const controller = controllerFor(cassandras, {
   owns: [ordinalSets, services, podDisruptionBudgets],
   watches: [watching(pods, labelledObjects), watching(persistentVolumeClaims, labelledObjects)],
   uses: [
-    // The ledger, the logins and the node script need these too.
+    // These permissions also cover the ledger, the login Secrets and running the node script.
     ...certificateRights,
     may(pods, 'delete'),
     may(persistentVolumeClaims, 'delete'),

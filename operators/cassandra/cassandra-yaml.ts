@@ -39,7 +39,8 @@ function defaultSettings({ spec }: Cassandra, variant: string) {
     commitlog_sync: 'periodic',
     commitlog_sync_period: '10000ms',
     authorizer: 'CassandraAuthorizer',
-    // Roles have replication factor 3 from the first node on, when no quorum is possible yet.
+    // Use LOCAL_ONE, because roles have replication factor 3 even while the ring has only one node,
+    // and a quorum is impossible then.
     auth_read_consistency_level: 'LOCAL_ONE',
     auth_write_consistency_level: 'LOCAL_ONE',
     // With the default, `ignore`, a node whose disk has failed would stay ready.

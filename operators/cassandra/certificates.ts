@@ -15,7 +15,10 @@ import { childName, firstNodes, nameOf, namespaceOf, podName } from './names.ts'
 import { FILES_DIR } from './node-script.ts';
 import { runScript, type Context } from './observe.ts';
 
-/** Java limits a handshake to 32 KiB. Later nodes are covered in the forms with a namespace. */
+/**
+ * How many nodes the certificate lists by name, because Java limits a TLS handshake to 32 KiB.
+ * Further nodes are covered only by the DNS names that include the namespace.
+ */
 const MAX_LISTED_NODES = 100;
 
 export interface RingCertificates {
@@ -23,7 +26,10 @@ export interface RingCertificates {
   readonly ca: string;
   readonly expiresMs: number;
   readonly state: Waiting | string;
-  /** False as long as the user's Secret has never been valid. The pods must not mount it then. */
+  /**
+   * False until the user's TLS Secret has been valid once. While this is false, pods must not mount
+   * the Secret with the client-facing certificate.
+   */
   readonly hasClientSecret: boolean;
 }
 
@@ -47,7 +53,8 @@ export async function syncCertificates(
   const forClients = tls?.secretName
     ? await keepCertificates({ ...common, tls, members, servedBefore }, context)
     : undefined;
-  // The Secret may be left from an earlier time, or come from an old backup.
+  // A certificate that no pod mounts yet must not have expired. Its Secret may be left over from an
+  // earlier configuration, or come from an old backup.
   const isUsable =
     !!forClients?.served && (isMounted || forClients.served.expiresMs > context.clock.now());
   if (forClients && !isUsable && pods.size === 0)

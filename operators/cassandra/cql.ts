@@ -47,7 +47,10 @@ async function readResponse(chunks: AsyncIterator<Buffer>) {
   throw Object.assign(new Error(message), { code: body.readUInt32BE(0) });
 }
 
-/** The result runs one statement at a time. The caller closes the stream. */
+/**
+ * Logs in over `stream`, and returns a function that runs one statement at a time. The caller
+ * closes the stream.
+ */
 export async function logIn(stream: Duplex, { username, password }: Login): Promise<RunStatement> {
   const chunks: AsyncIterator<Buffer> = stream[Symbol.asyncIterator]();
   const request = (opcode: number, ...body: Buffer[]) => {

@@ -15,13 +15,20 @@ export interface Credentials extends Login {
 
 const DEFAULT_USERNAME = 'admin';
 
-/** For the objects that belong to the data. */
+/**
+ * The `storedData` options for the Secrets and ConfigMaps that are retained or deleted together
+ * with the volumes.
+ */
 export function retentionOptions({ client, cassandra }: Context): StoredDataOptions {
   const goesWithOwner = cassandra.spec.whenDeleted === 'Delete';
   return { client, owner: cassandra, goesWithOwner, labels: labelsOf(cassandra) };
 }
 
-/** `isInData` means that the volumes may already contain a superuser with the old password. */
+/**
+ * Returns the superuser's login from its Secret, and generates a password if there is none. If
+ * `isInData` is true, the volumes may already contain a superuser with the old password, so a
+ * missing password is an error.
+ */
 export async function superuserLogin(context: Context, isInData: boolean): Promise<Login> {
   const { cassandra } = context;
   const name = childName(cassandra, 'superuser');
@@ -29,7 +36,7 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
   const { username = DEFAULT_USERNAME, password } = secret.data;
   // A complete Secret that the user has created is only read.
   if (secret.isForeign && password) return { username, password };
-  // One that has nothing but a user name asks for a generated password.
+  // A user-created Secret that has only a user name gets a generated password.
   const hasOnlyUsername = Object.keys(secret.data).join() === 'username';
   if (secret.isForeign && !hasOnlyUsername) throw nameConflict('Secret', name, cassandra);
 
@@ -46,8 +53,8 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
 }
 
 /**
- * The login that the data have. It differs from `wanted` after the user's Secret has changed, and
- * after a restore, which returns it to the backup.
+ * Reads the login that is currently set in the database. It differs from `wanted` after the user
+ * has changed their Secret, and after a restore, which resets it to the login in the backup.
  */
 export async function appliedLogin(context: Context, wanted: Login, isInData: boolean) {
   const name = childName(context.cassandra, 'applied-login');

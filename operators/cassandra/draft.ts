@@ -69,7 +69,10 @@ export function waitUntilNormal(draft: Draft, nodes: readonly string[]): Wait | 
   return { reason: 'NodeDown', message };
 }
 
-/** Asks another node, because the one in question may be down or have an outdated view. */
+/**
+ * Requests a nodetool query on a node other than `about`, which may be down or have an outdated
+ * view.
+ */
 export function askPeer(draft: Draft, about: string, query: keyof Facts['nodetoolOutput']): Wait {
   const peers = otherNodes(draft, about);
   const node = peers.find((peer) => isUp(draft, peer));

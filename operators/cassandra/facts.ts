@@ -11,7 +11,7 @@ type Query = 'status' | 'describecluster';
 /** The maps are by node. */
 export interface Facts {
   readonly cassandra: Cassandra;
-  /** As it is stored. */
+  /** The ledger as it is stored in the ConfigMap, without the planner's changes. */
   readonly ledger: Ledger;
   readonly sets: readonly OrdinalSet[];
   readonly pods: ReadonlyMap<string, Pod>;

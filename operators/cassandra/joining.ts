@@ -8,7 +8,10 @@ import { podName, purgeCommand, seedList } from './names.ts';
 
 const MAX_SEEDS = 3;
 
-/** Returns the ledger with what the nodes have reported: who is empty, and who has joined. */
+/**
+ * Returns a copy of the ledger, updated from the nodes' reports: which nodes have an empty volume,
+ * and which have joined.
+ */
 export function withReports({
   ledger: stored,
   reports,
@@ -36,7 +39,8 @@ export function withReports({
 export function addNode(draft: Draft, node: string): Wait | undefined {
   const claim = draft.claims.get(node);
   const hasVolume = claim && !isTerminating(claim) && claim.status?.phase !== 'Pending';
-  // The rack may have recreated a PVC that a restore has deleted. `mustBeEmpty` checks that one.
+  // After a restore, the PVC may be a new one that the rack has created in place of a deleted one.
+  // It is accepted, because `mustBeEmpty` makes the operator check its contents.
   if (hasVolume && !draft.ledger.isRestored) {
     return { ...foreignVolume(draft, node), isStable: true };
   }
@@ -68,7 +72,10 @@ export function discardReplacedVolumes(draft: Draft): Wait | undefined {
   return undefined;
 }
 
-/** A replacement needs a node to stream from. Data that still serve need all others to be up. */
+/**
+ * True if the node's data may be deleted. At least one other node must be up for the replacement to
+ * stream from. If this node is still up, all other nodes must be up too.
+ */
 function canSpareData(draft: Draft, node: string): boolean {
   const others = otherNodes(draft, node);
   const up = others.filter((other) => isUp(draft, other));
@@ -88,7 +95,8 @@ export function startEmptyNode(draft: Draft): Wait | undefined {
   const joined = nodes.filter((one) => ledger.members[one]?.hostId);
   if (isReplacement && joined.length === replacements.length) return dataLost(draft);
 
-  // A new node streams from the nodes that lose its ranges, so it needs all of them.
+  // A new node streams data from the nodes whose token ranges it takes over, so all other nodes
+  // must be up.
   const underway = replacements.filter((one) => reports.get(one)?.isWaiting === false);
   const busy = waitUntilUp(draft, isReplacement ? underway : others);
   if (busy) return busy;
@@ -120,7 +128,10 @@ function start(
   return waitUntilUp(draft, [node]);
 }
 
-/** The data can list a node whose volume was deleted together with the ledger. */
+/**
+ * Reports a dead ring member that the ledger does not know. This happens when a node's volume was
+ * deleted together with the ledger.
+ */
 function deadStranger({ ring = [], ledger }: Draft): Wait | undefined {
   const known = Object.values(ledger.members).map(({ hostId }) => hostId);
   const stranger = ring.find(({ hostId, state }) => state === 'DN' && !known.includes(hostId));

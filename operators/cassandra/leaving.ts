@@ -8,7 +8,10 @@ import { podName, rackOf } from './names.ts';
 import { parseReplicationFactors } from './node-output.ts';
 
 const DECOMMISSION_TASK = 'leave';
-/** Without --force, Cassandra also counts its own keyspaces. `tooFewNodes` checks the users'. */
+/**
+ * Without --force, Cassandra also checks the replication factors of its system keyspaces.
+ * `tooFewNodes` checks those of the users' keyspaces instead.
+ */
 const DECOMMISSION = 'decommission --force';
 
 export function decommissionTask({ ledger, reports }: Pick<Facts, 'ledger' | 'reports'>) {
@@ -41,7 +44,8 @@ function tooFewNodes(draft: Draft, node: string, describecluster: string): Wait 
 
 function noRoom(draft: Draft, node: string): Wait | undefined {
   const { cassandra, reports } = draft;
-  // The data stay in their rack if it has other nodes.
+  // The leaving node's data move to the other nodes of its rack or, if there are none, to the other
+  // racks.
   const others = otherNodes(draft, node);
   const sameRack = others.filter((other) => rackOf(other) === rackOf(node));
   const receivers = sameRack.length > 0 ? sameRack : others;
@@ -54,7 +58,7 @@ function noRoom(draft: Draft, node: string): Wait | undefined {
   return { ...needsAction('NoRoom', message), isStable: true };
 }
 
-/** Sees a decommission to its end, or cancels it if the spec wants the node again. */
+/** Continues the current decommission, or cancels it if the spec includes the node again. */
 export function continueDecommission(draft: Draft): Wait | undefined {
   const node = draft.ledger.leaving;
   if (node === undefined) return undefined;
@@ -79,7 +83,9 @@ function decommission(draft: Draft, node: string): Wait {
   return { reason: 'Leaving', message };
 }
 
-/** A node that restarts during its decommission is a normal member again. */
+/**
+ * Cancels a decommission by restarting the node, which makes it a normal member of the ring again.
+ */
 function cancel(draft: Draft, node: string): Wait {
   const { ledger } = draft;
   const message = `Restarting ${podName(draft.cassandra, node)} to cancel its decommission`;
@@ -110,7 +116,7 @@ export function withdrawUnjoinedNode(draft: Draft): Wait | undefined {
   if (isBootstrapping) return undefined;
   if (!ring) return askPeer(draft, node, 'status');
 
-  // It may have joined while the operator was not looking.
+  // The node may have joined the ring since the operator last observed it.
   const known = Object.values(ledger.members).map(({ hostId }) => hostId);
   const mayHaveJoined = ring.some(
     ({ hostId, state }) => !known.includes(hostId) && state.endsWith('N'),
@@ -126,7 +132,10 @@ function removeFromLedger({ cassandra, ledger }: Draft, node: string): Wait {
   return { reason: 'Leaving', message: `${podName(cassandra, node)} is no longer in the ring` };
 }
 
-/** The data of a node that has left would keep a later node of that name from joining. */
+/**
+ * Deletes the PVC of a node that has left the ring. Its data would keep a later node of the same
+ * name from joining.
+ */
 export function deleteVolumeOfLeftNode(draft: Draft): Wait | undefined {
   const { cassandra, ledger, claims, pods } = draft;
   const node = ledger.gone;

@@ -21,21 +21,28 @@ export interface Chore {
 }
 
 export interface Ledger {
-  /** It is also in the data, so it stays the same when they are restored under another name. */
+  /**
+   * Cassandra stores the cluster name in its data too, so the name stays the same when the data is
+   * restored under another object name.
+   */
   readonly clusterName: string;
   readonly members: Record<string, Member>;
   /** The ledger was lost, and its members were derived from the PVCs. */
   readonly wasRebuilt?: boolean;
   /**
-   * The first node gets the superuser (`secured`) and the replication of the roles (`replicated`).
-   * The ring is `founded` once it has been ready at its initial size.
+   * The progress of the ring's setup. `secured`: the superuser was created on the first node.
+   * `replicated`: the replication of the roles is configured. `founded`: the ring has been ready at
+   * its initial size.
    */
   stage: 'new' | 'secured' | 'replicated' | 'founded';
   /** The node that is being decommissioned. */
   leaving?: string;
   /** A node that has left the ring, and whose pod or PVC may still exist. */
   gone?: string;
-  /** The entries of `spec.replace` that have been handled. A successor may inherit the host ID. */
+  /**
+   * The host IDs in `spec.replace` that have been handled. A replacement node may inherit the host
+   * ID, and must not be replaced again.
+   */
   replaced: string[];
   /** The entries of `spec.snapshots` that have been handled. */
   snapshots: string[];
@@ -54,7 +61,10 @@ export interface Ledger {
   isRestored?: boolean;
 }
 
-/** `spec.replace` was meant for the data before a restore, which may bring those host IDs back. */
+/**
+ * Resets the ledger after a restore in place. All entries of `spec.replace` are marked as handled,
+ * because they referred to the data before the restore, which may bring those host IDs back.
+ */
 export function afterRestore(
   ledger: Ledger,
   restore: string | undefined,
@@ -85,7 +95,10 @@ export function addChores(ledger: Ledger, nodes: readonly string[], command: str
   ledger.chores = [...kept, ...nodes.map((node) => ({ id: `${++ledger.count}`, node, command }))];
 }
 
-/** True while the next host ID that the node reports is to be taken as its own. */
+/**
+ * True if the operator should record the next host ID that this node reports, because the node is
+ * new or is being replaced.
+ */
 export const awaitsHostId = ({ hostId, mustBeEmpty, isEmpty }: Member) =>
   !mustBeEmpty && (hostId === undefined || isEmpty === true);
 

@@ -35,6 +35,9 @@ export function purgeCommand(cassandra: Cassandra): string {
   return `kubectl delete -n ${namespaceOf(cassandra)} pvc,secrets,configmaps -l ${selector}`;
 }
 
-/** The volume, and the end of the Secret's name, with the certificate that clients see. */
+/**
+ * The name of the volume with the certificate that clients see. It is also the suffix of the
+ * Secret's name.
+ */
 export const clientTlsVolume = ({ spec }: Cassandra) =>
   spec.tls?.secretName ? 'client-tls' : 'tls';

@@ -12,7 +12,7 @@ export interface NodeReport {
   /** The volume is empty, and the node waits for its order to start. */
   readonly isWaiting: boolean;
   readonly freeBytes: number;
-  /** By ID. Tasks are forgotten when the container restarts. */
+  /** The node's tasks, by ID. The node forgets its tasks when the container restarts. */
   readonly tasks: ReadonlyMap<string, TaskReport>;
 }
 

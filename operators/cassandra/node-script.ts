@@ -5,7 +5,10 @@ export const DATA_DIR = '/var/lib/cassandra';
 /** The ConfigMap and the Secrets are mounted below this directory. */
 export const FILES_DIR = '/ordinal';
 export const SCRIPT_COMMAND = ['bash', `${FILES_DIR}/node/node.sh`];
-/** nodetool up to 5.0.4 exits if MAX_HEAP_SIZE is set without HEAP_NEWSIZE. G1 ignores it. */
+/**
+ * nodetool up to 5.0.4 exits if MAX_HEAP_SIZE is set without HEAP_NEWSIZE. The G1 collector ignores
+ * the value.
+ */
 export const HEAP_NEWSIZE = '100M';
 
 export const nodeScript = String.raw`set -u

@@ -7,7 +7,10 @@ import { nodeScript } from './node-script.ts';
 import { podsOf, rackLabels } from './pod-template.ts';
 
 const MIN_SEEDS = 3;
-/** No pod has this label. It keeps the Service empty while the default login works. */
+/**
+ * A label that no pod has. It is added to the client Service's selector, so that the Service has no
+ * endpoints while Cassandra's default login still works.
+ */
 export const UNTIL_SECURED = 'databases.ordinal.dev/closed-until-secured';
 
 /** `NAME` lists the ready nodes for clients. Through `NAME-nodes`, all nodes find each other. */
@@ -94,7 +97,8 @@ export function buildRackSet(cassandra: Cassandra, rack: string, options: RackOp
   };
   const objects = {
     [`ConfigMap/${childName(cassandra, 'ring')}`]: [],
-    // Backups of earlier releases have only the user's Secret.
+    // Backups of earlier releases lack the applied-login Secret, so a restore falls back to the
+    // superuser Secret.
     [`Secret/${childName(cassandra, 'applied-login')}`]: [
       `Secret/${childName(cassandra, 'superuser')}`,
     ],

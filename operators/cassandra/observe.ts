@@ -84,7 +84,10 @@ export function readLedger(cassandra: Cassandra, claims: Facts['claims'], stored
   throw new BlockedError(needsAction('ForeignVolume', message));
 }
 
-/** A node that does not answer has no report. Its pod tells the planner what is wrong. */
+/**
+ * Collects a report from each running node. A node that does not answer is left out, and the
+ * planner uses the status of its pod to explain the problem.
+ */
 export async function readReports(context: Context, ledger: Ledger, podsByNode: Facts['pods']) {
   const reports = new Map<string, NodeReport>();
   const reads = Object.entries(ledger.members).map(async ([node, member]) => {

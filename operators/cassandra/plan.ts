@@ -55,12 +55,16 @@ function secureFirstNode({ cassandra, ledger, actions, nodes }: Draft): Wait | u
   return { reason: 'Securing', message: `Creating the superuser on ${podName(cassandra, node)}` };
 }
 
-/** The OrdinalSets update the pods. They replace a broken pod without waiting for it. */
+/**
+ * Waits until the OrdinalSets have updated their pods. They replace a broken pod without waiting
+ * for that pod to become ready.
+ */
 function waitForRollout({ sets }: Draft): Wait | undefined {
   for (const { metadata, status } of sets) {
     const isObserved = status?.observedGeneration === metadata.generation;
     const progress = isObserved ? findCondition(status?.conditions, 'Progressing') : undefined;
-    // The pod of a node that was removed may never end, if its machine is lost.
+    // A scale-down is not waited for: the pod of a removed node may never terminate if its machine
+    // is lost.
     if (progress?.reason === 'Complete' || progress?.reason === 'ScalingDown') continue;
     const detail = progress ? (progress.message ?? 'updating') : 'waiting for its controller';
     return { reason: 'Updating', message: `${metadata.name}: ${detail}` };
@@ -78,7 +82,10 @@ function resize(draft: Draft): Wait | undefined {
   return undefined;
 }
 
-/** A cleanup discards the ranges that a node does not own, so ownership must not change. */
+/**
+ * Waits for a running `nodetool cleanup`. It discards the token ranges that its node does not own,
+ * so ownership must not change meanwhile.
+ */
 function waitForCleanup({ cassandra, ledger, reports }: Draft): Wait | undefined {
   const running = ledger.chores.find(
     ({ id, node, command }) =>

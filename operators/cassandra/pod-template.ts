@@ -6,7 +6,8 @@ import { cassandraYaml } from './cassandra-yaml.ts';
 import { childName, clientTlsVolume, CQL_PORT, labelsOf, OWNER_LABEL } from './names.ts';
 import { DATA_DIR, FILES_DIR, HEAP_NEWSIZE, SCRIPT_COMMAND } from './node-script.ts';
 
-// Any change to what a released variant produces restarts all its nodes. Add a variant instead.
+// The current variant (version) of the pod template. Changing the template of a released variant
+// would restart every node that uses it, so add a new variant instead.
 export const LATEST_VARIANT = 'v2';
 
 const DEFAULT_MEMORY = '2Gi';
@@ -104,7 +105,7 @@ function environment(cassandra: Cassandra, rack: string, variant: string): EnvVa
     { name: 'CASSANDRA_DC', value: datacenter },
     { name: 'CASSANDRA_RACK', value: rack },
     { name: 'MAX_HEAP_SIZE', value: `${Math.min(Math.floor(memory / 2), MAX_HEAP_MIB)}M` },
-    // The node script sets it too. This one is for a nodetool that the user runs.
+    // The node script sets HEAP_NEWSIZE too. Setting it here lets users run nodetool in the pod.
     ...(variant === FIRST_VARIANT ? [] : [{ name: 'HEAP_NEWSIZE', value: HEAP_NEWSIZE }]),
     { name: 'MAX_DIRECT_MEMORY_SIZE', value: `${Math.floor(memory / 4)}M` },
     { name: 'JVM_EXTRA_OPTS', value: jvmOptions.join(' ') },

@@ -8,7 +8,7 @@ import { podName } from './names.ts';
 import type { Context } from './observe.ts';
 
 export interface Outcome {
-  /** Absent if the reconciliation ended before there was one. */
+  /** Absent if the reconciliation ended before a plan was made. */
   readonly plan?: Plan;
   readonly facts?: Facts;
   readonly failure?: Waiting;

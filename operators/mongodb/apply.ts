@@ -13,11 +13,15 @@ import type { RunCommand } from './session.ts';
 import { fcvToRecord, incompatibleVersion } from './versions.ts';
 import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts';
 
-/** The OrdinalSet learns from these marks which member leads and which are ready. */
+/**
+ * Sets each pod's role label and readiness gate, from which the OrdinalSet learns which member is
+ * the primary and which members are ready.
+ */
 export async function markPods(facts: Facts, { client }: Context): Promise<void> {
   const primary = primaryOf(facts);
   for (const [ordinal, pod] of facts.pods) {
-    // A member that does not respond may be cut off from the operator only, and keeps its marks.
+    // A member that does not respond may be unreachable only for the operator. Its readiness gate
+    // is left unchanged, and so is its role label while no primary is known.
     const hasResponded = !facts.unreachable.has(ordinal);
     if (!hasResponded && !primary) continue;
     await markPod(client, pod, {
@@ -47,7 +51,10 @@ export async function markClaims(facts: Facts, { client }: Context): Promise<voi
   }
 }
 
-/** Runs whatever state the members are in, because the spec may contain the fix for them. */
+/**
+ * Creates or updates the objects that the MongoDB owns. This runs even if members are unhealthy,
+ * because the spec may contain the fix.
+ */
 export async function applyObjects(facts: Facts, stage: PodStage, context: Context) {
   const { mongodb } = facts;
   await context.own(services, buildService(mongodb));
@@ -70,7 +77,10 @@ export async function applyObjects(facts: Facts, stage: PodStage, context: Conte
   return { set: await context.own(ordinalSets, desired), variant };
 }
 
-/** The members keep their pods, while scaling and the growth of volumes go on. */
+/**
+ * Returns the desired OrdinalSet with the pod template of the live one. No member restarts, while
+ * scaling and volume expansion still proceed.
+ */
 function withPodsOf({ metadata, spec }: OrdinalSet, desired: ReturnType<typeof buildSet>) {
   const annotations = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => key in desired.metadata.annotations,
@@ -105,7 +115,10 @@ export async function runAction(
   await run(command);
 }
 
-/** MongoDB refuses a reconfiguration that would change the implicit default, as an arbiter does. */
+/**
+ * Sets an explicit default write concern. MongoDB refuses a reconfiguration that would change the
+ * implicit default, such as adding an arbiter.
+ */
 async function pinDefaultWriteConcern(run: RunCommand): Promise<void> {
   const { defaultWriteConcernSource } = await run({ getDefaultRWConcern: 1 });
   if (defaultWriteConcernSource === 'global') return;

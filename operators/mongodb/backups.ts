@@ -38,7 +38,8 @@ export async function backUp(
       const message = `Waiting for a secondary within ${MAX_LAG_SECONDS} seconds of the primary`;
       return { reason: 'NoSecondary', message };
     }
-    // The journal is on the same volume, so a flush suffices. A lock would survive a crash of ours.
+    // The journal is on the same volume, so a flush suffices. `fsyncLock` is avoided, because the
+    // member would stay locked if the operator crashed.
     await sessions.get(ordinal)?.({ fsync: 1 });
     return claimName(mongodb, ordinal);
   };

@@ -29,7 +29,10 @@ interface Credential {
   readonly generate: () => Record<string, string>;
 }
 
-/** A Secret that exists is only read, also one that the user has created. */
+/**
+ * Reads a credential from its Secret, and creates the Secret if it is missing. The data of an
+ * existing Secret is never changed, whoever created it.
+ */
 async function readOrCreate(mongodb: MongoDB, credential: Credential, context: Context) {
   const { secretName, field, generate } = credential;
   const secret = await openSecret(mongodb, secretName, context);
@@ -59,7 +62,10 @@ export function keyfileOf({ mongodb, pods }: Pick<Facts, 'mongodb' | 'pods'>, co
   return readOrCreate(mongodb, { secretName, field: 'key', generate }, context);
 }
 
-/** `hadSecret` means that clients may know a password, which a generated one would replace. */
+/**
+ * Returns a user's password from its Secret. A missing Secret is generated unless `hadSecret` is
+ * set, because clients may then still use the old password.
+ */
 export async function passwordOf(
   mongodb: MongoDB,
   user: { readonly name: string; readonly hadSecret: boolean },
@@ -79,7 +85,8 @@ export async function passwordOf(
     { secretName, field: 'password', generate },
     context,
   );
-  // MongoDB refuses control characters, with an error that names neither them nor the user.
+  // Check for control characters here, because MongoDB refuses them with an error that names
+  // neither the cause nor the user.
   if (!/\p{Cc}/u.test(password)) return password;
   const problem = `In Secret ${secretName}, the password of ${user.name}`;
   const message = /^\P{Cc}+[\r\n]+$/u.test(password)

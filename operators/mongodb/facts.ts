@@ -17,7 +17,7 @@ export interface Facts {
   readonly replicaSetId: string | undefined;
   /** The replica set whose data each volume holds, where that is known. */
   readonly volumeIds: ReadonlyMap<number, string>;
-  /** From the members that are empty or belong to this replica set. */
+  /** The reports of the members that have no data or belong to this replica set. */
   readonly reports: ReadonlyMap<number, MemberReport>;
   /** From the members that run with the data of another replica set. */
   readonly foreignReports: ReadonlyMap<number, MemberReport>;
@@ -36,11 +36,17 @@ export interface Facts {
 export interface Divergence {
   readonly lastWrite: string;
   readonly since: string;
-  /** The last write has stayed the same for so long that no rollback is in progress. */
+  /**
+   * True if the member's last write has been unchanged for so long that no rollback can be in
+   * progress.
+   */
   readonly hasLasted: boolean;
 }
 
-/** What the MongoDB waits for, and the command that brings it closer, if there is one. */
+/**
+ * What the operator is waiting for and, optionally, a command to run on one member to make
+ * progress.
+ */
 export interface Step extends Waiting {
   readonly action?: { readonly ordinal: number; readonly command: Document };
 }
@@ -75,7 +81,10 @@ export function configuredOrdinals(facts: Facts): number[] {
     .flatMap(({ host }) => ordinalOfHost(facts.mongodb, host) ?? []);
 }
 
-/** The members whose container has exited or cannot start. New pods often wait for a node. */
+/**
+ * The members whose container has exited or cannot start. Unscheduled pods do not count, because
+ * new pods often wait for a node.
+ */
 export function failingOrdinals({ pods, unreachable }: Facts): number[] {
   return [...unreachable.keys()].filter((ordinal) => {
     const pod = pods.get(ordinal);
@@ -93,7 +102,8 @@ export function startingOrdinals(facts: Facts, nowMs: number): number[] {
   return [...new Set(configuredOrdinals(facts))].filter((ordinal) => {
     const pod = pods.get(ordinal);
     if (reports.has(ordinal) || !claims.has(ordinal)) return false;
-    // A restore can bring back members that the spec no longer has. They start after the others.
+    // A member without a pod counts as starting while other pods are new. A restore can bring back
+    // members that the spec no longer has, and their pods are created after the others.
     if (!pod)
       return !set?.spec?.ordinals?.offline?.includes(ordinal) && [...pods.values()].some(isNew);
     const hasStarted = pod.status?.containerStatuses?.some(

@@ -11,7 +11,7 @@ export interface MemberKeys {
   /** One key, or the old and the new one. Every running member accepts one of them. */
   readonly keys: readonly string[];
   readonly revision: number;
-  /** Why the members do not have just the user's key. */
+  /** Set while the members do not yet have the user's key as their only key, with the reason. */
   readonly wait?: Waiting | undefined;
 }
 
@@ -55,7 +55,8 @@ function nextKeys(known: Known, current: MemberKeys, wanted: string): MemberKeys
   const { keys, revision } = current;
   if (hasOnly(current, wanted)) return current;
   if (![...known.pods.values()].some(isRunning)) return { keys: [wanted], revision: revision + 1 };
-  // The first step does not wait for readiness: a member may be out for having the new key.
+  // Adding the new key does not wait for ready pods, because a member may be unready precisely
+  // because it already has the new key.
   if (keys.length === 1) {
     const isRolledOut = [...known.pods.values()].every(
       (pod) => stageOf(pod).keyfileRevision === revision,

@@ -42,10 +42,16 @@ interface Status {
 }
 
 export interface MemberReport {
-  /** `STARTUP` if the member has no configuration, and `REMOVED` if that does not list it. */
+  /**
+   * The member's state. It is `STARTUP` if the member has no configuration, and `REMOVED` if the
+   * configuration does not list the member.
+   */
   readonly state: string;
   readonly config?: ReplicaSetConfig;
-  /** Known to the primary only: a majority has the configuration and all writes before it. */
+  /**
+   * True if a majority has the current configuration and all writes that preceded it. Only the
+   * primary reports this.
+   */
   readonly isCommitted?: boolean | undefined;
   readonly term?: number | undefined;
   /** The states of all members, as this member sees them. */
@@ -102,7 +108,8 @@ export async function readReport(run: RunCommand): Promise<MemberReport> {
     peers: status?.members,
     date: status?.date,
     lastWrite: canReadOplog ? await findInOplog(run, { sort: { $natural: -1 } }) : undefined,
-    // A member that does not tell its versions is alive nevertheless. Its PVC has the last FCV.
+    // A failure to read the versions does not make the member unreachable. Its last FCV is recorded
+    // on its PVC.
     ...(['PRIMARY', 'SECONDARY'].includes(state) && (await readVersions(run).catch(() => ({})))),
   };
 }
@@ -124,7 +131,8 @@ async function readConfig(run: RunCommand, state: string) {
     try {
       return await run<Reply>({ replSetGetConfig: 1, commitmentStatus: true });
     } catch (error) {
-      // A new primary refuses this until it has caught up. It is alive nevertheless.
+      // A new primary refuses `commitmentStatus` until it has caught up, which does not mean that
+      // it is down.
       if (errorCode(error) === undefined) throw error;
     }
   }

@@ -20,7 +20,7 @@ export interface Membership {
 export interface Change {
   /** In the imperative, such as "remove shop-2". */
   readonly description: string;
-  /** The new configuration. Without it, the change is that the primary steps down. */
+  /** The members of the new configuration. If absent, the change is a step-down of the primary. */
   readonly members?: readonly MemberConfig[];
   /** False if the replica set would be left without a primary. */
   readonly isSafe: boolean;
@@ -123,7 +123,10 @@ function putMember(membership: Membership, verb: string, member: MemberConfig): 
   return reconfiguration(membership, `${verb} ${shortName(member.host)}`, [...others, member]);
 }
 
-/** A host that is an IP address is removed first: it may be one of the pods that must be added. */
+/**
+ * The changes that remove unwanted members whose host passes `matches`. The caller removes hosts
+ * that are IP addresses first, because such a host may be a pod that must be added by DNS name.
+ */
 function removals(membership: Membership, targets: Targets, matches: (host: string) => boolean) {
   const { members, primaryHost } = membership;
   return members
@@ -146,7 +149,7 @@ function additions(membership: Membership, targets: Targets): Change[] {
     .map((member) => putMember(membership, 'add', member));
 }
 
-/** The targets that have this relation to the member's current settings. */
+/** Returns the desired member settings for which `matches(target, current)` is true. */
 function targetsWhere(
   { members }: Membership,
   targets: Targets,
@@ -161,7 +164,8 @@ function targetsWhere(
 function grantedVotes(membership: Membership, targets: Targets): Change[] {
   if (countVotes(membership.members) >= MAX_VOTERS) return [];
   const gaining = targetsWhere(membership, targets, (target, now) => target.votes > now.votes);
-  // The priority follows in a second step. With an arbiter, MongoDB refuses both at once.
+  // The priority is raised in a second step, because with an arbiter MongoDB refuses to change the
+  // vote and the priority at once.
   return gaining.map((target) =>
     putMember(membership, 'give a vote to', { ...target, priority: 0 }),
   );
@@ -180,7 +184,10 @@ function changedSettings(membership: Membership, targets: Targets): Change[] {
     .map((target) => putMember(membership, 'update the settings of', target));
 }
 
-/** A successor that leaves as well would have to step down in turn, without end. */
+/**
+ * Plans the primary's step-down. It is safe only if a healthy member stays electable, because
+ * otherwise each successor would have to step down in turn.
+ */
 function stepDown({ members, primaryHost, states }: Membership, targets: Targets): Change {
   const hasSuccessor = members.some(
     ({ host, priority }) =>

@@ -34,7 +34,10 @@ import { buildStatus, type Outcome } from './status.ts';
 import { syncUsers } from './users.ts';
 import { afterRestore } from './volumes.ts';
 
-/** Tests replace these. MongoDB has no watch for elections, so the operator polls. */
+/**
+ * Default settings, which tests override. The operator polls at these intervals, because MongoDB
+ * offers no way to watch for elections.
+ */
 const DEFAULT_SETTINGS = {
   connect: connectToPod,
   busyIntervalMs: 1000,
@@ -89,7 +92,8 @@ async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
     context,
   );
 
-  // The plan sees the new generation of the set, so that a pending update is not taken for done.
+  // Plan with the OrdinalSet that was just applied, so that a pending update is not mistaken for a
+  // finished one.
   const facts = { ...observed, set: applied.set };
   let step: Step | undefined = plan(facts) ?? wait ?? keyfile.wait;
   const primary = primaryOf(facts);
@@ -120,7 +124,7 @@ async function readOwnSet(mongodb: MongoDB, context: Context) {
 
 function failure(error: unknown, during?: Step): Step {
   if (error instanceof BlockedError) return error.waiting;
-  // An instruction for the user must not disappear behind a passing error.
+  // A transient error must not replace a status message that tells the user what to do.
   if (during?.isStalled) return during;
   const cause = (error as Error).message;
   const message = during ? `${during.message}: ${cause}` : cause;
@@ -139,7 +143,7 @@ export function mongodbOperatorWith(settings: Partial<Settings>) {
     owns: [ordinalSets, services],
     watches: [watching(pods, labelledObjects), watching(secrets, labelledObjects)],
     uses: [
-      // The passwords and the label of the primary need these too.
+      // These permissions also cover the password Secrets and the primary's pod label.
       ...certificateRights,
       may([pods, 'status'], 'patch'),
       may([pods, 'portforward'], 'get', 'create'),

@@ -45,11 +45,11 @@ export function buildService(mongodb: MongoDB) {
 
 export interface SetOptions {
   readonly ordinals: readonly number[];
-  /** Those of `ordinals` that must not run. They keep their PVCs. */
+  /** The ordinals whose members must not run. They keep their PVCs. */
   readonly offline?: readonly number[];
   /** The variant of the pod template. */
   readonly variant: string;
-  /** Defaults to the final one. */
+  /** Default: the final stage, as `finalStage` returns it. */
   readonly stage?: PodStage;
   /** The VolumeSnapshot from which the first member's PVC is created. */
   readonly snapshot?: string | undefined;
@@ -68,7 +68,8 @@ export function buildSet(mongodb: MongoDB, options: SetOptions) {
     serviceName: nameOf(mongodb),
     selector: { matchLabels: labels },
     podManagementPolicy: 'Parallel',
-    // Not every member votes, so a majority of the pods would not be a majority of the votes.
+    // Allow only one member to be down at a time. Not every member votes, so keeping a majority of
+    // the pods would not guarantee a majority of the votes.
     minAvailable: Math.max(0, ordinals.length - offline.length - 1),
     leader: { selector: { matchLabels: { [ROLE_LABEL]: 'primary' } } },
     ...(canFailOver && { hooks: { handOver: { command: ['sh', '-c', HAND_OVER_SCRIPT] } } }),
@@ -111,7 +112,10 @@ function overridesOf({ spec }: MongoDB, snapshot: string | undefined) {
   ];
 }
 
-/** An older OrdinalSet controller restarts members when only the order of keys has changed. */
+/**
+ * Sorts object keys recursively, because an older OrdinalSet controller restarts members even if
+ * only the order of keys has changed.
+ */
 function sortKeys<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(sortKeys) as T;

@@ -169,7 +169,10 @@ async function findDiverged(facts: Facts, sessions: Sessions, context: Context) 
   return diverged;
 }
 
-/** The status remembers since when the member has had this last write. */
+/**
+ * Describes a diverged member: its last write, and since when that write has been its last. The
+ * time is carried over from the MongoDB's status.
+ */
 export function divergenceOf(
   mongodb: MongoDB,
   { ordinal, t, ts }: OpTime & { ordinal: number },

@@ -26,7 +26,8 @@ export function planWithoutPrimary(facts: Facts): Step {
 
 function planStart(facts: Facts): Step {
   const { mongodb } = facts;
-  // A member that does not respond may have the data, so a second replica set is never initiated.
+  // Wait until all members respond. An unreachable member may hold the data, and the operator must
+  // never initiate a second replica set.
   const problems = describeProblems(facts, () => true);
   if (problems) {
     const needsHelp = failingOrdinals(facts).length > 0;
@@ -59,7 +60,7 @@ function planElection(facts: Facts, config: ReplicaSetConfig): Step {
   const present = voters.filter(({ host }) => responding.includes(host)).length;
   const problems = describeProblems(facts, () => true);
   const count = `${present} of ${voters.length} voting members respond${problems && ` (${problems})`}`;
-  // The primary may be unreachable for the operator only.
+  // Check whether any member sees a primary, because only the operator may be unable to reach it.
   const isPrimarySeen = [...reports.values()].some(({ peers }) =>
     peers?.some(({ stateStr }) => stateStr === 'PRIMARY'),
   );
@@ -93,9 +94,10 @@ function planRepair(facts: Facts, lost: { config: ReplicaSetConfig; count: strin
 }
 
 /**
- * Makes the member with the latest write the only voter. Members that do not respond are removed.
- * They may have majority-committed writes that it lacks, and mongod crashes rather than roll those
- * back. They are added again once their oplog has been compared with the primary's.
+ * Builds a forced reconfiguration that makes the member with the latest write the only voter.
+ * Unresponsive members are removed, because they may have majority-committed writes that this voter
+ * lacks, and mongod crashes rather than roll back such writes. They are added again once their
+ * oplog has been compared with the primary's.
  */
 function forcedReconfiguration(facts: Facts): Step['action'] {
   const { mongodb, reports } = facts;

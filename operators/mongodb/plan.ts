@@ -73,7 +73,7 @@ function missingSnapshot({ mongodb, isSnapshotMissing }: Facts): Step | undefine
   const message =
     `VolumeSnapshot ${mongodb.spec.restoreFrom} does not exist in this namespace. ` +
     'Correct spec.restoreFrom, or create the snapshot';
-  // It is not stalled, because the snapshot may be applied a moment after the MongoDB.
+  // The MongoDB is not marked as stalled, because the snapshot may be applied a moment after it.
   return { reason: 'SnapshotNotFound', message, needsHelp: true };
 }
 
@@ -91,7 +91,8 @@ function keyfileMismatch({ mongodb, rejectingKey }: Facts): Step | undefined {
 
 function planMembership({ mongodb, reports, diverged }: Facts, primary: Primary) {
   const { config, peers = [] } = primary;
-  // A member in any other state still follows an old configuration, and may still accept writes.
+  // Only members that have no configuration or are `REMOVED` can join. Any other member still
+  // follows an old configuration, and may still accept writes.
   const joinable = [...reports]
     .filter(([, report]) => !report.config || report.state === 'REMOVED')
     .map(([ordinal]) => ordinal)
@@ -153,13 +154,16 @@ function unhealthyMembers(facts: Facts, { peers = [] }: Primary): Step | undefin
         : '';
     return { reason: 'Waiting', message: problems + advice, needsHelp: failing.length > 0 };
   }
-  // Votes follow the primary's view, which can be one heartbeat behind.
+  // Votes are assigned from the primary's view of the members, which can be one heartbeat behind.
   const lagging = peers.find(({ stateStr }) => !isHealthy(stateStr));
   const message = `The primary still sees ${lagging?.name} in state ${lagging?.stateStr}`;
   return lagging && { reason: 'Waiting', message };
 }
 
-/** The OrdinalSet replaces the pods. The operator only moves the primary away when it is next. */
+/**
+ * Plans the operator's part of a rolling update: stepping down the primary when its pod is the last
+ * outdated one. The OrdinalSet replaces the pods.
+ */
 function planUpdate({ mongodb, set, pods }: Facts, primary: Primary): Step | undefined {
   const { members } = primary.config;
   const counts = [pods.size, members.length, set?.status?.readyReplicas];
@@ -180,7 +184,8 @@ function planUpdate({ mongodb, set, pods }: Facts, primary: Primary): Step | und
     };
   }
   const progress = findCondition(set?.status?.conditions, 'Progressing');
-  // The pod of a member that was removed may never end, if its machine is lost.
+  // A scale-down is not waited for: the pod of a removed member may never terminate if its machine
+  // is lost.
   const isComplete = progress?.reason === 'Complete' || progress?.reason === 'ScalingDown';
   if (isSettled && isComplete && outdated.length === 0) return undefined;
   const message = (!isComplete && progress?.message) || 'Waiting for the pods to match the spec';

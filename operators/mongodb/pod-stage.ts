@@ -1,5 +1,6 @@
-// Turning TLS on or off and changing the keyfile take several rolling updates, because a member has
-// to understand those that restart before and after it. Annotations say where each pod is.
+// Turning TLS on or off and changing the keyfile take several rolling updates, because restarted
+// members must still be able to talk to the members that have not restarted yet. Annotations record
+// which stage each pod has reached.
 import { isPodReady, ordinalsOf, podProblem } from 'ordinalset';
 import type { Certificates, ObjectMeta, Waiting } from 'ordinalset';
 import type { Facts } from './facts.ts';
@@ -25,7 +26,7 @@ export const stageAnnotations = ({ tlsMode, keyfileRevision }: PodStage) => ({
   ...(keyfileRevision > 0 && { [KEYFILE_REVISION]: String(keyfileRevision) }),
 });
 
-/** Of a pod or a pod template. */
+/** Reads the stage from the annotations of a pod or a pod template. */
 export function stageOf(pod: { readonly metadata?: ObjectMeta | undefined } | undefined): PodStage {
   const annotations = pod?.metadata?.annotations ?? {};
   return {
@@ -42,10 +43,16 @@ export function finalStage({ spec, status }: MongoDB): PodStage {
   };
 }
 
-/** In these modes, every member accepts TLS, including those that are one mode behind. */
+/**
+ * True if TLS can be used to connect. In these modes every member accepts TLS, even one that is
+ * still in the previous mode.
+ */
 export const usesTls = (mode: string | undefined) => mode === 'preferTLS' || mode === 'requireTLS';
 
-/** A failing pod does not hold up the next stage, which may be its cure. */
+/**
+ * True if every online member has a pod whose stage matches, and which is ready or failing. A
+ * failing pod does not delay the next stage, because that stage may fix it.
+ */
 export function haveAllPods(
   { set, pods }: Members,
   matches: (stage: PodStage) => boolean,
@@ -58,7 +65,10 @@ export function haveAllPods(
   });
 }
 
-/** The mode for the pod template now, and why that is not the end. */
+/**
+ * Returns the TLS mode that the pod template gets now and, if the TLS setup is not finished, what
+ * the MongoDB waits for.
+ */
 export function planTls(
   facts: Members & Pick<Facts, 'mongodb'>,
   certificates: Certificates | undefined,

@@ -13,14 +13,18 @@ import {
 } from './names.ts';
 import { finalStage, stageAnnotations, type PodStage } from './pod-stage.ts';
 
-// Any change to what a released variant produces restarts all its members. Add a variant instead.
+// The current variant (version) of the pod template. Changing the template of a released variant
+// would restart every member that uses it, so add a new variant instead.
 export const LATEST_VARIANT = 'v3';
 const WITHOUT_REQUESTS = '-no-requests';
 const LATEST_WITHOUT_REQUESTS = LATEST_VARIANT + WITHOUT_REQUESTS;
 
 const isBeforeV3 = (variant: string) => /^v[12]\b/.test(variant);
 
-/** The variant that follows this one if the namespace's limits stay as they are. */
+/**
+ * The latest variant that corresponds to `variant`: with default requests if `variant` has them,
+ * and otherwise without.
+ */
 export const latestLike = (variant: string) =>
   variant.endsWith(WITHOUT_REQUESTS) ? LATEST_WITHOUT_REQUESTS : LATEST_VARIANT;
 
@@ -30,7 +34,10 @@ const MINIMUM_CACHE_GIB = 0.25;
 /** The user `mongodb` of the official image. */
 const USER_ID = 999;
 
-/** mongod refuses a keyfile that its group can read, as the files of a Secret volume are. */
+/**
+ * Starts mongod with a private copy of the keyfile. Files in a Secret volume are group-readable,
+ * and mongod refuses such a keyfile.
+ */
 const START_SCRIPT = 'umask 077 && cat /etc/mongodb/key >/tmp/key && umask 007 && exec mongod "$@"';
 
 /** Default requests could violate a LimitRange or exhaust a quota, so such namespaces get none. */
@@ -98,7 +105,10 @@ function podTemplate(mongodb: MongoDB, variant: string, stage: PodStage): PodTem
   };
 }
 
-/** Only preferences, so that members also start without zones, on one node or in an outage. */
+/**
+ * The anti-affinity terms that spread members over nodes and zones. They are only preferences, so
+ * that members can still start without zones, on a single node or during an outage.
+ */
 function spreading(mongodb: MongoDB, variant: string) {
   const zones = isBeforeV3(variant) ? [] : ['topology.kubernetes.io/zone'];
   return ['kubernetes.io/hostname', ...zones].map((topologyKey) => ({

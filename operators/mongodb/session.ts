@@ -52,7 +52,8 @@ export async function* readMessages(stream: Duplex): AsyncGenerator<Document, vo
 export function overTls(socket: Duplex): Duplex {
   const stream = connect({ socket, rejectUnauthorized: false });
   socket.on('error', (error) => stream.destroy(error));
-  // The reader gets the error, but there may be none left when the connection is aborted.
+  // A pending read receives the error. This listener prevents an unhandled error when the
+  // connection is aborted and nothing is reading.
   return stream.on('error', () => {});
 }
 

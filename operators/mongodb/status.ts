@@ -8,7 +8,10 @@ import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME } from './names.ts';
 import type { Context } from './observe.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 
-/** Drivers discover the other members from any of these. */
+/**
+ * The maximum number of hosts in the connection URI. Drivers discover the other members from any
+ * listed host.
+ */
 const MAX_HOSTS_IN_URI = 3;
 
 export interface Outcome {
@@ -60,7 +63,8 @@ function memberFields(facts: Facts) {
   return {
     members,
     readyMembers: [...reports.values()].filter(({ state }) => isHealthy(state)).length,
-    // Until there is a primary, the user may still replace the volumes.
+    // The replica set is recorded only once it has a primary. Until then, the user may still
+    // replace the volumes.
     ...(primary && {
       primary: podName(mongodb, primary.ordinal),
       wasInitiated: true,
@@ -95,7 +99,8 @@ function restoreState(facts: Facts): Waiting | string | undefined {
   const { spec, status } = facts.mongodb;
   if (!spec.restoreFrom || !wasInitiated(facts)) return undefined;
   const restored = `The data were restored from VolumeSnapshot ${spec.restoreFrom}`;
-  // The condition remembers it, because the PVC may be replaced later.
+  // The `Restored` condition counts as proof too, because the PVC that names the snapshot may be
+  // replaced later.
   const isRestored =
     facts.claims.get(0)?.spec?.dataSource?.name === spec.restoreFrom ||
     findCondition(status?.conditions, 'Restored')?.message === restored;

@@ -30,7 +30,10 @@ type DesiredUser = MongoDB['spec']['users'][number];
 const isSameUser = (desired: DesiredUser, stored: StoredUser) =>
   desired.name === stored.user && desired.database === stored.db;
 
-/** It is keyed, so that somebody who can list users cannot test passwords against it. */
+/**
+ * Computes an HMAC of `value`. The key keeps somebody who can list users from testing passwords
+ * against the stored fingerprints.
+ */
 const fingerprint = (key: string, value: unknown) =>
   createHmac('sha256', key).update(JSON.stringify(value)).digest('hex');
 
@@ -63,7 +66,8 @@ async function syncUser(
   const customData = { ordinal: fingerprint(key, [password, desired.roles]), ordinalKeyfile };
 
   if (stored?.customData?.ordinal === customData.ordinal) {
-    // A user that an earlier version of the operator created lacks the second fingerprint.
+    // Users that an earlier version of the operator created lack the keyfile fingerprint, so add
+    // it.
     if (!hadSecret) await runOnPrimary({ updateUser: name, customData, writeConcern }, database);
     return;
   }

@@ -9,25 +9,34 @@ import { ACCEPTED_VERSION, desiredOrdinals, FCV } from './names.ts';
 const MINORS = [0, 1, 2, 3];
 const FIRST_MAJOR_TO_CONFIRM = 7;
 
-/** Its own, that of the release before it, and that of the last major release before it. */
+/**
+ * The FCVs that a mongod version can open: its own, that of the previous release, and that of the
+ * last major release before it.
+ */
 function supportedFcvs(version: string): string[] {
   const [, majorText, minorText] = /^(\d+)(?:\.(\d+))?/.exec(version) ?? [];
   const [major, minor] = [Number(majorText), Number(minorText)];
-  // A tag such as `8` can be any of these.
+  // A tag without a minor version, such as `8`, may be any minor release.
   if (minorText === undefined)
     return [...new Set(MINORS.flatMap((one) => supportedFcvs(`${major}.${one}`)))];
   if (minor > 0) return [...new Set([`${major}.0`, `${major}.${minor - 1}`, `${major}.${minor}`])];
   return major === 5 ? ['4.4', '5.0'] : [`${major - 1}.0`, `${major - 1}.3`, `${major}.0`];
 }
 
-/** While it changes, an FCV is written as `7.0/8.0`, and the data need both. */
+/**
+ * Whether this version of mongod can open data with this FCV. During a change the FCV is written as
+ * `7.0/8.0`, and the version must support both values.
+ */
 const canOpen = (version: string, fcv: string) =>
   fcv.split('/').every((one) => supportedFcvs(version).includes(one));
 
 const versionInTag = (image: string) =>
   /mongo[^/:]*:v?([4-9]\.\d|[1-9]\d\.\d)(?!\d)[^/]*$/.exec(image)?.[1];
 
-/** With `image`, `version` may be just the default. It counts then only if it has been changed. */
+/**
+ * The mongod version that the spec asks for. If `spec.image` has no version in its tag,
+ * `spec.version` counts only if the user has changed it, because it may be just the default.
+ */
 function wantedVersion({ spec }: MongoDB, acceptedVersion: string | undefined): string | undefined {
   if (spec.image === undefined) return spec.version;
   const isChanged = (acceptedVersion ?? spec.version) !== spec.version;
@@ -50,13 +59,16 @@ export function versionRefusal(
   );
 }
 
-/** Every member counts, because a delayed or stopped one may still have an earlier FCV. */
+/**
+ * Returns a refusal if `spec.version` cannot open the members' data. Every member is checked,
+ * because a delayed or stopped member may still have an earlier FCV.
+ */
 export function incompatibleVersion(facts: Facts): Waiting | undefined {
   const { mongodb, set, reports, claims, volumeIds, replicaSetId } = facts;
   const accepted = set?.metadata.annotations?.[ACCEPTED_VERSION];
   const image = set?.spec?.template?.spec?.containers[0]?.image ?? '';
   const hasSameImage = image.endsWith(mongodb.spec.image ?? `mongo:${mongodb.spec.version}`);
-  // Members that run prove more than a tag does.
+  // If members already run this image and version, it can open the data, whatever its tag suggests.
   if (
     reports.size > 0 &&
     hasSameImage &&
@@ -71,7 +83,8 @@ export function incompatibleVersion(facts: Facts): Waiting | undefined {
     );
   const refusal = versionRefusal(mongodb, accepted, fcvs);
   if (refusal === undefined) return undefined;
-  // The FCV in the spec may be about to make the data fit.
+  // If the spec asks for an FCV that the new version supports, the update only has to wait until
+  // that FCV is set.
   const wanted = mongodb.spec.featureCompatibilityVersion;
   const willFit =
     wanted !== undefined && reports.size > 0 && !versionRefusal(mongodb, accepted, [wanted]);
@@ -79,13 +92,19 @@ export function incompatibleVersion(facts: Facts): Waiting | undefined {
   return willFit ? { reason: 'Updating', message } : needsAction('IncompatibleVersion', refusal);
 }
 
-/** Null if the running image is not what its tag says. A record would block its next start. */
+/**
+ * The FCV to record on a PVC. Null if the running image is not the version that its tag names,
+ * because the recorded FCV would then block the member's next start.
+ */
 export function fcvToRecord(facts: Facts, fcv: string): string | null {
   const isTagWrong = !incompatibleVersion(facts) && versionRefusal(facts.mongodb, undefined, [fcv]);
   return isTagWrong ? null : fcv;
 }
 
-/** Call it when all members are healthy and up to date. */
+/**
+ * Plans the change to `spec.featureCompatibilityVersion`. Call it when all members are healthy and
+ * up to date.
+ */
 export function planFcv({ mongodb, reports }: Facts, primary: Primary): Step | undefined {
   const wanted = mongodb.spec.featureCompatibilityVersion;
   if (wanted === undefined || wanted === primary.fcv) return undefined;

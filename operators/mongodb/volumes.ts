@@ -14,7 +14,10 @@ import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, desiredOrdinals, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
 import { REPLICA_SET_ID } from './names.ts';
 
-/** The UIDs of the MongoDB and of the PVC itself. A restored copy of the PVC has another UID. */
+/**
+ * An annotation with the UIDs of the MongoDB that used a PVC and of the PVC itself. A restored copy
+ * is recognized by its different UID.
+ */
 const USED_BY = 'databases.ordinal.dev/used-by';
 /** `ordinal restore` sets this annotation. */
 const RESTORED_FROM = 'ordinal.dev/restored-from';
@@ -24,7 +27,10 @@ export function claimAnnotations(mongodb: MongoDB, claim: PersistentVolumeClaim,
   return { [REPLICA_SET_ID]: id, [USED_BY]: `${mongodb.metadata.uid}/${claim.metadata.uid}` };
 }
 
-/** After a restore in place, the volumes tell which replica set this is, and not the status. */
+/**
+ * Drops the replica set ID from the status after a restore in place, so that it is taken from the
+ * restored volumes.
+ */
 export function afterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
   const observedRestore = lastRestoreOf(set);
   if (!mongodb.status || !observedRestore || observedRestore === mongodb.status.observedRestore) {
@@ -34,7 +40,10 @@ export function afterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
   return { ...mongodb, status: { ...status, observedRestore } };
 }
 
-/** Works out which replica set this MongoDB is, and sets the reports of other ones aside. */
+/**
+ * Determines the ID of this MongoDB's replica set, and separates the reports of members that hold
+ * another replica set's data.
+ */
 export function identifyMembers(
   { mongodb, pods, claims }: Pick<Facts, 'mongodb' | 'pods' | 'claims'>,
   allReports: ReadonlyMap<number, MemberReport>,
@@ -76,19 +85,23 @@ function startedOrdinals({ mongodb, set, pods }: Facts): number[] {
   return [...ordinalsOf(set), ...pods.keys()].filter((ordinal) => !offline.includes(ordinal));
 }
 
-/** A PVC without the label of a database was provided by the user. Its member is checked later. */
+/**
+ * True if one of Ordinal's database operators has used the PVC's volume. A PVC without an
+ * operator's label was provided by the user, and its data is checked once its member runs.
+ */
 function wasUsedByDatabase(claim: PersistentVolumeClaim | undefined): boolean {
   const labels = Object.keys(claim?.metadata.labels ?? {});
   const hasVolume = claim?.status?.phase !== 'Pending';
   return hasVolume && labels.some((key) => key.startsWith('databases.ordinal.dev/'));
 }
 
-/** Those of `ordinals` whose member must not run on its present volume. */
+/** The ordinals whose member must not run on its present volume. */
 export function blockedOrdinals(facts: Facts, ordinals: readonly number[]): number[] {
   const { mongodb, claims, volumeIds, replicaSetId } = facts;
   const started = startedOrdinals(facts);
   if (replicaSetConflict(facts)) {
-    // If it is in use, the operator cannot know which part the clients need, and stops neither.
+    // The volumes hold several replica sets. If this MongoDB was already initiated, the operator
+    // cannot know which of them clients use, so it stops no running member.
     const isInUse = mongodb.status?.wasInitiated === true;
     return ordinals.filter((ordinal) => !(isInUse && started.includes(ordinal)));
   }
@@ -99,7 +112,8 @@ export function blockedOrdinals(facts: Facts, ordinals: readonly number[]): numb
     if (id !== undefined && replicaSetId !== undefined && id !== replicaSetId) return true;
     if (started.includes(ordinal) || !wasUsedByDatabase(claim)) return false;
     if (claim?.metadata.labels?.[OWNER_LABEL] !== nameOf(mongodb)) return true;
-    // A recreated MongoDB resumes on its volumes. Later, only configured members may bring data.
+    // A recreated MongoDB may start all members on its old volumes. Once members run, a used volume
+    // is accepted only if its member is in the replica set configuration.
     return started.length > 0 && !configured.includes(ordinal);
   });
 }
@@ -144,7 +158,10 @@ export function replicaSetConflict(facts: Facts): Waiting | undefined {
   );
 }
 
-/** A snapshot is only the source of a new PVC, so existing data would silently take its place. */
+/**
+ * Reports existing PVCs that block `spec.restoreFrom`. A snapshot can only fill a new PVC, so the
+ * members would otherwise silently start on the existing data.
+ */
 export function restoreObstacle(facts: Facts): Waiting | undefined {
   const { mongodb, claims } = facts;
   const { restoreFrom } = mongodb.spec;

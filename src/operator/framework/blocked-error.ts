@@ -1,7 +1,10 @@
 // Ends a reconciliation early with a reason that belongs in the status.
 import type { Waiting } from './update-conditions.ts';
 
-/** The operator catches it and reports `waiting` in its `Ready` condition. */
+/**
+ * When `reconcile` throws this error, the operator catches it and reports `waiting` in the object's
+ * `Ready` condition.
+ */
 export class BlockedError extends Error {
   readonly waiting: Waiting;
 

@@ -1,5 +1,5 @@
-// Controllers for operators: one kind of object, the objects that it owns, and a function that
-// reconciles them. Their permissions follow from that.
+// Defines an operator's controller from a kind of object, the resources that this kind owns, and a
+// reconcile function. The controller's RBAC permissions are derived from this definition.
 import { may, type Right } from '../../core/api/custom/rights.ts';
 import { splitKey, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -21,7 +21,7 @@ import {
 
 export interface Watched<T extends KubernetesObject = KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
-  /** Only such objects are watched and kept in memory. */
+  /** Only the objects that match this selector are watched and kept in memory. */
   readonly labelSelector?: string;
   /**
    * Returns the keys (`namespace/name`) to reconcile when this object changes. `candidates` lists
@@ -30,7 +30,10 @@ export interface Watched<T extends KubernetesObject = KubernetesObject> {
   wakes(object: T, candidates: (namespace?: string) => KubernetesObject[]): Iterable<string>;
 }
 
-/** For `watches`: objects that matter to a controller though it does not own them. */
+/**
+ * Builds an entry of `watches`, for objects that matter to a controller although it does not own
+ * them.
+ */
 export function watching<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   options: Omit<Watched<T>, 'resource'>,
@@ -61,13 +64,13 @@ export interface ControllerForOptions<T extends KubernetesObject> {
   /**
    * Cleanup functions by finalizer name, such as `example.com/disks`. Objects get the finalizers
    * before they are reconciled. For a terminating object, these functions run in order instead of
-   * `reconcile`, each until it returns true. After `false`, it is called again a second later, or
-   * when something changes.
+   * `reconcile`, each until it returns true. A function that returns false is called again a second
+   * later, or when something changes.
    */
   readonly finalizers?: Finalizers<T>;
 }
 
-/** To be given to defineOperator or createOperator. */
+/** Defines a controller for one resource. Pass the result to defineOperator or createOperator. */
 export function controllerFor<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   options: ControllerForOptions<T>,

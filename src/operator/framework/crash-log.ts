@@ -1,15 +1,16 @@
-// A termination message has only the last 2 KiB of the log, which one stack trace can fill.
+// Reads the logs of crashed containers. A termination message is not enough, because it has only
+// the last 2 KiB of the log, which one stack trace can fill.
 import type { ContainerStatus, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import type { Client } from '../../core/client/client.ts';
 
 const TAIL_LINES = '500';
-/** The node may be unreachable. */
+/** The timeout for reading a log, because the pod's node may be unreachable. */
 const TIMEOUT_MS = 5000;
 
 /**
- * The pod with more of the log as the termination message of each crashed container, for
- * `podProblem`. It needs `may([pods, 'log'], 'get')`.
+ * Returns a copy of the pod for `podProblem`, in which each crashed container's termination message
+ * is a longer part of its log. It needs `may([pods, 'log'], 'get')`.
  */
 export async function withCrashLogs(client: Client, pod: Pod): Promise<Pod> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;

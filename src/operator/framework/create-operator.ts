@@ -62,8 +62,8 @@ export interface Operator extends Runnable {
   /** `http://HOST:PORT`, once it is started with a `metricsAddress`. */
   readonly metricsUrl: string | undefined;
   /**
-   * Runs until SIGINT or SIGTERM, as a program does. Throws OrdinalError `ORD_LEADERSHIP_LOST` when
-   * its lease is lost: have something start it again.
+   * Runs the operator until SIGINT or SIGTERM. Throws OrdinalError `ORD_LEADERSHIP_LOST` if the
+   * lease is lost, so run it under a supervisor that restarts it.
    */
   run(): Promise<void>;
 }
@@ -75,8 +75,8 @@ const LEADS: Metric = {
 };
 
 /**
- * `start()` resolves when the controllers run, or with leader election when the candidacy has
- * begun; `stop()` when nothing of it runs any more.
+ * Creates an operator. Its `start()` resolves when the controllers run or, with leader election,
+ * when it has begun to compete for the Lease. Its `stop()` resolves when everything has shut down.
  */
 export function createOperator(options: OperatorOptions): Operator {
   const { name, client, metricsAddress, logger = linesOf(options.logLevel) } = options;
@@ -90,8 +90,8 @@ export function createOperator(options: OperatorOptions): Operator {
   const webhooks = hasWebhooks(options)
     ? createWebhookServer(options, { ...tools, namespaces, place: options.webhookServer ?? {} })
     : undefined;
-  // With webhooks, readiness ignores the caches: they may wait for a conversion webhook, which
-  // needs a ready pod.
+  // With webhooks, readiness must not depend on the caches. A cache may need this operator's
+  // conversion webhook, which is reachable only once the pod is ready.
   const waitsFor = () => (webhooks ? webhooks.waitsFor() : informers.waitsFor());
   const server =
     metricsAddress === undefined
@@ -179,7 +179,10 @@ function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts
   });
 }
 
-/** A retry is delayed by up to this factor, and the renew deadline must leave time for one. */
+/**
+ * The jitter factor of leader election retries. The renew deadline must be long enough for one
+ * retry with this jitter.
+ */
 export const RETRY_JITTER = 1.2;
 
 export function durationsFit(times: Required<Pick<LeaderElectionOptions, Durations>>): boolean {
@@ -204,8 +207,9 @@ function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
 }
 
 /**
- * Knows which caches are not filled yet. Those requested after the start do not count: a user's
- * object may name something that the operator may not read, and must not make its pods unready.
+ * Wraps an informer factory to report the caches that have not synced yet. Informers requested
+ * after the start are ignored, because a user's object may refer to something that the operator may
+ * not read, and that must not make the operator's pods unready.
  */
 function tracked(factory: InformerFactory): InformerFactory & { waitsFor(): string[] } {
   const asked: { readonly hasSynced: boolean; readonly resource: { resource: string } }[] = [];

@@ -1,5 +1,5 @@
-// An operator as a value: what it is made of, before anything runs. Its permissions, its manifests
-// and its program are all derived from this.
+// The declarative definition of an operator. Its permissions, manifests and program are all derived
+// from this definition.
 import type { DefinedKind } from '../../core/api/custom/define-custom-kind.ts';
 import { may, policyRules, type Right } from '../../core/api/custom/rights.ts';
 import type { CustomResourceDefinition, PolicyRule } from '../../core/api/generated/types.ts';
@@ -19,7 +19,10 @@ export interface OperatorDefinition {
   readonly controllers: readonly (((context: OperatorContext) => Runnable) & {
     /** All permissions that the controller needs. */
     readonly rights?: readonly Right[];
-    /** The permissions that do not follow from the resources that it watches and owns. */
+    /**
+     * The permissions that the controller needs beyond those implied by the resources that it
+     * watches and owns.
+     */
     readonly uses?: readonly Right[];
   })[];
   /** Admission webhooks from webhookFor. */
@@ -28,7 +31,9 @@ export interface OperatorDefinition {
   readonly uses?: readonly Right[];
 }
 
-/** Leaves room for `-development` in a label of DNS. */
+/**
+ * A valid operator name. It is short enough to remain a DNS label with the suffix `-development`.
+ */
 const NAME = /^[a-z]([-a-z0-9]{0,48}[a-z0-9])?$/;
 
 /** Throws TypeError for a name that a Service can't have. */

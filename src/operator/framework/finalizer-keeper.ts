@@ -19,7 +19,8 @@ export class FinalizerKeeper<T extends KubernetesObject> {
   readonly #api: ResourceClient<T>;
   readonly #finalizers: Finalizers<T>;
   /**
-   * The resourceVersions that we have overwritten. The pending watch event causes the next call.
+   * By key, the resourceVersion that our own write has superseded. A cached object with that
+   * version is skipped, because the pending watch event triggers another reconciliation.
    */
   readonly #outdated = new Map<string, string | undefined>();
 
@@ -32,7 +33,7 @@ export class FinalizerKeeper<T extends KubernetesObject> {
     this.#outdated.delete(key);
   }
 
-  /** True when nothing is to be done before the object is reconciled. */
+  /** True if the object needs no finalizer work, and so can be reconciled. */
   isKept(key: string, object: T): boolean {
     const names = Object.keys(this.#finalizers);
     if (names.length === 0) return true;

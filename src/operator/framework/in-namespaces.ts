@@ -38,7 +38,10 @@ function joined<T extends KubernetesObject>(
     get hasSynced() {
       return all.every(({ hasSynced }) => hasSynced);
     },
-    /** The oldest resourceVersion, because only that one has been reached in every namespace. */
+    /**
+     * The oldest resourceVersion of the per-namespace informers, which is the only version that all
+     * of them have reached.
+     */
     get resourceVersion() {
       const versions = all.map(({ resourceVersion }) => resourceVersion);
       return versions.reduce((a, b) => (Number(a) <= Number(b) ? a : b));

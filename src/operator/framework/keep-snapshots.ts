@@ -10,7 +10,7 @@ import type { ControllerContext } from '../../core/client/controller-context.ts'
 import type { JobTimes } from './object-gauges.ts';
 import type { Waiting } from './update-conditions.ts';
 
-/** For the spec of a kind. */
+/** The schema of the snapshot settings, to include in the spec of a custom kind. */
 export const snapshotsField = field.object(
   {
     schedule: field.string({

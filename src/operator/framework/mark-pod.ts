@@ -11,8 +11,8 @@ export interface PodMarks {
   /** `undefined` removes a label. It needs `may(pods, 'patch')`. */
   readonly labels?: Readonly<Record<string, string | undefined>>;
   /**
-   * Conditions, by their types in the pod's `readinessGates`. It needs `may([pods, 'status'],
-   * 'patch')`.
+   * The pod conditions to set, keyed by their type in the pod's `readinessGates`. This needs
+   * `may([pods, 'status'], 'patch')`.
    */
   readonly gates?: Readonly<Record<string, boolean>>;
 }

@@ -1,15 +1,16 @@
-// Gauges that describe the objects of a controller, and those that the Prometheus rules know.
+// Per-object gauges of a controller, including the database gauges that our Prometheus alerting
+// rules use.
 import type { Condition } from '../../core/api/generated/types.ts';
 import { splitKey } from '../../core/api/meta/object.ts';
 import type { Metric, MetricLabels, MetricSink } from '../../core/base/metric-registry.ts';
 
 export interface Gauge extends Omit<Metric, 'type'> {
-  /** Beside `kind`, `namespace` and `name`. */
+  /** Labels in addition to `kind`, `namespace` and `name`. */
   readonly labels?: MetricLabels;
   readonly value: number;
 }
 
-/** Returns a function that replaces all series of the object with a key. */
+/** Returns a function that replaces all series of one object, given its `namespace/name` key. */
 export function objectGauges(metrics: MetricSink | undefined, kind: string) {
   const published = new Map<string, readonly Gauge[]>();
   return (key: string, gauges: readonly Gauge[]): void => {
@@ -70,7 +71,7 @@ const gauge = (
 const timestamp = (name: keyof typeof HELP, ms: number | undefined) =>
   gauge(name, ms && Math.floor(ms / 1000));
 
-/** For `setGauges`. Unknown values have no series. */
+/** Returns a database's gauges, to pass to `setGauges`. An unknown value gets no series. */
 export function databaseGauges(health: DatabaseHealth): Gauge[] {
   const { conditions, members = [], snapshot, repair } = health;
   return [

@@ -18,7 +18,7 @@ export interface ManifestOptions {
   readonly image: string;
   /** The namespace in which the operator runs. The Namespace itself is not among the objects. */
   readonly namespace: string;
-  /** The namespaces in which it works and has permissions. The default is all of them. */
+  /** The namespaces in which the operator works and has permissions. Default: all. */
   readonly namespaces?: readonly string[];
   /** The number of replicas, of which one is the leader. Default: 2. */
   readonly replicas?: number;
@@ -28,7 +28,10 @@ export interface ManifestOptions {
   readonly args?: readonly string[];
   /** Default: `operator`. */
   readonly containerName?: string;
-  /** The Role for its lease. Default: `NAME-itself`, for the lease of the operator's name only. */
+  /**
+   * The Role for the operator's Lease. Default: a Role `NAME-itself` that covers only the Lease
+   * named after the operator.
+   */
   readonly leaseRole?: { readonly name: string; readonly rights: readonly Right[] };
 }
 

@@ -3,8 +3,8 @@ import { createPrivateKey } from 'node:crypto';
 import { issuePeer, makeAuthority } from '../../core/pki/certificate-authority.ts';
 
 /**
- * A new CA and the one certificate that it issues, for host names and addresses. All are PEM, the
- * key as PKCS#8, and valid for ten years.
+ * Creates a new CA and one certificate from it for the given host names and addresses. The
+ * certificates are valid for ten years. All results are PEM, and the key is PKCS#8.
  */
 export function peerCertificates(wanted: { names: readonly string[]; nowMs: number }) {
   const authority = makeAuthority(wanted.nowMs, `${wanted.names[0]} authority`);

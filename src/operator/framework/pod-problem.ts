@@ -25,7 +25,10 @@ export function podProblem(pod: Pod | undefined): string | undefined {
   return placed?.status === 'False' ? `can't start: ${placed.message}` : undefined;
 }
 
-/** A program logs these while it shuts down, and they may mention an error. */
+/**
+ * Matches log lines below the error level. They are skipped, because a program logs such lines
+ * while it shuts down, and they may mention an error.
+ */
 const ROUTINE = /^(TRACE|DEBUG|INFO|WARN)\b|"s":"[DIW]\d?"/;
 /** The error text has to fit into a condition and an event. */
 const COMPLAINT_LENGTH_MAX = 600;

@@ -4,7 +4,10 @@ import { nameOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { earlierOverrideMark, OVERRIDE, overrideMark } from '../../core/api/ordinal/overrides.ts';
 
-/** The revision label alone does not tell, because a change of `overrides` leaves it as it is. */
+/**
+ * True if the pod has the set's update revision and its current override. The revision label alone
+ * is not enough, because a change of `overrides` does not change it.
+ */
 export function isPodUpToDate(set: AnySet, pod: Pod): boolean {
   const { labels = {}, annotations = {} } = pod.metadata;
   const ordinal = Number(nameOf(pod).split('-').at(-1));

@@ -37,7 +37,10 @@ export interface ReconcileContext<
     resource: ResourceDefinition<O>,
     object: Omit<NoInfer<O>, keyof KubernetesObject> & { readonly metadata?: ObjectMeta },
   ) => Promise<O>;
-  /** Reads without a request: the controller's resource, or one of `owns` or `watches`. */
+  /**
+   * Returns the cache of a resource, which is read without an API request. The resource must be the
+   * controller's own, or be listed in `owns` or `watches`.
+   */
   readonly cached: <O extends KubernetesObject>(resource: ResourceDefinition<O>) => Lister<O>;
   /**
    * Writes the status if it differs. Throws a conflict when the object has changed since it was

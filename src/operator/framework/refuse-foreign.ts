@@ -1,4 +1,5 @@
-// Keeps an operator from overwriting an object that only has the name of one of its own.
+// Keeps an operator from overwriting somebody else's object that happens to have a name that the
+// operator wants to use.
 import {
   controllerOf,
   isTerminating,
@@ -14,7 +15,10 @@ export interface Ownership {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** For an object that the owner needs, whose name is in use. */
+/**
+ * The error for an object that the owner needs, but whose name is already taken by an unrelated
+ * object.
+ */
 export function nameConflict(kind: string, name: string, owner: KubernetesObject): BlockedError {
   const message =
     `${kind} ${name} already exists and does not belong to this ${owner.kind}. ` +
@@ -23,8 +27,8 @@ export function nameConflict(kind: string, name: string, owner: KubernetesObject
 }
 
 /**
- * Call it before `own`, which overwrites whatever has the name. Throws a BlockedError if `existing`
- * belongs to somebody else, or to a deleted owner of the same name.
+ * Throws a BlockedError if `existing` belongs to somebody else, or to a deleted owner of the same
+ * name. Call it before `own`, which would overwrite any object of that name.
  */
 export function refuseForeign(
   existing: KubernetesObject | undefined,

@@ -1,4 +1,5 @@
-// What an operator reports while `ordinal restore` works on its members, and afterwards.
+// The status that an operator reports during and after an `ordinal restore` of its database
+// members.
 import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { isStoppedByRestore } from '../../core/api/ordinal/data-records.ts';
@@ -11,7 +12,10 @@ export function waitForRestore(pods: Iterable<Pod>): void {
   throw new BlockedError({ reason: 'Restoring', message: 'A restore is replacing the data' });
 }
 
-/** A sentence for foreign volumes that a restore has written without the others, or nothing. */
+/**
+ * Advice for PVCs that a restore has written without restoring the other members. Returns an empty
+ * string if none of the PVCs was restored.
+ */
 export function partialRestoreAdvice(
   owner: KubernetesObject,
   claims: readonly (PersistentVolumeClaim | undefined)[],

@@ -4,7 +4,10 @@ import { promisify } from 'node:util';
 
 const hmac = (key: Buffer, text: string) => createHmac('sha256', key).update(text).digest();
 
-/** A server must not keep us computing for ever. */
+/**
+ * Matches the server's first message. The iteration count is limited to six digits, so that a
+ * server cannot make the client compute indefinitely.
+ */
 const CHALLENGE = /^r=([^,]+),s=([^,]+),i=(\d{4,6})$/;
 
 /**

@@ -34,7 +34,10 @@ export interface StoredData {
   readonly write: <T extends Texts>(data: T) => Promise<T>;
 }
 
-/** It needs `may(resource, 'get', 'create', 'update')`. */
+/**
+ * Reads a Secret or ConfigMap from the API server, and returns its data with a function to write
+ * it. It needs `may(resource, 'get', 'create', 'update')`.
+ */
 export async function storedData(
   resource: ResourceDefinition<Secret> | ResourceDefinition<ConfigMap>,
   name: string,

@@ -31,12 +31,15 @@ export function needsAction(reason: string, message: string): Waiting {
   return { reason, message, needsHelp: true, isStalled: true };
 }
 
-/** Shorter than the hour after which the warning event expires. */
+/**
+ * How long a problem must last before the object counts as stalled. It is shorter than the hour
+ * after which the warning event expires.
+ */
 const STALLED_AFTER_MS = 10 * 60_000;
 
 /**
- * The value for the condition `Stalled`. A problem that may still pass, such as a lost majority,
- * counts once the object has not been ready for ten minutes.
+ * Returns the value for the condition `Stalled`. A problem that may still resolve itself, such as a
+ * lost majority, counts as stalled only after the object has been unready for ten minutes.
  */
 export function waitsForUser(
   object: WithConditions,
@@ -52,8 +55,8 @@ export function waitsForUser(
 }
 
 /**
- * Returns the updated conditions. A `Waiting` makes one false, a string makes it true, and
- * undefined leaves it unchanged.
+ * Returns the updated conditions. In `byType`, a `Waiting` sets a condition to False, a string sets
+ * it to True, and undefined leaves it unchanged.
  */
 export function updateConditions(
   object: WithConditions,

@@ -10,7 +10,10 @@ import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 export const PROTECTION_NAME = 'ordinal-delete-protection';
 /** Marks the controller's namespace, in which users may keep sets too. */
 export const PROTECTED_LABEL = 'ordinal.dev/protected';
-/** The policy is in the stream that is deleted. With a finalizer it stays, and stays in force. */
+/**
+ * `kubectl delete -f -` also deletes the policy itself. This finalizer keeps the policy in
+ * existence and in force.
+ */
 export const PROTECTION_FINALIZER = 'ordinal.dev/delete-protection';
 
 const apiVersion = 'admissionregistration.k8s.io/v1';

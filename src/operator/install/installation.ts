@@ -25,7 +25,10 @@ export interface InstallOptions extends Pick<ManifestOptions, 'openshift'> {
 
 type Place = Pick<ManifestOptions, 'image' | 'namespace' | 'replicas' | 'openshift'>;
 
-/** In an order in which they can be applied. Throws OrdinalError `ORD_INSTALL`. */
+/**
+ * Returns all objects of the installation, in an order in which they can be applied. Throws
+ * OrdinalError `ORD_INSTALL`.
+ */
 export function installationObjects(options: InstallOptions): KubernetesObject[] {
   const metadata = { name: options.namespace, labels: { [PROTECTED_LABEL]: 'true' } };
   return [
@@ -44,7 +47,10 @@ export function operatorsOf({ with: names = [], kinds }: InstallOptions): readon
   });
 }
 
-/** `kindsArgument` is the value of `--kinds`, which a chart leaves open. */
+/**
+ * Returns the objects that run the set controller. `kindsArgument` is the value of its `--kinds`
+ * flag, for which the Helm chart passes a template placeholder.
+ */
 export function controllerObjects(
   kinds: readonly SetKindName[],
   place: Place,
@@ -82,7 +88,10 @@ function runArguments({ namespace }: Place): string[] {
   return ['controller', ...lease, '--metrics-address', `0.0.0.0:${METRICS_PORT}`];
 }
 
-/** CRDs and users' access to them outlive the controller, because the sets do. */
+/**
+ * True for the objects that stay when the controller is uninstalled: the CRDs, and the roles that
+ * give users access to their kinds. They stay because the sets do.
+ */
 export function outlivesController({ kind, metadata }: KubernetesObject): boolean {
   return kind === 'CustomResourceDefinition' || metadata.name?.startsWith('ordinal:') === true;
 }

@@ -31,7 +31,7 @@ const forAnySet = (sets: ResourceDefinition): Right[] => [
   may(newEvents, 'create', 'patch'),
 ];
 
-/** By the names that `--kinds` takes. */
+/** The permissions for each kind of set, keyed by the names that `--kinds` accepts. */
 export const PERMISSIONS = {
   statefulset: forAnySet(statefulSets),
   ordinalset: [
@@ -46,7 +46,8 @@ export const PERMISSIONS = {
     may(limitRanges, 'list'),
     may(resourceQuotas, 'list'),
     may(serviceAccounts, 'get'),
-    // To see that the node of a leader is cordoned. Without it a drain does not wait for handOver.
+    // To detect that a leader's node is cordoned. Without this permission, a drain does not wait
+    // for the `handOver` hook.
     may(nodes, 'list', 'watch'),
     // For fencing: to revoke the lease of a lost member, and to check that a guard can hold one.
     may(leases, 'get', 'update'),
@@ -56,5 +57,8 @@ export const PERMISSIONS = {
 
 export type SetKindName = keyof typeof PERMISSIONS;
 
-/** In the controller's own namespace. Any lease: `--leader-elect-resource-name` chooses it. */
+/**
+ * The permissions for leader election in the controller's own namespace. They cover every Lease,
+ * because `--leader-elect-resource-name` can choose any name.
+ */
 export const LEASE_PERMISSIONS = [may(leases, 'get', 'create', 'update')];

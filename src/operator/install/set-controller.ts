@@ -1,5 +1,5 @@
-// The controller of StatefulSets and OrdinalSets as an operator. Its program, manifests and chart
-// come from this value, as those of any other operator do.
+// Defines the controller of StatefulSets and OrdinalSets as an operator. As for any other operator,
+// its program, manifests and chart are derived from this definition.
 import { DEFAULT_VERSION, type EmulatedVersion } from '../../core/api/emulated-version.ts';
 import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definition.ts';
 import { present } from '../../core/base/pure/assert.ts';
@@ -23,13 +23,14 @@ export interface SetControllerSettings {
   readonly copyImage?: string;
   readonly featureGates?: Readonly<Record<string, boolean>>;
   readonly emulatedVersion?: EmulatedVersion;
-  /** Names the proxies through which linked clusters are reached. */
+  /** The environment variables that configure the proxies for reaching linked clusters. */
   readonly environment?: NodeJS.ProcessEnv;
 }
 
 /**
- * While pods come and go, half of all requests update the counts in their set's status. A request
- * over the network costs more than one inside the embedded cluster, so these are sent less often.
+ * The interval between updates of the replica counts in a set's status. While pods are created and
+ * deleted, such updates are half of all requests. They are sent less often than in the embedded
+ * cluster, because a request over the network costs more.
  */
 const STATUS_PERIOD_MS = 500;
 

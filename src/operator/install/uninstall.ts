@@ -45,7 +45,8 @@ export async function uninstall(options: UninstallOptions): Promise<void> {
 
   // The pods stop first, while they still have the permissions to finish what they do.
   const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
-  // Last, because a repeated run recognises the installation by them.
+  // Cluster-scoped objects are removed last, because a repeated run recognises the installation by
+  // them.
   const isClusterWide = ({ metadata }: KubernetesObject) => metadata.namespace === undefined;
   await removeAll(run, running.filter(isDeployment));
   await removeAll(
@@ -71,7 +72,7 @@ async function namespaceOf({ client, namespace }: Run): Promise<string> {
   throw new OrdinalError('ORD_UNINSTALL', message, { action: 'omit --namespace' });
 }
 
-/** The objects of the fullest installation that exist in the cluster, as they are stored. */
+/** Returns every object in the cluster that an installation with all options would have created. */
 async function findInstalled(client: Client, namespace: string): Promise<KubernetesObject[]> {
   const place = { image: '', namespace };
   const installed = await readAll(client, controllerObjects(['ordinalset'], place));
@@ -136,7 +137,7 @@ async function removeProtection(run: Run): Promise<void> {
 }
 
 async function removeAll(run: Run, objects: readonly KubernetesObject[]): Promise<void> {
-  // The API server enforces a deleted policy for another moment.
+  // The API server keeps enforcing an admission policy for a moment after the policy is deleted.
   const isStillProtected = (error: unknown) =>
     isForbidden(error) && String(error).includes(PROTECTION_NAME);
   for (const object of objects) {

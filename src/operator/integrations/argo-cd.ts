@@ -2,7 +2,8 @@
 import { ORDINAL_GROUP } from '../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 
-// Argo CD runs it without Lua's standard libraries, with the object in `obj`.
+// The Lua health check. Argo CD runs it without Lua's standard libraries, and passes the object in
+// `obj`.
 const HEALTH_SCRIPT = `local status = obj.status or {}
 if (status.observedGeneration or -1) < (obj.metadata.generation or 0) then
   return { status = "Progressing", message = "the controller has not observed the newest spec" }
@@ -30,7 +31,10 @@ const KINDS = [
   `${DATABASES_GROUP}_MongoDB`,
 ];
 
-/** A merge patch for the ConfigMap `argocd-cm`. Applied as a manifest it would drop other keys. */
+/**
+ * Returns a merge patch for the ConfigMap `argocd-cm`. It is not a full manifest, because applying
+ * one would drop the ConfigMap's other keys.
+ */
 export function argoCdPatch(): object {
   const checks = KINDS.map((kind) => [`resource.customizations.health.${kind}`, HEALTH_SCRIPT]);
   return { data: Object.fromEntries(checks) };

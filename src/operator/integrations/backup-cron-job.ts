@@ -17,7 +17,10 @@ const RESTIC_VARIABLES = {
   GOMAXPROCS: '2',
 };
 
-/** Where a policy overrides the opt-out, a native sidecar still ends with the Job. */
+/**
+ * Requests native sidecars. If a policy injects a sidecar despite the opt-out, a native one does
+ * not keep the Job from completing.
+ */
 const NATIVE_SIDECARS = {
   'sidecar.istio.io/nativeSidecar': 'true',
   'config.alpha.linkerd.io/proxy-enable-native-sidecar': 'true',
@@ -30,7 +33,9 @@ const podMetadataOf = ({ target }: SchedulePlan) => ({
   annotations: { ...NO_MESH_ANNOTATIONS, ...NATIVE_SIDECARS },
 });
 
-/** Kubernetes would expand `$(NAME)`, and turn `$$` into `$`. */
+/**
+ * Escapes a container argument, because Kubernetes would expand `$(NAME)` and turn `$$` into `$`.
+ */
 const literal = (word: string) => word.replaceAll(/\$(?=[$(])/g, () => '$$');
 
 /** `steps` has the arguments of each container, in the order in which they run. */
@@ -82,7 +87,7 @@ export function cronJobOf(
   };
   const activeDeadlineSeconds = Math.round(plan.periodSeconds * DEADLINE_SHARE);
   const template = { metadata: podMetadataOf(plan), spec: pod };
-  // A retry would take another backup.
+  // The Job is never retried, because a retry would take another backup.
   const jobTemplate = { spec: { backoffLimit: 0, activeDeadlineSeconds, template } };
   const spec = { schedule, concurrencyPolicy: 'Forbid', jobTemplate };
   return { apiVersion: 'batch/v1', kind: 'CronJob', metadata: { name, namespace }, spec };

@@ -68,7 +68,8 @@ export function permissionsOf(plan: SchedulePlan): object[] {
   ];
   const isOfCluster = plan.set === undefined;
   const recording = { ...rule('batch', 'cronjobs', ['patch']), resourceNames: [name] };
-  // The workloads of all tenants run in the scratch namespace of a cluster.
+  // A whole-cluster schedule defaults to `baseline`, because its scratch namespace runs the
+  // workloads of all tenants.
   const podSecurity = plan.podSecurity ?? (isOfCluster ? 'baseline' : undefined);
   const labels = {
     [SCRATCH_LABEL]: 'true',

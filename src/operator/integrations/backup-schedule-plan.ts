@@ -13,7 +13,10 @@ export interface BackupSchedule {
   /** The maximum age as it was typed, and in milliseconds. */
   readonly maxAge: string;
   readonly maxAgeMs: number;
-  /** Options of `ordinal backup`, of `backup verify`, and for both. */
+  /**
+   * The command-line options for `ordinal backup` and for `backup verify`, plus the retention and
+   * helper pod options that apply to both.
+   */
   readonly flags: Readonly<Record<'backup' | 'verify' | 'retention' | 'helper', readonly string[]>>;
   readonly verify: boolean;
   readonly s3Secret?: string | undefined;
@@ -28,7 +31,10 @@ export interface BackupSchedule {
   readonly deleteRetained?: boolean | undefined;
 }
 
-/** The alert finds the CronJobs that check the age by this ending. */
+/**
+ * The name suffix of the CronJobs that check the age of backups. The Prometheus alert finds them by
+ * this suffix.
+ */
 export const AGE_CHECK = '-backup-age';
 export const [VERIFYING, PRUNING] = ['-backup-verify', '-backup-prune'];
 export const VERIFIED_CHECK = '-backup-verified';
@@ -63,7 +69,8 @@ export function planOf(wanted: BackupSchedule) {
   }
   const has = (flag: string) => wanted.flags.verify.some((one) => one.startsWith(`${flag}=`));
   if (has('--run-in') && !has('--run')) throw refusal('--run-in needs a command', 'add --run');
-  // The name of a namespace may be too long to appear twice.
+  // A namespace's schedule uses `backup` as the middle part, because repeating the namespace's name
+  // could exceed the length limit.
   const scratch = verify ? `${namespace}-${isNamespace ? 'backup' : name}-verify` : undefined;
   if (
     (name + (resticImage ? PRUNING : AGE_CHECK)).length > CRON_JOB_NAME_MAX ||

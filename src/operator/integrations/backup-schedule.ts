@@ -1,5 +1,6 @@
-// The objects that back up one application or the whole cluster on a schedule: an account with its
-// permissions, CronJobs that take and verify the backups, and one that fails when they stop.
+// The objects that back up one application or the whole cluster on a schedule: a ServiceAccount
+// with its permissions, CronJobs that take and verify the backups, and a CronJob that fails if the
+// newest backup is too old.
 import { cronJobOf } from './backup-cron-job.ts';
 import { permissionsOf } from './backup-permissions.ts';
 import {
@@ -12,7 +13,10 @@ import {
 } from './backup-schedule-plan.ts';
 import type { BackupSchedule, SchedulePlan } from './backup-schedule-plan.ts';
 
-/** These are well apart from the default time of the backup, and from each other. */
+/**
+ * The cron schedules of the follow-up Jobs. They are hours away from the default backup time and
+ * from each other.
+ */
 const [VERIFY_AT, CHECK_VERIFIED_AT, PRUNE_AT] = ['30 12 * * *', '30 18 * * *', '30 20 * * *'];
 const DAY_SECONDS = 24 * HOUR_SECONDS;
 
@@ -46,7 +50,10 @@ interface Jobs {
   readonly backup: Steps;
   readonly verify?: Steps;
   readonly checks: Steps;
-  /** Apart from `checks`, so that a cluster that cannot verify does not hide stopped backups. */
+  /**
+   * Checks the age of the last verified backup. It is separate from `checks`, so that failing
+   * verifications do not hide that backups have stopped.
+   */
   readonly verified?: Steps;
 }
 
@@ -62,19 +69,24 @@ function commandsOf({ flags, keySecret, scratch }: SchedulePlan, about: readonly
 function ofApplication(plan: SchedulePlan, set: string): Jobs {
   const { location, scratch, maxAge, flags } = plan;
   const about = [location, set, `--namespace=${plan.namespace}`];
-  // The Secret with the credentials is in the application's own namespace.
+  // Sharing the credentials with helper pods exposes nothing new, because their Secret is already
+  // in the application's namespace.
   const sharing = plan.resticImage ? ['--share-credentials'] : [];
   const { backup, verify } = commandsOf(plan, [...about, ...sharing]);
   const check = ['backup', 'list', ...about, `--max-age=${maxAge}`, ...flags.retention];
   if (!scratch) return { backup: { backup: [...backup, ...flags.retention] }, checks: { check } };
-  // Old backups are deleted only after the new one has passed.
+  // Apply retention in the verify step, so that old backups are deleted only after the new one has
+  // passed verification.
   return {
     backup: { backup, verify: [...verify, ...flags.retention] },
     checks: { check: [...check, '--verified'] },
   };
 }
 
-/** An application that fails must not stop the verification and the retention of the others. */
+/**
+ * The Jobs of a whole-cluster schedule. Verification is a separate Job and retention does not
+ * depend on it, so that one failing application stops neither for the others.
+ */
 function ofCluster(plan: SchedulePlan): Jobs {
   const { location, name, namespace, scratch, maxAge, flags } = plan;
   const excluded = plan.excludeNamespace?.map((one) => `--exclude-namespace=${one}`) ?? [];
@@ -84,7 +96,7 @@ function ofCluster(plan: SchedulePlan): Jobs {
   const list = ['backup', 'list', ...about];
   const check = [...list, `--max-age=${maxAge}`, ...flags.retention];
   if (!scratch) return { backup: { backup }, checks: { check } };
-  // The verification may come up to a day after the backup.
+  // Allow an extra day of age, because the verification may run up to a day after the backup.
   const verified = [...list, `--max-age=${plan.maxAgeMs / 1000 + DAY_SECONDS}s`, '--verified'];
   return { backup: { backup }, verify: { verify }, checks: { check }, verified: { verified } };
 }

@@ -8,7 +8,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { VERSION } from '../../core/base/version.ts';
 import { manifestText } from '../framework/manifest-text.ts';
 
-/** Where autoscalers name their workload, by their kinds: Kubernetes' own, VPA and KEDA. */
+/** The field in which each kind of autoscaler (HPA, VPA and KEDA) names its target workload. */
 const TARGET_FIELDS = new Map<unknown, string>([
   ['HorizontalPodAutoscaler', 'scaleTargetRef'],
   ['VerticalPodAutoscaler', 'targetRef'],
@@ -68,12 +68,18 @@ function objectsIn(manifests: string): YAMLMap[] {
 
 const nameOf = (object: YAMLMap) => String(object.getIn(['metadata', 'name']));
 
-/** OpenKruise has a StatefulSet of its own. A target may leave out the API version. */
+/**
+ * True for an apps/v1 StatefulSet or a reference to one. The apiVersion is checked because
+ * OpenKruise also has a kind StatefulSet, but an autoscaler's target may omit it.
+ */
 function isStatefulSet(map: YAMLMap): boolean {
   return map.get('kind') === 'StatefulSet' && (map.get('apiVersion') ?? 'apps/v1') === 'apps/v1';
 }
 
-/** An object without a namespace is in that of the release, which Helm does not pass on. */
+/**
+ * True unless the objects name different namespaces. An object without a namespace may match any,
+ * because Helm does not tell a post-renderer the release's namespace.
+ */
 function mayShareNamespace(...objects: YAMLMap[]): boolean {
   const namespaces = objects.map((object) => object.getIn(['metadata', 'namespace']));
   return new Set(namespaces.filter(Boolean)).size <= 1;

@@ -45,7 +45,10 @@ const created = (path: string) => ({ ...field(path), create: true });
 const inContainers = (...paths: string[]) =>
   ['containers', 'initContainers'].flatMap((list) => paths.map((path) => `${list}/${path}`));
 
-/** In the pod template, and in the overrides of single members. */
+/**
+ * The field specs for these pod spec paths, both in the pod template and in the overrides of single
+ * members.
+ */
 const inPods = (...paths: string[]) =>
   ['spec', 'spec/overrides'].flatMap((at) => paths.map((to) => field(`${at}/template/spec/${to}`)));
 

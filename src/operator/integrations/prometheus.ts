@@ -4,7 +4,7 @@ import { OPERATOR_NAMES } from '../../core/api/ordinal/operator-names.ts';
 import { CONTROLLER_NAME } from '../install/set-controller.ts';
 import { AGE_CHECK, PRUNING, VERIFYING, VERIFIED_CHECK } from './backup-schedule-plan.ts';
 
-/** Every replica of the controller reports every set. */
+/** Aggregates to one series per set, because every replica of the controller reports every set. */
 const bySet = (expression: string, ...more: string[]) =>
   `max by (${['cluster', 'namespace', 'ordinalset', ...more].join(', ')}) (${expression})`;
 const perSet = (metric: string, ...more: string[]) => bySet(`ordinalset_${metric}`, ...more);
@@ -18,12 +18,18 @@ const WHY = 'Run: ordinal why oset/{{ $labels.ordinalset }} -n {{ $labels.namesp
 /** From kube-state-metrics. */
 const perCronJob = (metric: string) =>
   `max by (cluster, namespace, cronjob) (kube_cronjob_${metric})`;
-/** A check that has never passed counts from its creation. */
+/**
+ * The time of the last successful age check. For a CronJob that has never succeeded, its creation
+ * time is used.
+ */
 const LAST_AGE_CHECK = ['status_last_successful_time', 'created']
   .map((metric) => perCronJob(`${metric}{cronjob=~".+${AGE_CHECK}"}`))
   .join(' or ');
 
-/** A CronJob that takes backups is known by its age check, in the schedules of all releases. */
+/**
+ * Matches the backup CronJobs whose last run has failed. The CronJob that takes the backups is
+ * recognized by its age-check CronJob, which the schedules of every release have.
+ */
 const FAILED_BACKUP_JOB = [
   `${perCronJob('status_last_schedule_time')} and ${perCronJob('status_active')} == 0`,
   `and (label_replace(${perCronJob(`created{cronjob=~".+${AGE_CHECK}"}`)}, "cronjob", "$1", "cronjob", "(.+)-age")`,
@@ -94,7 +100,10 @@ const DATABASE = '{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }}'
 const WHY_DATABASE =
   'Run: ordinal why {{ $labels.kind | toLower }}/{{ $labels.name }} -n {{ $labels.namespace }}';
 
-/** Without the reason and the state, so that a change of those does not restart the waiting. */
+/**
+ * Aggregates to one series per database. Dropping the reason and state labels keeps a change of
+ * them from restarting an alert's `for` period.
+ */
 const perDatabase = (metric: string, ...more: string[]) =>
   `max by (${['cluster', 'kind', 'namespace', 'name', ...more].join(', ')}) (ordinal_database_${metric})`;
 
@@ -135,7 +144,7 @@ const DATABASE_ALERTS: Readonly<Record<string, Alert>> = {
     severity: 'critical',
     summary: `A snapshot of ${DATABASE} is overdue.`,
   },
-  // A weekly repair then has one day left of the default gc_grace_seconds.
+  // With a weekly repair, two days of delay leave one day of the default gc_grace_seconds.
   OrdinalDatabaseRepairOverdue: {
     expr: `time() - ${perDatabase('repair_due_timestamp_seconds')} > 2 * 86400`,
     for: '5m',
@@ -154,7 +163,8 @@ const DATABASE_ALERTS: Readonly<Record<string, Alert>> = {
     severity: 'critical',
     summary: `The certificate of ${DATABASE} expires in less than 14 days.`,
   },
-  // `absent` would also fire where an operator is not installed.
+  // Compare with the last day instead of using `absent`, which would also fire where an operator is
+  // not installed.
   OrdinalOperatorDown: {
     expr: `max by (cluster, name) (max_over_time(${OPERATOR_LEADS}[1d])) unless max by (cluster, name) (${OPERATOR_LEADS}) == 1`,
     for: '5m',
@@ -191,7 +201,8 @@ export function prometheusOperatorObjects(namespace: string): object[] {
         { key: 'app.kubernetes.io/name', operator: 'In', values: [CONTROLLER_NAME, ...OPERATORS] },
       ],
     },
-    // Otherwise the label `namespace` of a set is replaced by that of the controller.
+    // Without `honorLabels`, Prometheus would replace a set's `namespace` label with the
+    // controller's namespace.
     podMetricsEndpoints: [{ port: 'metrics', honorLabels: true }],
   };
   return [

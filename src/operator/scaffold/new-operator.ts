@@ -14,7 +14,7 @@ export interface NewOperatorOptions {
   readonly dir?: string;
 }
 
-/** Above the folder of the bundle. */
+/** The root of the package, which is the parent of the bundle's folder. */
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url));
 const TEMPLATE = join(PACKAGE, 'examples/new-operator');
 const ARCHIVE = `vendor/${manifest.name}-${manifest.version}.tgz`;
@@ -49,7 +49,8 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
 
 /** Packs this package, so that the project uses exactly this version even if no registry has it. */
 function packed(): Buffer {
-  // The archive has no node_modules, and npm would not fetch what is declared as bundled.
+  // Drop `bundleDependencies`, because the archive has no node_modules and npm would not install
+  // dependencies that are declared as bundled.
   const { scripts: _, devDependencies: __, bundleDependencies: ___, ...built } = manifest;
   const parts = ['bin', 'container', 'dist', 'examples', 'LICENSE', 'NOTICE'];
   const files = parts.flatMap((part) => filesOf(`package/${part}`, join(PACKAGE, part)));
@@ -74,7 +75,10 @@ function namesOf(given: string) {
   return { 'sample-operator': `${base}-operator`, samples: `${plural}s`, SampleKind: capital };
 }
 
-/** Generated, because as template files these would configure Ordinal's own package. */
+/**
+ * Generates the project's configuration files, such as package.json. They are not in the template
+ * folder, because there they would affect Ordinal's own package.
+ */
 function settings(name: string): Record<string, string> {
   const { typescript, '@types/node': types } = manifest.devDependencies;
   return {

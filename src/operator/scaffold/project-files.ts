@@ -69,7 +69,10 @@ function shipped(folder: string): string[] {
   );
 }
 
-/** Hidden files have secrets more often than code. */
+/**
+ * Lists a folder's entries. Hidden files are skipped, because they contain secrets more often than
+ * code.
+ */
 function contentOf(folder: string): string[] {
   return readdirSync(folder)
     .filter((name) => name !== 'node_modules' && !name.startsWith('.') && !name.endsWith('.tar'))

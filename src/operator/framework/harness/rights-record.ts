@@ -34,7 +34,8 @@ export class RightsRecord {
       try {
         return await answer;
       } catch (error) {
-        // Quotas and admission also return Forbidden. An apply may be refused as a `create`.
+        // Take the denied verb from the message. That ignores Forbidden errors from quotas and
+        // admission, and catches an apply that is denied as a `create`.
         const verb = isForbidden(error) && / cannot (\w+) resource /.exec(String(error))?.[1];
         if (info && verb) this.#miss(info, [verb]);
         throw error;

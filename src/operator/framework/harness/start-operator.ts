@@ -37,7 +37,10 @@ interface Plane {
 const namespace = 'default';
 const COMPLAINTS_MAX = 5;
 
-/** `complaints` are its last errors and the permissions that it lacks. */
+/**
+ * Starts the operator with only its declared permissions. `complaints` returns its latest errors
+ * and the permissions that it lacks.
+ */
 export async function startWithItsRights(
   plane: Plane,
   operator: OperatorDefinition,
@@ -67,7 +70,8 @@ export async function startWithItsRights(
     const message = `${name} lacks RBAC permissions: ${record.missing.join(', ')}`;
     throw new OrdinalError('ORD_RIGHTS', message, { action: 'add them to its `uses`' });
   };
-  // An informer that is refused would wait for ever.
+  // Stop waiting as soon as a request is denied, because an informer without permission would never
+  // sync.
   const started = running.start().then(() => true);
   const hasStarted = await Promise.race([started, record.refused]).catch(async (error: unknown) => {
     await stop();

@@ -1,5 +1,6 @@
-// Keeps the certificate of a database's members valid. They mount a Secret that only the operator
-// writes, so a certificate reaches them only after it was checked, and a new CA in safe steps.
+// Keeps the certificate of a database's members valid. The members mount a Secret that only the
+// operator writes. That lets the operator check each certificate before the members get it, and
+// introduce a new CA in safe steps.
 import { may } from '../../../core/api/custom/rights.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import { configMaps, pods, secrets } from '../../../core/api/resources.ts';
@@ -26,10 +27,13 @@ import {
 } from './reload-members.ts';
 import { DEFAULT_OVERLAP_SECONDS, type TlsSpec } from './tls-field.ts';
 
-/** Nobody has asked for the change of a CA that is merely old, so clients get much longer. */
+/**
+ * The minimum overlap when the operator renews its own expiring CA. No user has asked for that
+ * change, so clients get much longer to trust the new CA.
+ */
 const RENEWAL_OVERLAP_MS = 30 * DAY_MS;
 
-/** For `uses`: what `keepCertificates` and `publishAuthorities` need. */
+/** The permissions that `keepCertificates` and `publishAuthorities` need. Add them to `uses`. */
 export const certificateRights = [
   may(secrets, 'get', 'create', 'update'),
   may(configMaps, 'get', 'create', 'update'),
@@ -38,9 +42,12 @@ export const certificateRights = [
 ];
 
 export interface CertificateOptions extends Pick<Demands, 'requiredNames'> {
-  /** Without it, a certificate from `peerCertificates` stays until its last year. */
+  /**
+   * The user's TLS settings. If undefined, an existing certificate from `peerCertificates` is kept
+   * until its last year of validity.
+   */
   readonly tls: TlsSpec | undefined;
-  /** The names in a certificate of the operator's own CA. */
+  /** The names to put in the certificate if the operator's own CA issues it. */
   readonly names: readonly string[];
   readonly members: TlsMembers;
   readonly storage: StoredDataOptions;
@@ -55,7 +62,10 @@ export interface Certificates {
   readonly state: Waiting | string;
 }
 
-/** Takes one step. Call it in each reconciliation, and pass `served.ca` to `publishAuthorities`. */
+/**
+ * Takes the next step in issuing or rotating the certificates. Call it in each reconciliation, and
+ * pass `served.ca` to `publishAuthorities`.
+ */
 export async function keepCertificates(
   options: CertificateOptions,
   context: TlsContext,
@@ -107,7 +117,8 @@ export async function keepCertificates(
 async function openMemberSecret({ members, storage, servedBefore }: CertificateOptions) {
   const { secretName, container, directory } = members;
   const { data, isForeign, write } = await storedData(secrets, secretName, storage);
-  // A restored copy gets keys of its own, so that it cannot join the original.
+  // The Secret records the database that it is for. A copy restored under another name or namespace
+  // gets new keys, so that its members cannot join the original database.
   const isOwn = data['for'] === keyOf(storage.owner);
   if (isForeign && !isOwn) throw nameConflict('Secret', secretName, storage.owner);
   if (!data['for'] && !servedBefore && members.pods.some((pod) => runsContainer(pod, container))) {
@@ -132,7 +143,7 @@ async function userMaterial(
 ): Promise<KeyMaterial | Waiting> {
   const { data } = await storedData(secrets, name, storage);
   if (Object.keys(data).length === 0) {
-    // The object is not stalled, because cert-manager may be about to write the Secret.
+    // Do not report the database as stalled, because cert-manager may be about to write the Secret.
     const message = `Secret ${name} is missing or empty. Create it, or correct spec.tls.secretName`;
     return { reason: 'CertificateNotFound', message, needsHelp: true };
   }

@@ -13,7 +13,7 @@ export interface KeyMaterial {
 
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 const RSA_BITS_MIN = 2048;
-/** More than a bundle of all public CAs has. */
+/** The limit on certificates in one Secret. Even a bundle of all public CAs has fewer. */
 const CERTIFICATES_MAX = 200;
 const CHAIN_LENGTH_MAX = 10;
 
@@ -35,9 +35,10 @@ const endOf = ({ validTo }: X509Certificate) => Date.parse(validTo);
 const isSelfSigned = (one: X509Certificate) =>
   one.subject === one.issuer && one.verify(one.publicKey);
 
-/** From the certificate to a root in `ca`. Empty if there is no such chain. */
+/** Returns the chain from the certificate to a root in `ca`, or an empty list if there is none. */
 function chainOf({ ca, certificate }: Omit<KeyMaterial, 'key'>): X509Certificate[] {
-  // A bundle may have a CA both before and after its renewal.
+  // The CA that expires last comes first, because a bundle may contain both the old and the renewed
+  // certificate of one CA.
   const trusted = parse(ca).sort((a, b) => endOf(b) - endOf(a));
   const [leaf, ...intermediates] = parse(certificate);
   const chain = leaf ? [leaf] : [];
@@ -77,7 +78,10 @@ export interface Demands {
   readonly nowMs: number;
 }
 
-/** Reads the data of a Secret in the layout of cert-manager. A string says what is wrong. */
+/**
+ * Reads and checks the data of a Secret in cert-manager's layout. Returns an error message as a
+ * string if the data is unusable.
+ */
 export function readKeyMaterial(
   data: Readonly<Record<string, string>>,
   demands: Demands,
@@ -126,7 +130,7 @@ function chainProblem(chain: readonly X509Certificate[], { nowMs }: Demands): st
 function useProblem(leaf: X509Certificate, { requiredNames }: Demands): string | undefined {
   if (Date.parse(leaf.validFrom) === 0)
     return 'the certificate begins at the epoch, which mongod takes for an error';
-  // Without the extension, a certificate is good for every use.
+  // A certificate without the extended key usage extension is valid for every use.
   const usages = leaf.keyUsage as readonly string[] | undefined;
   if (usages && !usages.includes(SERVER_AUTH))
     return 'the certificate lacks the usage "server auth"';

@@ -1,8 +1,12 @@
-// Plans the way from the certificate that members serve to another one. A new CA takes three
-// steps: all trust both CAs, all get the new certificate, and the old CA is dropped. Pure.
+// Plans the rotation from the certificate that members serve to a new one. Changing the CA takes
+// three steps: all members trust both CAs, all get the new certificate, and then the old CA is
+// dropped. Pure.
 import { expiryOf, pemBlocks, rootOf, type KeyMaterial } from './key-material.ts';
 
-/** Clients are not waited for once the certificate is this close to its end. */
+/**
+ * Once the old certificate is this close to expiry, a rotation no longer waits for clients to trust
+ * the new CA.
+ */
 const LAST_MOMENT_MS = 10 * 60_000;
 
 export interface Rotation {
@@ -17,7 +21,10 @@ export interface Rotation {
   readonly nowMs: number;
 }
 
-/** `switchesAtMs` is set while only the clients are waited for. */
+/**
+ * Returns the material for the next step of a rotation. `switchesAtMs` is set while the rotation
+ * waits only for clients to trust the new CA.
+ */
 export function nextMaterial(rotation: Rotation): { material: KeyMaterial; switchesAtMs?: number } {
   const { current, wanted, isLoaded, trustedSinceMs, overlapMs, nowMs } = rotation;
   const expiresMs = expiryOf(current);

@@ -13,7 +13,7 @@ import { asPkcs8, expiryOf, listsNames, type KeyMaterial } from './key-material.
 
 export const DAY_MS = 86_400_000;
 const VALIDITY_MS = 365 * DAY_MS;
-/** As in cert-manager, after two thirds of the validity. */
+/** As in cert-manager, a certificate is renewed after two thirds of its validity. */
 const RENEW_BEFORE_MS = VALIDITY_MS / 3;
 
 /** True for a root CA that would expire before a certificate that it issues now. */
@@ -24,7 +24,10 @@ export const isAuthorityDue = (ca: string, nowMs: number) =>
 export const isOwnAuthority = (ca: string) =>
   ca !== '' && Date.parse(new X509Certificate(ca).validFrom) === 0;
 
-/** `current` if that is from the present CA, has the names and is not due. Otherwise a new one. */
+/**
+ * Returns `current` if the present CA has issued it, it covers `names` and it is not due for
+ * renewal. Otherwise issues a new certificate.
+ */
 export async function ownMaterial(
   current: KeyMaterial | undefined,
   { names, nowMs }: { readonly names: readonly string[]; readonly nowMs: number },
@@ -37,13 +40,18 @@ export async function ownMaterial(
   const { certificate, key } = issuePeer(authority, {
     names,
     nowMs,
-    // A day allows for wrong clocks. mongod refuses the default, which is the epoch.
+    // Backdate the certificate by a day to allow for clock skew. The default start of validity is
+    // the epoch, which mongod rejects.
     period: { notBeforeMs: nowMs - DAY_MS, notAfterMs: nowMs + VALIDITY_MS },
   });
   return { ca, certificate, key: asPkcs8(key) };
 }
 
-/** No pod mounts this Secret. Deleting it changes the CA, and a restored copy gets its own. */
+/**
+ * Returns the operator's CA for this object from the Secret `NAME-ca-key`, which no pod mounts. It
+ * creates a new CA if the Secret is missing, if the CA is due for renewal, or if the Secret was
+ * restored from another object.
+ */
 async function keepAuthority(storage: StoredDataOptions, nowMs: number): Promise<KeyedCertificate> {
   const { owner } = storage;
   const name = `${nameOf(owner)}-ca-key`;

@@ -65,7 +65,7 @@ export async function reloadMembers(
     await markPod(context.client, pod, { labels: { [label]: revision } });
     return [];
   };
-  // A pod without a node gets the present files when it starts.
+  // Skip unscheduled pods, which get the current files when they start.
   const pending = members.pods.filter(
     (pod) => pod.spec?.nodeName && !isTerminating(pod) && pod.metadata.labels?.[label] !== revision,
   );

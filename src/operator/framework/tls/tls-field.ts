@@ -1,10 +1,13 @@
 // The field with which users choose the certificates of a database, and the names in them.
 import { field, type ReadOf } from '../../../core/api/custom/field.ts';
 
-/** A kubelet takes about a minute to update a mounted ConfigMap. */
+/**
+ * The default overlap period of a CA change. It allows for the minute or so that a kubelet takes to
+ * update a mounted ConfigMap.
+ */
 export const DEFAULT_OVERLAP_SECONDS = 120;
 
-/** For the spec of a kind. */
+/** The schema of the TLS settings, to include in the spec of a custom kind. */
 export const tlsField = field.object(
   {
     secretName: field.string({
@@ -33,7 +36,10 @@ export interface ServiceNames {
   readonly service: string;
   readonly namespace: string;
   readonly clusterDomain: string;
-  /** The pods of a headless Service. They are listed, because TLS libraries refuse `*.SERVICE`. */
+  /**
+   * The pods of a headless Service. Each is named in the certificate, because TLS libraries reject
+   * the wildcard `*.SERVICE`.
+   */
   readonly pods?: readonly string[];
 }
 

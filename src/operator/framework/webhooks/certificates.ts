@@ -36,8 +36,8 @@ export function renew(
   const good = known.filter((one) => leftMs(one) > 0);
   const newest = good.findLast((one) => leftMs(one) > SUCCEEDED_MS) ?? issue(host, nowMs);
   const all = good.includes(newest) ? good : [...good, newest];
-  // After a long downtime the successor is not trusted yet, so the old certificate is served for
-  // another day.
+  // A successor that was only just created, as after a long downtime, is not trusted yet. So keep
+  // serving the old certificate for another day.
   const isKnown = leftMs(newest) < LIFE_MS - DAY_MS;
   return { all, shown: all.find((one) => !isKnown || leftMs(one) > RETIRED_MS) ?? newest };
 }

@@ -16,7 +16,10 @@ export interface AdmissionRequest {
   readonly oldObject: KubernetesObject | null;
 }
 
-/** The response of the review. Throws what the function throws. */
+/**
+ * Calls the webhook function and returns the AdmissionReview response. Passes on any error that the
+ * function throws.
+ */
 export async function answerAdmission(
   request: AdmissionRequest,
   { webhook, step, client }: { webhook: Webhook; step: Step; client: Client },
@@ -37,7 +40,7 @@ export async function answerAdmission(
     if (reasons.length === 0) return { allowed: true, warnings };
     return { allowed: false, warnings, status: { code: 403, message: reasons.join('; ') } };
   }
-  // A copy: the function may change what it is given.
+  // Pass a copy, because `mutate` may change its argument.
   const changed = await webhook.mutate?.(structuredClone(object), admission);
   if (!changed) throw new Error('mutate must return the object');
   const patch = jsonPatch.compare(object, JSON.parse(JSON.stringify(changed)) as object);

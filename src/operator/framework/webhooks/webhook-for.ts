@@ -39,7 +39,10 @@ export interface Webhook<T extends KubernetesObject = KubernetesObject> extends 
   readonly resource: ResourceDefinition<T>;
 }
 
-/** For `webhooks` of an operator, which serves and registers them. */
+/**
+ * Defines an admission webhook. List it in the `webhooks` of an operator, which serves and
+ * registers it.
+ */
 export function webhookFor<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
   options: WebhookOptions<T>,

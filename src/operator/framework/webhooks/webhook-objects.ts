@@ -95,7 +95,8 @@ function entryOf(
 
 function namespaceTerms({ group }: ResourceDefinition, { at, namespaces }: Callee): object[] {
   const key = 'kubernetes.io/metadata.name';
-  // An operator whose webhook has to admit its own pods could never restart.
+  // For built-in kinds, exempt kube-system and the operator's own namespace. An operator whose
+  // webhook had to admit its own pods could never restart.
   const isBuiltIn = !group.includes('.') || group.endsWith('.k8s.io');
   const spared = ['kube-system', ...('namespace' in at ? [at.namespace] : [])];
   return [

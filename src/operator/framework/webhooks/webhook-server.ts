@@ -29,11 +29,16 @@ export interface WebhookPlace {
   readonly address?: string;
   /** In development: how the API server reaches this machine, `https://192.168.1.5:9443`. */
   readonly url?: string;
-  /** In development: an embedded API server calls over this connection, wherever it runs. */
+  /**
+   * In development: the connection through which an embedded API server calls the webhooks,
+   * wherever that server runs.
+   */
   readonly over?: HttpConnection;
-  /** In a cluster: the namespace of the Service and the Secret that its manifests have. */
+  /**
+   * In a cluster: the namespace of the webhook Service and Secret from the operator's manifests.
+   */
   readonly namespace?: string;
-  /** Who registers the webhooks; default: the operator's client. */
+  /** The client that registers the webhooks. Default: the operator's client. */
   readonly client?: Client;
 }
 

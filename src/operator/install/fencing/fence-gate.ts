@@ -1,12 +1,16 @@
-// Lets the containers of a pod run, or kills them and prevents their restart. They mount a
-// subdirectory of the gate, and the kubelet refuses to start them while a file is in its place.
+// Lets a pod's containers run, or kills them and prevents their restart. Each container mounts a
+// subdirectory of a shared volume, the gate. Shutting the gate replaces that subdirectory with a
+// file, so the kubelet refuses to start the containers.
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { GATE } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 
-/** The longest that a container survives if it was starting when the gate was shut. */
+/**
+ * How often the kill is repeated after the gate is shut. A container that was just starting
+ * survives at most this long.
+ */
 const KILL_PERIOD_MS = 100;
 
 export interface FenceGateOptions {
@@ -32,7 +36,7 @@ export class FenceGate {
     try {
       mkdirSync(path, { recursive: true });
     } catch {
-      // The gate was shut: a file is in the way.
+      // The gate is shut, which means that a file is in place of the parent directory.
       rmSync(join(path, '..'), { force: true });
       mkdirSync(path, { recursive: true });
     }
@@ -44,7 +48,10 @@ export class FenceGate {
     this.#kill();
   }
 
-  /** A kubelet may make the directory again between the two steps. */
+  /**
+   * Replaces the gate's parent directory with a file. It loops, because the kubelet may recreate
+   * the directory between the rename and the write.
+   */
   #block(): void {
     const { folder } = this.#options;
     const parent = join(folder, GATE, '..');
@@ -71,14 +78,16 @@ export class FenceGate {
 const PAUSE = /^(\S*\/)?(pause|catatonit)\b|^sh -c cd \/; while :; do sleep/;
 
 /**
- * Ends all other processes of the pod. Throws OrdinalError `ORD_GUARD` where the processes that can
- * be seen are not those of a pod: it must never end anything else.
+ * Returns a function that kills all other processes of the pod. Throws OrdinalError `ORD_GUARD` if
+ * the visible processes do not seem to be a pod's, because the guard must never kill anything
+ * outside its pod.
  */
 export function podKiller(folder: string, podUid: string): () => void {
   const first = readFileSync('/proc/1/cmdline', 'utf8').replaceAll('\0', ' ');
   const mounts = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
   const mount = mounts.find((line) => line.includes(` ${folder} `));
-  // A kubelet honours shareProcessNamespace, whatever program its sandbox image runs.
+  // A mount that a kubelet has created is accepted too, because a kubelet honours
+  // shareProcessNamespace even if its sandbox image does not run `pause`.
   const isOfKubelet = mount?.includes(`/${podUid}/volumes/kubernetes.io~empty-dir/`) === true;
   if (mount === undefined || !(PAUSE.test(first) || (isOfKubelet && process.pid !== 1))) {
     throw new OrdinalError(

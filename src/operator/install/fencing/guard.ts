@@ -1,5 +1,6 @@
-// `ordinal guard`: holds the lease of a fenced member. While it can't, nothing else runs in the pod
-// (OS-601 … OS-604). It runs as a sidecar that starts first and ends last.
+// `ordinal guard`: the sidecar that holds the lease of a fenced member. While the guard does not
+// hold the lease, no other container runs in the pod (OS-601 … OS-604). It starts first and ends
+// last.
 import { createServer } from 'node:net';
 import { systemClock as clock } from '../../../core/base/clock.ts';
 import { loggerAt } from '../../../core/base/console-logger.ts';
@@ -17,7 +18,7 @@ import {
 import { FenceGate, podKiller } from './fence-gate.ts';
 
 export interface GuardOptions {
-  /** Milliseconds. */
+  /** The duration of the lease, in milliseconds. */
   readonly leaseDuration: number;
   readonly port: number;
 }
@@ -53,8 +54,8 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
   process.once('SIGTERM', () => stopping.abort());
 
   const renewDeadlineMs = leaseDuration * DEADLINE_SHARE;
-  // The guard was restarted beside running containers. They may continue if the lease is still
-  // ours.
+  // If the guard has restarted while the other containers kept running, they may continue only if
+  // the guard quickly confirms that it still holds the lease.
   const overdue = clock.schedule(leaseDuration * RETRY_SHARE, () => gate.shut());
   while (!stopping.signal.aborted) {
     const end = new AbortController();
@@ -93,7 +94,10 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
 
 const listening = new Map<number, ReturnType<typeof createServer>>();
 
-/** The kubelet starts the other containers when it can connect. */
+/**
+ * Starts listening on the guard's port. The kubelet starts the other containers once it can connect
+ * to this port.
+ */
 async function tellStarted(port: number): Promise<void> {
   if (listening.has(port)) return;
   const server = createServer((socket) => socket.destroy());
