@@ -131,8 +131,8 @@ const needsNamespace = (cause: unknown) =>
   });
 
 /**
- * Returns at least the namespaces with the scratch label. A Role allows getting its own namespace,
- * but not listing.
+ * Returns at least the namespaces with the scratch label. If `name` is given, only that namespace
+ * is fetched, because a Role can allow `get` on its own namespace, but not `list`.
  */
 async function scratchNamespaces(name: string | undefined, { client, signal }: Reading) {
   const api = client.resource(namespaces);

@@ -1,6 +1,6 @@
 // Waits for work that runs in parallel. Cleaning up must not begin while some of it still runs.
 
-/** Like `Promise.all`, but it rejects only when all have ended. */
+/** Like `Promise.all`, but rejects only after all tasks have settled. */
 export async function allOrFirstError<T>(tasks: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(tasks);
   return await Promise.all(tasks);
@@ -9,7 +9,7 @@ export async function allOrFirstError<T>(tasks: readonly Promise<T>[]): Promise<
 /** Each transfer holds several parts of 16 MiB in memory. */
 const TRANSFERS_AT_ONCE = 4;
 
-/** Runs a few at a time. After a failure no further one begins. */
+/** Runs `transfer` for all items, a few at a time. After a failure, no further transfer starts. */
 export async function transferAll<T>(items: readonly T[], transfer: (item: T) => Promise<void>) {
   const left = [...items];
   const lane = async () => {

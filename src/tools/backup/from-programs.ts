@@ -10,7 +10,10 @@ export async function backup(cluster: OpenCluster, options: BackupOptions): Prom
   return await keepAlive(systemClock, module.backup(cluster, options));
 }
 
-/** Restores what the cluster lacks. Throws OrdinalError; another call continues with the rest. */
+/**
+ * Restores the objects and volumes that the cluster lacks. Throws OrdinalError; calling it again
+ * resumes the restore.
+ */
 export async function restore(
   cluster: OpenCluster,
   options: RestoreOptions,

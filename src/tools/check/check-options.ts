@@ -12,7 +12,9 @@ export interface CheckOptions {
   readonly rendered?: Installer | undefined;
   /** Prepares each new cluster. What it installs is not checked. */
   readonly setup?: Preparation | undefined;
-  /** A shell command that runs once when the first pods of a new installation run. */
+  /**
+   * A shell command that runs once for a new installation, as soon as its first pods are running.
+   */
   readonly postInstall?: string | undefined;
   /** A shell command that runs whenever a member has started. */
   readonly afterRestart?: string | undefined;
@@ -42,7 +44,7 @@ export interface CheckOptions {
   readonly onProgress?: ((text: string) => void) | undefined;
   /** Receives, every few seconds, what a long wait is waiting for. */
   readonly onWait?: ((text: string) => void) | undefined;
-  /** Receives, before the first fault, the stores of which nothing can be verified. */
+  /** Called before the first fault with the stores whose data the check cannot verify. */
   readonly onGaps?: ((gaps: readonly EvidenceGap[]) => Promise<void>) | undefined;
   /** Receives what a search has got done so far. */
   readonly onMilestone?: ((text: string) => void) | undefined;

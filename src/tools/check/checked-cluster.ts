@@ -16,7 +16,10 @@ export interface CheckedCluster {
   readonly clientNode?: string | undefined;
   /** A folder that is deleted with the cluster. */
   readonly folder: string;
-  /** Provides the StorageClasses that the application names. It is called while that installs. */
+  /**
+   * Provides the StorageClasses that the application names. It is called while the application is
+   * being installed.
+   */
   readonly provideStorage?: () => Promise<void>;
   /** Lets the cluster outlive this process, and returns sentences on how to use and delete it. */
   readonly keep?: () => Promise<string>;

@@ -29,7 +29,7 @@ export interface DashboardOptions {
 /** Resolves when the first cluster has answered. Throws when it does not answer. */
 export async function startDashboard(options: DashboardOptions): Promise<Pick<PageServer, 'stop'>> {
   const { server, first, contexts, openContext } = options;
-  // A session outlives its pages, because its backups and forwarded ports do.
+  // A session outlives its browser tabs, because its backups and port-forwards keep running.
   const sessions = new Map<string, Promise<Session>>();
   const stop = async () => {
     const stopping = [...sessions.values()].map(async (session) => (await session).stop());

@@ -80,7 +80,10 @@ export interface ClaimView {
   readonly phase: string;
   readonly capacityBytes: number;
   readonly usedBytes: number | undefined;
-  /** What is free on the file system, if the volume shares that. Its own usage is then unknown. */
+  /**
+   * The free space of the file system, if the volume is only a directory on it. The volume's own
+   * usage is then unknown.
+   */
   readonly sharedFreeBytes: number | undefined;
   /** The used percentage of the space that is available to programs. */
   readonly full: number | undefined;
@@ -195,7 +198,10 @@ export interface Meter {
 export interface MetersView {
   readonly cpu: Meter;
   readonly memory: Meter;
-  /** The bytes are those of the volumes whose usage is known, if there are any. */
+  /**
+   * The totals of the volumes. The byte counts include only the volumes whose usage is known, if
+   * there are any.
+   */
   readonly volumes: {
     readonly usedBytes: number;
     readonly capacityBytes: number;
@@ -301,7 +307,7 @@ export interface Action {
   readonly type: ActionType;
   readonly target: Ref;
   readonly value?: string;
-  /** A second value: the name of a copy, the text before an edit. */
+  /** A second value, such as the name of a copy or the text before an edit. */
   readonly other?: string;
 }
 

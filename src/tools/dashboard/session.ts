@@ -1,4 +1,5 @@
-// The dashboard's state for one context's cluster, and the topics that it serves from that.
+// The dashboard's state for the cluster of one kubeconfig context, and the topics that are served
+// from that state.
 import { silentLogger } from '../../core/base/logger.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Random } from '../../core/base/random.ts';

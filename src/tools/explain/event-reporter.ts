@@ -94,7 +94,8 @@ export class EventReporter {
       ordinalSets,
     ]);
     this.#isStarted = true;
-    // Most clusters have no OrdinalSets, and so grant no permission for them.
+    // A lack of permission for OrdinalSets is not reported, because most clusters do not have that
+    // resource.
     return unread.filter((name) => name !== ordinalSets.resource);
   }
 
@@ -154,7 +155,8 @@ export class EventReporter {
     const logs = newCrashes(before, pod).map(async ({ name: container, state }) => {
       const read = (previous: boolean) =>
         readLog(this.#options.client, { pod, container, previous });
-      // The container may have restarted since the kubelet reported this status.
+      // Fall back to the previous log, because the container may have restarted since the kubelet
+      // reported this status.
       const text = (await read(state?.terminated === undefined)) || (await read(true));
       return [logKey(pod, container), text] as const;
     });

@@ -185,7 +185,7 @@ async function forecastOne(
   const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
   if (refusal === undefined) return { ...known, ...writeForecast(foretold, write) };
   if (foretold.immutable.length === 0) return known;
-  // The workaround deletes the set, so it must be certain that the new one is accepted.
+  // The workaround deletes the set, so first make sure that the server would accept the new one.
   const obstacle = await tryCreate(placed, { client, path });
   if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
   const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
@@ -248,5 +248,8 @@ function changeOf(found: {
   return found.changes.length > 0 ? 'update' : 'none';
 }
 
-/** Forecasts end up in logs, where no secret belongs. */
+/**
+ * Hides the values of a changed field, because forecasts end up in logs, which must not contain
+ * secrets.
+ */
 const masked = ({ field }: FieldChange): FieldChange => ({ field, from: '***', to: '***' });

@@ -54,7 +54,10 @@ export async function readForKind(question: Question): Promise<Read> {
   if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
   const unread: string[] = [];
   const selection = namespace === undefined ? {} : { namespace };
-  /** `needers` are the other kinds whose explanations need this resource. */
+  /**
+   * Lists a resource if the question needs it. `needers` are the other kinds whose explanations
+   * depend on this resource.
+   */
   const read = async <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     ...needers: ExplainedKind[]
@@ -108,7 +111,10 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
   'PersistentVolumeClaim',
 ];
 
-/** Released volumes only add notes, and few users may list them, so a refusal is not reported. */
+/**
+ * Reads the Released volumes that are retained. They only add notes, and few users may list them,
+ * so a missing permission is not reported.
+ */
 async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
   const all = volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isHidden)));
@@ -153,7 +159,10 @@ export const withSetDefaults = withDefaults({
   emulatedVersion: DEFAULT_VERSION,
 });
 
-/** Most clusters have no OrdinalSets, and so grant no permission for them. */
+/**
+ * Lists the OrdinalSets, or returns none if they are forbidden or not served. Most clusters do not
+ * have that resource, and so grant no permission for it.
+ */
 async function listOrdinalSets(client: Client, selection: ListSelection): Promise<AnySet[]> {
   try {
     return (await listOf(client, ordinalSets, selection)).map(withSetDefaults);

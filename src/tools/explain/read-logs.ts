@@ -13,7 +13,9 @@ const LOGS_MAX = 20;
 /** The time limit of a request, because an unreachable node never answers. */
 const TIMEOUT_MS = 5000;
 const LINES = 20;
-/** Extra lines to read, because stack traces are removed. */
+/**
+ * How many extra log lines are read, to make up for the stack traces that are removed afterwards.
+ */
 const TRACE_LINES = 200;
 
 interface Crash {
@@ -57,7 +59,7 @@ function crashesOf(pod: Pod): Crash[] {
 function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
   if (state?.running)
     return restartCount >= LOOP.restartsMin && lastState?.terminated !== undefined;
-  // A container that waits to restart was not meant to exit, whatever its exit code.
+  // If a container is waiting to restart, its last exit counts as a crash, whatever the exit code.
   if (state?.waiting) return lastState?.terminated !== undefined;
   return (state?.terminated?.exitCode ?? 0) !== 0;
 }

@@ -114,7 +114,10 @@ function decodeFault(manifest: KubernetesObject, type: string): string | undefin
   }
 }
 
-/** Returns why the server would reject the object even after the one with its name was deleted. */
+/**
+ * Returns why the server would refuse to create the object, even after the existing object of that
+ * name was deleted.
+ */
 export async function tryCreate(
   manifest: KubernetesObject,
   { client, path }: Pick<Target, 'client' | 'path'>,

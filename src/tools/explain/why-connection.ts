@@ -107,7 +107,10 @@ interface Found extends Pick<ConnectionFacts, 'protocol'> {
 
 const placeOf = (pod: Pod | undefined) => (pod ? [namespaceOf(pod)] : []);
 
-/** A pod without an address is still distinguished from others. */
+/**
+ * The pod's IP address. A pod without one gets its name as a placeholder, so that it is still
+ * distinct from other pods.
+ */
 const addressOf = (pod: Pod) => pod.status?.podIP ?? `${namespaceOf(pod)}/${nameOf(pod)}`;
 
 async function readOne(client: Client, to: ConnectionQuestion['to']): Promise<Found> {

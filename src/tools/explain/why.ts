@@ -42,8 +42,8 @@ export interface WhyOptions {
   /** Formats a suggested step. By default, commands target kubectl's current context. */
   readonly writeStep?: WriteStep;
   /**
-   * Defaults to all sets. Without a name, selects all objects of the kind. A name requires a
-   * namespace.
+   * What to explain. The default is all sets. Without a name, all objects of the kind are selected.
+   * A name requires a namespace.
    */
   readonly object?: { readonly kind: ExplainedKind; readonly name?: string };
   /** Instead of `object`, selects custom resources, each with the sets that it controls. */

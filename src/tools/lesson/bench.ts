@@ -119,7 +119,10 @@ export class Bench {
     await this.#stage.deleteClaims(app);
   }
 
-  /** `where`: the name of a pod, or `deployment/NAME` for its only one. */
+  /**
+   * Writes a note into a pod's volume. `where` is the name of a pod, or `deployment/NAME` for a
+   * Deployment's only pod.
+   */
   async write(where: string, text: string): Promise<void> {
     const { isDone, said } = await this.#exec(where, ['sh', '-c', `echo ${text} >${NOTE}`]);
     if (!isDone) throw new Error(`${where} could not write its note: ${said}`);

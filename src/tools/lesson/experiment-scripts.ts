@@ -1,5 +1,5 @@
-// What each experiment does, and how its claims are checked. The compiler sees to it that every
-// claim of steps.ts has a verdict here.
+// What each experiment does, and how its statements are checked. The types ensure that every
+// statement in steps.ts has a verdict here.
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { Bench } from './bench.ts';

@@ -41,7 +41,7 @@ export class Journal {
     return pods.length === this.#pods.size && pods.every(isTold);
   }
 
-  /** `db-2 Stopping`, `db-2 Gone`, …: what happened to pods, as far as it has one of `reasons`. */
+  /** The pod events whose reason is in `reasons`, in order: `db-2 Stopping`, `db-2 Gone`, … */
   sequence(reasons: readonly string[]): string[] {
     return this.#told
       .filter(({ object, reason }) => object.startsWith('Pod/') && reasons.includes(reason))

@@ -1,4 +1,5 @@
-// The lesson with a cluster of its own, which ends with this process however that ends.
+// Runs the lesson on its own cluster, which is removed when this process ends, even if the process
+// is killed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../core/base/clock.ts';
@@ -20,7 +21,10 @@ interface RunningLesson {
   stop(): Promise<void>;
 }
 
-/** `runtime` and the thrown OrdinalErrors are those of `ordinal up`. */
+/**
+ * Starts the lesson's cluster. `runtime` is the `--runtime` option of `ordinal up`, and it throws
+ * the same OrdinalErrors as that command.
+ */
 export async function startLessonCluster(runtime: string): Promise<RunningLesson> {
   const options = ['--port=0', '--durability=memory', '--images=host', `--runtime=${runtime}`];
   const tied = await startTiedCluster(options, silentLogger);

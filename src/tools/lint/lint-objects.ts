@@ -38,7 +38,7 @@ export function objectsAfterInstallation(renders: Renders): KubernetesObject[] {
   return installedObjects(deployerOf(renders), version);
 }
 
-/** With the defaults and the fields that a cluster adds. */
+/** Returns the object as a cluster would store it, with its defaults and server-set fields. */
 export function asStored(object: KubernetesObject): KubernetesObject {
   const rules = object.kind === 'CustomResourceDefinition' ? undefined : builtInRules(object);
   return rules ? storedObject(object, rules) : object;

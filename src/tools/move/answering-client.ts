@@ -1,5 +1,5 @@
-// Limits each request of a move to its time-out. Without that, a connection that goes silent holds
-// the command for as long as the client and its retries allow.
+// Applies the move's timeout to each request. Otherwise a connection that stops responding would
+// block the command until the client and its retries give up.
 import { humanDuration } from '../../core/api/meta/duration.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';

@@ -62,7 +62,8 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   refuseObstacles(survey, options);
   await checkAdmission(route, survey, options.operations);
   const there = survey.target.set;
-  // A manifest that was applied there since the last move may have changed its template.
+  // A manifest that was applied in the target cluster since the last move may have changed the
+  // template of the set there.
   const isReapplied = there && askedOf(there).length > 0;
   if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
     // The old set is recreated, because many StatefulSet fields are immutable.

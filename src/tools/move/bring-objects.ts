@@ -41,7 +41,8 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
   for (const object of restoreSteps(portableOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
     const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
-    // Helm rewrites a revision when it supersedes it.
+    // Helm rewrites a revision's record when it supersedes that revision, so an existing copy of
+    // such a record is expected to differ.
     const isHistory = same !== undefined && object.metadata.labels?.['status'] === 'superseded';
     if (isRelease(object) && (isHistory || hasOwnRelease)) continue;
     // The default ServiceAccount always exists, and gets the pull secrets added.

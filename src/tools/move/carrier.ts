@@ -19,7 +19,7 @@ import { otherSide, type Side, COPY_OF, annotationOf } from '../../core/api/ordi
 import type { Site } from './site.ts';
 import { classesAt } from './survey.ts';
 
-/** After a pass this short, little data is left for the final pass. */
+/** A copy pass that takes less than this leaves little data for the final pass. */
 const SHORT_PASS_MS = 500;
 /** Limits the passes, because a member may write faster than its data can be copied. */
 const EARLY_PASSES_MAX = 6;

@@ -29,7 +29,10 @@ import { gatePatch } from './plan/placeholders.ts';
 import { patchTo, shapeOf } from './plan/shape.ts';
 import { changeSet, deletePod, type Site } from './site.ts';
 
-/** May return before it is done; the caller then reads both sets again. */
+/**
+ * Finishes the move. It may return before it is done, in which case the caller reads both sets
+ * again.
+ */
 export async function end(sites: Readonly<Record<Side, Site>>, view: View): Promise<void> {
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';

@@ -45,7 +45,7 @@ export interface HelperPodOptions extends Work {
   readonly onPassed: (bytes: number) => void;
 }
 
-/** On the helper pods and their Jobs: whether they `send` or `receive`. */
+/** Marks the helper pods and their Jobs with their role, `send` or `receive`. */
 const ROLE = 'ordinal.dev/copy-role';
 /** Enough for ten million files, or for several terabytes of block hashes. */
 const MEMORY_LIMIT = '2Gi';
@@ -193,7 +193,8 @@ function agentScript(role: Role, agent: Buffer, path: string): string {
     'try { at += require("fs").readSync(0, text, at, text.length - at) || process.reallyExit(1); }' +
     'catch (error) { if (error.code !== "EAGAIN") throw error; } }' +
     'new Function("require", "__filename", text.toString())(require, "/agent");';
-  // The volumes of a plain process are symbolic links, which the agent never follows.
+  // Pods that run as plain processes are refused, because their volumes are symbolic links, which
+  // the agent never follows.
   const refusal = 'a move needs sandboxed pods, and this cluster runs pods as plain processes';
   return `[ -z "\${ORDINAL_ROOT-}" ] || { echo '${refusal}' >&2; exit 1; }
 exec node --max-semi-space-size=4 -e '${load}' ${role} ${path}`;

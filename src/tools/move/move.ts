@@ -88,7 +88,10 @@ const UNCONDITIONAL_STEPS = new Set<Step['type']>([
   'end',
 ]);
 
-/** Throws OrdinalError or StatusError. Then no member is left stopped, if the clusters answer. */
+/**
+ * Moves the set. Throws OrdinalError or StatusError. After a failure, no member is left stopped,
+ * provided that the clusters are reachable.
+ */
 export async function move(request: MoveRequest, options: MoveOptions): Promise<Arrival> {
   // Obvious problems are reported before anything is written.
   await situationOf(request);
@@ -257,7 +260,8 @@ class Mover {
 
   async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
     const { carrier } = this;
-    // A pod at the destination may have changed files that the copy assumes to be there.
+    // Drop the copy if a pod may run at the destination, because that pod may change files that the
+    // copy relies on.
     if (step.type === 'shape' || step.type === 'delete-pod') {
       if (step.side !== carrier.from) {
         carrier.drop();
@@ -355,8 +359,8 @@ class Mover {
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
     this.#refusedPlaceholders = [];
     const annotations = { [MOVE]: JSON.stringify(record) };
-    // A copy is valid for one transfer and one stop. It is dropped before the write, whose response
-    // may be lost.
+    // A copy is valid only for one transfer and one stop of the members. It is dropped before the
+    // record is written, because the response to that write may be lost.
     if (type !== 'stop' && type !== 'give') this.carrier.drop();
     try {
       await changeSet(sites.home, view.home.set, { annotations });
@@ -391,7 +395,8 @@ class Mover {
       const pass = await this.carrier.pass(isLast);
       this.#options.tell({ type: 'copied', pods: podNames(view, transfer), isLast, ...pass });
     } catch (error) {
-      // In-flight data must not arrive after the next copy has scanned the volume.
+      // Fence the broken copy before starting another, so that its in-flight data cannot arrive
+      // after the next copy has scanned the volume.
       this.carrier.drop();
       this.#isFenced = false;
       this.#waiter.signal.throwIfAborted();

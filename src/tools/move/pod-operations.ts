@@ -23,16 +23,22 @@ export interface CopyOrder {
 }
 
 export interface Copy {
-  /** Looks at the volume of this PVC of the receiving side. */
+  /** Examines what the volume of this PVC contains on the receiving side. */
   look(claim: PersistentVolumeClaim): Promise<Look>;
-  /** Call it before the first pass, with a reason for each PVC of the order. */
+  /**
+   * Allows the copy to overwrite the receiving volumes. Call it before the first pass, with a
+   * reason for each PVC in the `CopyOrder`.
+   */
   allow(reasons: readonly LossReason[]): void;
   /**
    * Sends the differences, and resolves once they are on disk. After a failure the copy is
    * unusable.
    */
   pass(isLast: boolean): Promise<PassResult>;
-  /** Nothing is written after the call. Resolves when its pods are gone; never throws. */
+  /**
+   * Ends the copy, which writes nothing after this call. Resolves when the helper pods are gone,
+   * and never throws.
+   */
   close(): Promise<void>;
 }
 
@@ -41,7 +47,10 @@ export interface PodOperations {
   fence(site: Site): Promise<boolean>;
   /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */
   checkAdmission(order: CopyOrder): Promise<void>;
-  /** Starts the pods without their volumes, for a copy that can begin only after the stop. */
+  /**
+   * Starts the helper pods without their volumes, as a trial for a copy that can begin only after
+   * the member has stopped.
+   */
   tryOut(order: CopyOrder): Promise<void>;
   /** Nothing is written before the first pass. */
   open(order: CopyOrder): Promise<Copy>;

@@ -26,7 +26,7 @@ export interface UnderWay {
 export type Situation =
   | { readonly type: 'not-begun'; readonly set: AnySet }
   | UnderWay
-  /** No member has left, and the set that was to get them is gone. */
+  /** No member has left yet, and the set in the target cluster has been deleted. */
   | { readonly type: 'deserted'; readonly set: AnySet; readonly record: MoveRecord }
   /** `left` is the set in the cluster that the members have left. */
   | { readonly type: 'arrived'; readonly set: AnySet; readonly left: AnySet | undefined };

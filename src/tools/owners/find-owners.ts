@@ -29,7 +29,10 @@ const USUAL_NAMESPACES: Readonly<Record<string, string>> = {
 export interface FoundOwners {
   /** Outer owners come before the owners that they manage. */
   readonly owners: readonly Owner[];
-  /** Marks that name something which this cluster does not have. It may run in another cluster. */
+  /**
+   * The marks that name an owner which does not exist in this cluster. Such an owner may run in
+   * another cluster.
+   */
   readonly absent: readonly OwnerMark[];
   /** `HorizontalPodAutoscaler web`. */
   readonly autoscalers: readonly string[];

@@ -1,5 +1,6 @@
-// Flux, Argo CD or an operator would create the old PVC again, empty, and start the application on
-// it. So they are suspended first, and stay so until their source names the new PVC.
+// Suspends the owners of the old PVC. Flux, Argo CD or an operator would otherwise recreate that
+// PVC empty and start the application on it. They stay suspended until their source names the new
+// PVC.
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
@@ -25,7 +26,10 @@ export interface OwnerOptions {
 
 const KINDS: readonly ResourceDefinition[] = [deployments, statefulSets, ordinalSets];
 
-/** `claim` is the PVC that has the marks. Throws OrdinalError `ORD_OWNER`. */
+/**
+ * Suspends the owners that the labels and annotations of `claim` point to, and those of its
+ * workloads. Throws OrdinalError `ORD_OWNER`.
+ */
 export async function suspendClaimOwners(
   claim: PersistentVolumeClaim,
   { namespace, from, to }: Request,

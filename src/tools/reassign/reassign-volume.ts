@@ -100,7 +100,7 @@ async function readSnapshot(client: Client, request: Request, known?: string): P
   const volumes = client.resource(persistentVolumes);
   const begun = known ? [] : (await listAll(volumes, {})).items;
   const resumed = begun.find((one) => isBeingReassigned(one, request));
-  // A rollback may have deleted the PVC of a retained volume.
+  // If the old PVC is gone, look for its retained volume. A rollback may have deleted the PVC.
   const released = old || resumed ? [] : begun.filter((one) => formerClaimOf(one, request));
   if (released.length > 1) {
     const problem = `the retained volumes ${released.map(nameOf).join(', ')} all had a PVC ${from}`;
@@ -123,7 +123,8 @@ interface Target {
 async function perform(step: Step, { client, volume }: Target): Promise<boolean> {
   const claims = client.resource(persistentVolumeClaims);
   if (step.do === 'retain') {
-    // The old PVC counts against a quota only until it is deleted.
+    // A quota error in the dry run is ignored, because the old PVC counts against the quota only
+    // until it is deleted.
     const isOfQuota = (error: unknown) => errorMessage(error).includes('exceeded quota');
     await claims
       .create(step.claim, { dryRun: true })

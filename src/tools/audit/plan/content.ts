@@ -37,7 +37,10 @@ function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
   });
 }
 
-/** The operators' custom resources for this volume that exist, or could not be read. */
+/**
+ * The custom resources through which operators manage this volume. A resource that could not be
+ * read is assumed to exist.
+ */
 export const keepersOf = ({ operators }: Volume) =>
   operators.filter(({ object, isUnread }) => object !== undefined || isUnread);
 
@@ -68,7 +71,10 @@ const NAMED_CACHE = /(^|-)(caches?|transcodes?|tmp)$/;
 const purposeOf = ({ claim, set }: Volume) =>
   set ? nameOf(claim).slice(0, nameOf(claim).lastIndexOf(`-${nameOf(set)}-`)) : nameOf(claim);
 
-/** With fewer members, a broker usually has no second copy of a message. */
+/**
+ * The number of members from which a message broker is assumed to replicate its messages. With
+ * fewer, a message usually has no second copy.
+ */
 const REPLICATING_MIN = 3;
 
 export interface Holding {
@@ -108,6 +114,9 @@ export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => H
   };
 }
 
-/** Whether the volume's data can usually be lost, or comes back from other members. */
+/**
+ * Whether losing the volume is usually harmless, because its data is disposable or other members
+ * replicate it.
+ */
 export const isExpendable = ({ content }: Holding) =>
   content !== undefined && content !== 'database';

@@ -28,13 +28,15 @@ export interface Store extends Server {
 
 export const INLINE_STORAGE = ['hostPath', 'nfs', 'emptyDir'] as const;
 
-/** A volume with data that pods name themselves, without a PVC. */
+/** A data volume that is declared directly in a pod spec, without a PVC. */
 export interface InlineVolume {
   readonly storage: (typeof INLINE_STORAGE)[number];
   /** The directory of the node, `SERVER:PATH`, or the name of the emptyDir. */
   readonly place: string;
   readonly workloads: [Workload, ...Workload[]];
-  /** Such as "PostgreSQL keeps its files". Undefined for an unknown program. */
+  /**
+   * A phrase for messages, such as "PostgreSQL keeps its files". Undefined for an unknown program.
+   */
   readonly use: string | undefined;
   readonly dump: Store['dump'];
 }
@@ -45,7 +47,7 @@ export const manifestsOf = (inventory: Inventory, volumes: readonly Volume[]) =>
     ...listOf(inventory, ...WORKLOAD_RESOURCES, 'poddisruptionbudgets.policy', 'configmaps'),
     ...listOf<Pod>(inventory, 'pods').filter((pod) => isActive(pod) && isUnowned(pod)),
     ...operatedPodsOf(inventory),
-    // The rules know the PVCs of a set from its templates.
+    // The PVCs of a set are omitted, because the lint rules derive them from its claim templates.
     ...volumes.flatMap(({ claim, set }) => (set ? [] : claim)),
   ].map(asManifest);
 
@@ -96,8 +98,8 @@ export function storesIn(
 }
 
 /**
- * The inline volumes with the files of a known database, and the NFS shares to which any program
- * can write.
+ * Returns the inline volumes that hold the files of a known database, and all writable NFS shares,
+ * whichever program uses them.
  */
 export function inlineVolumesOf(facts: {
   readonly manifests: readonly KubernetesObject[];

@@ -66,7 +66,7 @@ export interface AuditFinding extends Pick<Problem, 'severity' | 'object' | 'mes
    * PVCs of a set come and go.
    */
   readonly related?: readonly KubernetesObject[];
-  /** The finding is about data that can usually be lost. Such findings are merged. */
+  /** The finding is about expendable data, such as a cache. Such findings are merged. */
   readonly isOfExpendable?: boolean;
   /** The further objects that the finding is about. */
   readonly others?: readonly KubernetesObject[];

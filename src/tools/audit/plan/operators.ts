@@ -54,7 +54,10 @@ export function operatorFinder(inventory: Inventory) {
 export const linkTo = (kind: OperatedKind, { operators }: { operators: readonly Operated[] }) =>
   operators.find(({ of }) => of === kind);
 
-/** The kinds of the catalog that a PVC or a set of the cluster names. */
+/**
+ * Returns the catalog's custom resource kinds to which a PVC or a StatefulSet in the cluster
+ * refers.
+ */
 export function operatedKindsIn(inventory: Inventory): Set<OperatedKind> {
   const links = listOf(inventory, 'persistentvolumeclaims', 'statefulsets.apps').flatMap(
     operatorLinksOf,

@@ -29,7 +29,7 @@ export interface Volume {
   readonly workloads: readonly KubernetesObject[];
   /** The set from whose template the PVC comes, also after a scale-down. */
   readonly set: KubernetesObject | undefined;
-  /** The databases of operators that the PVC or its set names. */
+  /** The operator-managed databases (custom resources) to which the PVC or its set refers. */
   readonly operators: readonly Operated[];
   readonly usage: Usage | undefined;
 }
@@ -111,7 +111,7 @@ export const isTemporary = ({ claim, workloads }: Volume) =>
     (controllerOf(claim) ?? claim.metadata.ownerReferences?.[0])?.kind ?? '',
   );
 
-/** `statefulset/db`, or the pods if no known workload has it. */
+/** Names the workloads that use the volume, such as `statefulset/db`, or else its pods. */
 export const usersOf = ({ workloads, pods }: Volume) =>
   (workloads.length > 0 ? workloads : pods).map(labelOf);
 

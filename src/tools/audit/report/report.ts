@@ -6,7 +6,10 @@ import type { Search } from '../plan/backups/find-backups.ts';
 import { INLINE_STORAGE } from '../plan/databases.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
 
-/** Whether it is the status of a volume without a PVC. Its capacity is unknown, and given as 0. */
+/**
+ * Whether `status` denotes an inline volume, which has no PVC. The capacity of such a volume is
+ * unknown, and is reported as 0.
+ */
 export const isInline = (status: string) => INLINE_STORAGE.some((one) => one === status);
 
 export interface VolumeRow {
@@ -38,7 +41,7 @@ export interface VolumeRow {
 }
 
 export interface Finding extends WrittenFinding<AuditRuleName> {
-  /** The further objects of a finding that stands for several. */
+  /** The other objects that a merged finding is about. */
   readonly others?: readonly { readonly object: string; readonly namespace: string }[];
 }
 

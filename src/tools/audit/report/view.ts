@@ -19,7 +19,7 @@ export interface FindingGroup extends Pick<Finding, 'rule' | 'severity' | 'messa
 }
 
 export interface AuditView {
-  /** The first row is the head. Empty without volumes. */
+  /** The rows of the volume table, starting with the header. Empty if there are no volumes. */
   readonly table: readonly (readonly string[])[];
   /** For each row after the header, the severity of its worst finding. */
   readonly severities: readonly ('error' | 'warning' | null)[];
@@ -117,7 +117,10 @@ function missingText(row: VolumeRow, backup: keyof typeof BACKUP_TEXTS): string 
   return row.hasUnusableBackup ? 'unusable' : BACKUP_TEXTS[backup];
 }
 
-/** Findings that say the same become one, with the commands of all. */
+/**
+ * Groups the findings by rule. Findings with the same text are merged, and their commands are
+ * combined.
+ */
 function groupsByRule({ findings, volumes }: AuditReport, list: typeof listText): FindingGroup[][] {
   const ofDatabases = new Set(
     volumes

@@ -27,7 +27,7 @@ import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
 export interface Writing {
   readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
-  /** The user's reasons, by the resource that need not be read. */
+  /** Maps each resource that the user accepts as unreadable to the user's reason. */
   readonly acceptedGaps: ReadonlyMap<string, string>;
 }
 

@@ -81,7 +81,7 @@ export async function backUpClaims(
       onFailure([claim], beingRestored(claim));
     else if (hasValidExclusions(claim, onFailure)) readable.push(claim);
   }
-  // Otherwise this work would lengthen the time for which a member is stopped.
+  // Starts the idle work now, so that it does not lengthen the time for which a member is stopped.
   if (withoutSnapshots) output.idleWork?.start();
   const copy = async (claims: readonly PersistentVolumeClaim[]) => {
     const backUp = withoutSnapshots ? backUpWithoutSnapshots : backUpRunning;
@@ -106,7 +106,10 @@ export async function backUpClaims(
   return missing;
 }
 
-/** Takes back the volumes whose stored data is not known to be theirs and readable. */
+/**
+ * Removes a volume from the backup if its PVC was replaced meanwhile, or if the storage cannot
+ * confirm that it has the data.
+ */
 async function dropUnconfirmed(
   { client }: OpenCluster,
   { claims, output, onFailure }: Pick<NamespaceBackup, 'claims' | 'output' | 'onFailure'>,
@@ -116,7 +119,8 @@ async function dropUnconfirmed(
     const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
     for (const claim of near) {
       try {
-        // Snapshots and helper pods find a PVC by its name, so they may have read another volume.
+        // Snapshots and helper pods find a PVC by name. If the PVC was recreated meanwhile, they
+        // may have read the wrong volume.
         if (items.some((one) => nameOf(one) === nameOf(claim) && uidOf(one) !== uidOf(claim))) {
           const message = `PVC ${keyOf(claim)} was replaced during the backup`;
           throw new OrdinalError('ORD_VOLUME_DATA', message, { action: 'run the backup again' });
@@ -130,7 +134,10 @@ async function dropUnconfirmed(
   }
 }
 
-/** After a hook has failed, only its author knows whether it may run again. */
+/**
+ * True if the failed volume must not be retried. This includes a failed hook, because running it
+ * twice may be unsafe.
+ */
 const isLasting = (error: unknown) =>
   error instanceof OrdinalError &&
   (error.code === 'ORD_BACKUP_HOOK' ||
@@ -147,8 +154,8 @@ function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure):
 }
 
 /**
- * Includes PVCs that do not exist yet. Their present state is the one that the restore is meant to
- * replace.
+ * Returns the PVCs that an unfinished restore is going to write, including those that do not exist
+ * yet. Their present contents are what that restore is meant to replace.
  */
 async function claimsAwaitingRestore(
   { client }: OpenCluster,
@@ -220,7 +227,8 @@ async function backUpRunning(
           (error: unknown) => onFailure(fromSnapshots, error),
         )
       : undefined;
-  // A quota may not allow the next helper pod until the last one is gone.
+  // If direct copies follow, wait for the cleanup: a quota may not allow the next helper pod until
+  // the last one is gone.
   if (direct.length === 0 && cleanup && output.cleanups) output.cleanups.push(cleanup.done);
   else await cleanup?.done;
   if (direct.length === 0) return;

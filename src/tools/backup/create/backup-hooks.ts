@@ -20,17 +20,24 @@ import { Outages, Unavailable } from '../../../core/client/outage.ts';
 export interface HookedClaims {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly hooks: BackupHooks;
-  /** Annotations are then skipped: they usually freeze a file system, on which no pod can stop. */
+  /**
+   * The backup stops the pods. Hooks from annotations are then skipped, because they usually freeze
+   * a file system, which keeps the pod from stopping.
+   */
   readonly stopsPods?: boolean;
 }
 
-/** For a first hook to end after its timeout or an interruption. SIGKILL often comes after 30 s. */
+/**
+ * How long a `before` hook gets to end after its timeout or an interruption. It is below the 30
+ * seconds after which this process often gets SIGKILL.
+ */
 const GRACE_MS = 20_000;
 const KILL_MS_MAX = 5000;
 
 /**
- * `action` may call `end` to run the second hooks early; it is undefined if there are none. They
- * run once, also after a failure or an interruption. Throws OrdinalError `ORD_BACKUP_HOOK`.
+ * Runs `action` between the `before` and `after` hooks. `action` may call `end` to run the `after`
+ * hooks early; `end` is undefined if there are none. The `after` hooks run once, even after a
+ * failure or an interruption. Throws OrdinalError `ORD_BACKUP_HOOK`.
  */
 export async function withHooks<T>(
   cluster: OpenCluster,
@@ -89,20 +96,26 @@ interface Call {
   readonly phase: 'before' | 'after';
   /** The ID by which the hook's processes are found. */
   readonly id: string;
-  /** Closing the connection does not end the command. */
+  /** Closes the exec connection, which does not end the command in the pod. */
   readonly connection: AbortController;
   /** Set while the hook may be running. Rejects if the connection breaks. */
   running?: Promise<unknown> | undefined;
 }
 
-/** Only a hook that starts with a shell shows that the image has one. */
+/**
+ * The shell that the hook's command starts with, if any. Only then is the image known to have a
+ * shell.
+ */
 const shellOf = ({
   hook: {
     command: [program = ''],
   },
 }: Call) => (/(^|\/)(ba|da|a)?sh$/.test(program) ? program : undefined);
 
-/** Waits for a first hook that was given up on, and then kills it. False: it is still running. */
+/**
+ * Waits for a `before` hook that has timed out or was interrupted, and then kills it. Returns false
+ * if it may still be running.
+ */
 async function awaitEnd({ connection }: OpenCluster, call: Call, work: Work): Promise<boolean> {
   const {
     pod,
@@ -120,7 +133,8 @@ async function awaitEnd({ connection }: OpenCluster, call: Call, work: Work): Pr
   );
   call.connection.abort();
   if (hasEnded) return true;
-  // After a broken connection the hook has most likely ended, and has left its lock.
+  // If the connection broke before the grace period ended, the hook has most likely finished, and
+  // any lock that it took is still held.
   const isRunning = grace.aborted;
   const shell = shellOf(call);
   const killing =
@@ -136,7 +150,8 @@ async function awaitEnd({ connection }: OpenCluster, call: Call, work: Work): Pr
       ({ exitCode }) => exitCode === 0,
       () => false,
     ));
-  // A server may still grant the lock that a killed client has asked for.
+  // Warn even if the hook was killed, because the database may still grant a lock that the hook had
+  // requested.
   work.warn(
     `${what} ${isKilled ? 'was killed' : 'may still be running'}, and the application may still be locked; check that it accepts writes`,
   );

@@ -40,7 +40,10 @@ export interface BackupObjects extends Reading {
   readonly excluded: readonly string[];
 }
 
-/** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_BACKUP_MOVED` if the named set is not here. */
+/**
+ * Selects the objects to back up. Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_BACKUP_MOVED` if
+ * the named set is not in this cluster.
+ */
 export async function backupObjects(
   cluster: OpenCluster,
   named: SetName | undefined,
@@ -109,7 +112,10 @@ async function readFor(cluster: OpenCluster, named: SetName | undefined): Promis
   return await (isNamespace ? readNamespace(client, named.name) : readAround(client, named));
 }
 
-/** A PVC that was deleted by mistake exists as long as its member runs, and is still its data. */
+/**
+ * Returns the objects to store. A Terminating PVC of an active member is included, because it may
+ * have been deleted by mistake and still holds the member's data.
+ */
 function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
   const dropped = new Set(objects.filter((one) => isNamespace(one) && !isKept(one)).map(nameOf));

@@ -38,7 +38,10 @@ export interface NamespaceBackup {
   readonly output: BackupOutput;
   readonly onFailure: OnFailure;
   readonly hooks: BackupHooks;
-  /** Snapshots may omit files that the last backup has. Then it may throw OmittedFileNeeded. */
+  /**
+   * Allows snapshots to omit files that the last backup has. The backup may then throw
+   * OmittedFileNeeded.
+   */
   readonly mayOmit: boolean;
 }
 
@@ -47,7 +50,10 @@ export interface Cleanup {
   readonly done: Promise<void>;
 }
 
-/** If it throws, its temporary objects are gone. Otherwise the caller must wait for the cleanup. */
+/**
+ * Backs up the PVCs from snapshots. If it throws, it has already deleted its temporary objects.
+ * Otherwise the caller must wait for the returned cleanup.
+ */
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
   { claims, objects, output, onFailure, mayOmit, hooks }: NamespaceBackup,
@@ -66,14 +72,16 @@ export async function backUpFromSnapshots(
   const job = await createLeasedJob(client, request, work);
   const abandoned = new AbortController();
   const untilFailure = { ...work, signal: AbortSignal.any([work.signal, abandoned.signal]) };
-  // Snapshots may take hours. A pod that cannot start is reported meanwhile.
+  // Snapshots may take hours, so a trial helper pod runs meanwhile to report early if helpers
+  // cannot start.
   const trial =
     template.spec?.containers[0]?.image === 'host'
       ? undefined
       : withHelper(cluster, { request: { ...first, owner: job.owner }, work: untilFailure }, skip);
   const readers = new Readers(cluster, { job, needs: output.volumes.helper }, work);
   const onRequested = () => {
-    // A quota may not allow this pod beside the trial. It stays pending until its PVCs exist.
+    // Creates the first helper early, unless a trial pod runs, because a quota may not allow both.
+    // The helper stays pending until its PVCs exist.
     const early = trial ? Promise.resolve() : readers.prepare(users[0]!);
     void early.then(() => output.idleWork?.start());
   };
@@ -143,7 +151,10 @@ async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work
   await output.volumes.write(helper, mounted, work);
 }
 
-/** The sets of one operator's object count as one application. */
+/**
+ * Warns about each application whose volumes were not snapshotted at the same moment. All sets of
+ * one operator's object count as one application.
+ */
 function warnOfMoments(
   users: readonly ClaimUser[],
   snapshots: readonly ClaimSnapshot[],

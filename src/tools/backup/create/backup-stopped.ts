@@ -24,11 +24,20 @@ import { stoppableDeployments } from './stop-deployment.ts';
 import { stoppableMember, awaitOtherMembers } from './stop-member.ts';
 import { discardVolumes } from './write-volumes.ts';
 
-/** Each attempt stops the members again, so an application that keeps electing is left alone. */
+/**
+ * How often the copy is attempted if the leader keeps changing. The limit is low, because each
+ * attempt stops the members again.
+ */
 const ATTEMPTS_MAX = 2;
-/** A second attempt at once would only stop the other members again. */
+/**
+ * The advice when an unready member prevents a copy. Errors with this advice are not retried,
+ * because that would only stop the other members again.
+ */
 export const REPAIR_MEMBER = 'run `ordinal why` for the unready member, or use snapshots';
-/** With an unready member, these errors say nothing about the others, as when its node is lost. */
+/**
+ * If an unready member fails with one of these errors, for example because its node is lost, the
+ * other members can still be copied.
+ */
 const OF_ONE_MEMBER = ['ORD_HELPER_POD', 'ORD_TIMEOUT', 'ORD_BACKUP_STOP'];
 
 export async function backUpWithoutSnapshots(
@@ -116,7 +125,7 @@ async function copyApplication(cluster: OpenCluster, wanted: ApplicationBackup, 
 
 type MembersBackup = ApplicationBackup & { readonly leadership: Leadership };
 
-/** Because of an unready member, the volumes of one member cannot be stored. */
+/** Thrown when a member's volumes cannot be copied, because another member is not ready. */
 class MemberLeftOut extends OrdinalError {
   constructor(message: string) {
     super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER });
@@ -155,7 +164,7 @@ async function copyMember(
   work: Work,
 ): Promise<void> {
   const { output, hooks } = backup;
-  // Members move while the others are copied.
+  // Reads the member again, because its pod may have moved while the other members were copied.
   const current = async () => {
     const users = await currentUsers(cluster, backup, claims);
     const now = users.find((one) => one.member.name === member.name)!;
@@ -168,13 +177,15 @@ async function copyMember(
       return work.warn(
         `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,
       );
-    // The backup of one set is of no use without this member, so it goes on waiting.
+    // A larger backup skips this member. The backup of a single set would be useless without the
+    // member, so that backup keeps waiting.
     if (backup.continuesAfterFailure)
       throw new MemberLeftOut(`${obstacle}, and its volumes cannot be copied while it writes`);
   }
   if (output.volumes.copyAhead) await copyAhead(cluster, await current(), work);
   const leads = leadership.leaders.includes(member.name);
-  // The follower that has just returned may have to take over.
+  // Before the leader stops, the follower that has just restarted gets `minReadySeconds` to settle,
+  // because it may have to take over.
   if (leads) await sleep(systemClock, (set.spec?.minReadySeconds ?? 0) * 1000, work.signal);
   work.signal.throwIfAborted();
   await leadership.isUnchanged();

@@ -38,7 +38,10 @@ export interface BackupOptions
   readonly withoutSnapshots?: boolean | undefined;
   /** Stop members only where a volume cannot have snapshots. */
   readonly allowDowntime?: boolean | undefined;
-  /** As `process.env`: has the address and the credentials of S3, and the variables of restic. */
+  /**
+   * Environment variables, as in `process.env`. They provide the S3 endpoint and credentials, and
+   * the settings of restic.
+   */
   readonly environment?: Environment;
 }
 
@@ -131,7 +134,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
   return { ...written, objects: objects.length, seconds, leftOut, claims: stored };
 }
 
-/** A backup that starts again would print its warnings again. */
+/** Wraps `work` so that each warning is printed only once, even if the backup restarts. */
 function withoutRepeatedWarnings(work: Work): Work {
   const printed = new Set<string>();
   const warn = (message: string) => {

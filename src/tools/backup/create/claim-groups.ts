@@ -6,7 +6,9 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { ClaimGroup } from './snapshots.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 
-/** A group for each set with several claims; all others alone. */
+/**
+ * Returns one group for each set that has several PVCs, and a group of its own for every other PVC.
+ */
 export function claimGroups(
   claims: readonly PersistentVolumeClaim[],
   objects: readonly KubernetesObject[],
@@ -28,7 +30,10 @@ export function claimGroups(
   return [...groups, ...rest.map((claim) => ({ claims: [claim] }))];
 }
 
-/** The sets of one operator's object are one database, if they select by a label in common. */
+/**
+ * Returns the sets to snapshot together with `set`, and their selector. The sets of one operator's
+ * object count as one database if their selectors share a label.
+ */
 function withSiblings(set: AnySet, sets: readonly AnySet[]) {
   const owner = controllerOf(set)?.uid;
   const siblings = sets.filter(

@@ -25,7 +25,7 @@ import { discardVolumes } from './write-volumes.ts';
 export type Copying = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
 
 function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): HelperRequest {
-  // A stopped member cannot be asked any more.
+  // Caches the member's user, which can no longer be queried once the member has stopped.
   let user: ReturnType<typeof runningUserOf> | undefined;
   return {
     ...output.volumes.helper,
@@ -37,7 +37,10 @@ function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): He
   };
 }
 
-/** This may take hours, so its helper pod does not keep a pod from starting. */
+/**
+ * Copies the volumes while the member still runs, so that less is left to copy once it stops. This
+ * may take hours, so the helper pod does not block the member from restarting.
+ */
 export async function copyAhead(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
   const { member, claims, output } = copying;
   if (!output.volumes.copyAhead || !member.pod) return;
@@ -91,7 +94,8 @@ export async function copyStopped(
           await copy({ isExclusive: true });
       });
     } finally {
-      // The next attempt has to find the application as this one did.
+      // If the backup is going to restart, it first waits for the stopped pods to return, so that
+      // the next attempt finds the application running.
       const reason: unknown = work.signal.reason;
       if (reason instanceof HelperLost) await stoppable.awaitReturn(reason.signal);
     }
@@ -103,7 +107,10 @@ export async function copyStopped(
   });
 }
 
-/** A Terminating PVC has its data only until its pod stops. */
+/**
+ * Refuses to stop a pod that has a Terminating PVC, which would be deleted with its data as soon as
+ * the pod stops.
+ */
 async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<void> {
   for (const name of claimNames(pod)) {
     const claim = await client
@@ -117,7 +124,10 @@ async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<vo
   }
 }
 
-/** For pods that are not stopped. tar fails by itself if a file changes while it is being read. */
+/**
+ * Copies volumes without stopping their pods. tar fails by itself if a file changes while it is
+ * being read.
+ */
 export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
@@ -137,7 +147,10 @@ export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Wo
 const KEEPS_CHANGING =
   'its files changed while they were copied (use snapshots, or exclude those files; --allow-downtime stops its writers only if all of them are Deployments without a nodeName)';
 
-/** Stops the pods only if their files keep changing. */
+/**
+ * Copies the volumes of Deployments. Their pods are stopped only if files change during an attempt
+ * to copy them while they run.
+ */
 export async function copyDeployment(
   cluster: OpenCluster,
   copying: Copying & { readonly stoppable: Stoppable },

@@ -18,7 +18,10 @@ const LEADER_WORD = /(^|[-_=])(master|primary|leader|active|rw|writer?)($|[-_ ])
 const FOLLOWER_WORD =
   /(^|[-_=])(replicas?|repl|slave|standby|secondary|follower|read|readonly|ro)($|[-_ ])/i;
 
-/** By the set's own selector, or else by role labels, or else by a Service for one member. */
+/**
+ * Finds the leaders by the set's `spec.leader.selector`, or else by role labels, or else by a
+ * Service that selects a single member.
+ */
 export function findLeaders(all: readonly MemberPod[], services: readonly Service[]): Pod[] {
   const members = all.filter(({ pod }) => !isTerminating(pod));
   const isDeclared = all.some(({ set }) => set.spec?.leader?.selector);
@@ -30,7 +33,10 @@ export function findLeaders(all: readonly MemberPod[], services: readonly Servic
 
 const isSelected = ({ set, pod }: MemberPod) => leads(set, pod);
 
-/** A label of the template is on every member, whatever its role. */
+/**
+ * True if the pod has a leader's role label. Labels from the pod template are ignored, because
+ * every member has them.
+ */
 function hasRoleLabel({ set, pod }: MemberPod): boolean {
   const fixed = set.spec?.template.metadata?.labels ?? {};
   return Object.entries(pod.metadata.labels ?? {}).some(
@@ -52,20 +58,27 @@ function behindService(pods: readonly Pod[], services: readonly Service[]): Pod[
     const isByName = own.some(([key]) => [POD_NAME_LABEL, POD_INDEX_LABEL].includes(key));
     return { pod, isTelling: LEADER_WORD.test(words) || !isByName };
   });
-  // Some applications have a Service for each member.
+  // Services that suggest a leader take precedence, because some applications have a Service for
+  // each member.
   const telling = candidates.filter(({ isTelling }) => isTelling);
   const selected = new Set((telling.length > 0 ? telling : candidates).map(({ pod }) => pod));
   return selected.size === 1 ? [...selected] : [];
 }
 
-/** A leader that merely stops loses its label. One that joins a successor gets another. */
+/**
+ * True if the former leader has gained a follower's role label. A leader that merely stops only
+ * loses its label.
+ */
 export function hasBecomeFollower(leader: Pod, later: Pod): boolean {
   return Object.entries(later.metadata.labels ?? {}).some(
     ([key, value]) => leader.metadata.labels?.[key] !== value && FOLLOWER_WORD.test(value),
   );
 }
 
-/** Identifies one period of leadership. A leader that has restarted was elected again. */
+/**
+ * Returns an ID for one leadership term. A restart of the leader counts as a new term, because the
+ * leader was then elected again.
+ */
 export function termOf(leader: Pod): string {
   const statuses = leader.status?.containerStatuses ?? [];
   return `${uidOf(leader)} ${statuses.reduce((sum, one) => sum + one.restartCount, 0)}`;

@@ -4,7 +4,10 @@
 export class IdleWork {
   readonly #tasks: (() => Promise<unknown>)[] = [];
 
-  /** Returns a function that gives the result of the task, and runs it if `start` has not. */
+  /**
+   * Adds a task, and returns a function that gets its result. That function runs the task if
+   * `start` has not run it yet.
+   */
   add<T>(task: () => T | Promise<T>): () => Promise<T> {
     let result: Promise<T> | undefined;
     const once = () => (result ??= Promise.resolve().then(task));

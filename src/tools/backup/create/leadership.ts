@@ -14,18 +14,27 @@ import type { WatchEvent } from '../../../core/client/transport.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { findLeaders, hasBecomeFollower, termOf } from './find-leaders.ts';
 
-/** For Services that select the leader, and for a user who may not watch pods. */
+/**
+ * The polling interval. Polling is needed when a Service selects the leader, and when the user may
+ * not watch pods.
+ */
 const POLL_MS = 2000;
 
-/** The copies so far are of no use. */
+/** The leader has changed during the backup, so the copies made so far are unusable. */
 export class LeaderChanged extends Error {}
 
 export interface Leadership {
   /** The names of the pods that led at the start. */
   readonly leaders: readonly string[];
-  /** Throws LeaderChanged if another has led since. False while one of them does not lead. */
+  /**
+   * Throws LeaderChanged if another pod has become leader since the start. Returns false while one
+   * of `leaders` does not lead.
+   */
   isUnchanged(pods?: readonly Pod[]): Promise<boolean>;
-  /** The backup has stopped a leader. It may now get a successor, but must not follow it. */
+  /**
+   * Call it when the backup has stopped a leader. Another member may now take over, but the old
+   * leader must not become its follower.
+   */
   expectSuccessor(): void;
   end(): void;
 }
@@ -76,7 +85,8 @@ export async function followLeadership(
         change ??= `${nameOf(pod)} has followed another leader`;
     };
     const { resourceVersion } = start;
-    // The next check of the backup itself reports what these have found.
+    // These background checks only record a change. The backup's next call of `isUnchanged` reports
+    // it.
     const look = () => isUnchanged().catch(() => {});
     void followPods(client, { namespace, resourceVersion, see, look }, ended.signal);
   }
@@ -91,7 +101,10 @@ export async function followLeadership(
 interface Following {
   readonly namespace: string;
   readonly resourceVersion: string;
-  /** Gets each change of a pod. A poll would miss a leader that moves away and back. */
+  /**
+   * Receives each pod event from a watch. Polling would miss leadership that moves to another pod
+   * and back.
+   */
   readonly see: (pod: Pod, isGone: boolean) => void;
   readonly look: () => Promise<unknown>;
 }
@@ -113,7 +126,8 @@ async function followPods(client: Client, following: Following, signal: AbortSig
       await client
         .resource(podResource)
         .watch({ namespace, resourceVersion }, { event, end }, { signal })
-        // Schedules of earlier versions may only list pods.
+        // If watching is forbidden, only polling continues. Schedules from earlier versions have
+        // permission to list pods, but not to watch them.
         .catch((error: unknown) => void (isWatching = isForbidden(error)));
     }
     await sleep(systemClock, POLL_MS, signal);

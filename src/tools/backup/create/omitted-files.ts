@@ -10,7 +10,10 @@ import { settledSecondsAt } from './volume-segments.ts';
 /** The backup has to read a file whose data may be missing from the snapshot. */
 export class OmittedFileNeeded extends Error {}
 
-/** The change time up to which large files may be omitted, or undefined for full snapshots. */
+/**
+ * Returns a ctime: snapshots may omit large files that have not changed since then. Undefined if
+ * full snapshots are needed.
+ */
 export async function omissionTime(
   claims: readonly PersistentVolumeClaim[],
   earlier: Earlier | undefined,

@@ -30,9 +30,12 @@ export interface PartWriterOptions extends Tally {
   readonly encryption: Encryption | undefined;
   /** Receives the digests of a volume's files when the volume is complete. */
   readonly sums: Map<string, string>;
-  /** To be started when the backup begins to wait for the cluster. */
+  /** Deferred tasks, which are started when the backup begins to wait for the cluster. */
   readonly idleWork?: IdleWork;
-  /** Receives what may run beside the last steps of the backup. The backup waits for it. */
+  /**
+   * Collects cleanup tasks that may overlap with the last steps of the backup. The backup waits for
+   * them before it ends.
+   */
   readonly cleanups?: Promise<void>[];
   /** Called when the data of a volume starts to be read. */
   readonly onVolume?: () => void;
@@ -77,7 +80,7 @@ export class PartWriter {
     return this.#segmentParts.splice(0);
   }
 
-  /** Takes back what was pushed since the last segment. */
+  /** Discards the data that was pushed since the end of the last segment. */
   async discardSegment(): Promise<void> {
     await this.#drain();
     this.#cutter.end();
@@ -125,7 +128,8 @@ export class PartWriter {
     const [index, digest] = [this.#count++, sha256(part)];
     const id = this.#source.fingerprint(digest);
     this.#segmentParts.push({ id, bytes: part.length });
-    // Without encryption the digest finds a part in any volume, also in a backup without an index.
+    // Without encryption, a part is found by its digest in any volume of the earlier backup, even
+    // if that backup has no index.
     const file = earlier?.files.get(digest);
     const plain =
       earlier && file !== undefined ? { backup: earlier.backup, file, digest } : undefined;

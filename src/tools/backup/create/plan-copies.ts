@@ -26,7 +26,10 @@ function titleOf({ set }: SetMember): string {
   return owner ? `${owner.kind} ${namespaceOf(set)}/${owner.name}` : `${set.kind} ${keyOf(set)}`;
 }
 
-/** The PVCs of all applications that use one of these, which have to be copied together. */
+/**
+ * Returns all PVCs of the applications that use any PVC in `some`, because an application's PVCs
+ * have to be copied together.
+ */
 export function claimsBeside(
   some: readonly PersistentVolumeClaim[],
   users: readonly ClaimUser[],
@@ -38,7 +41,10 @@ export function claimsBeside(
   return groups.filter((claims) => claims.some((claim) => some.includes(claim))).flat();
 }
 
-/** The highest ordinal first, because a leader that was not recognized is most often the first. */
+/**
+ * Orders the members with the leaders last, and otherwise by descending ordinal, because an
+ * unrecognized leader most often has the lowest ordinal.
+ */
 export function inCopyOrder(
   members: readonly SetMember[],
   leaders: readonly string[],

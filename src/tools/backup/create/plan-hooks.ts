@@ -11,7 +11,7 @@ export interface BackupHooks {
   readonly before?: string | undefined;
   /** A shell command that runs in each of these pods afterwards, even if the backup fails. */
   readonly after?: string | undefined;
-  /** The container for both. Default: the first one that mounts a PVC. */
+  /** The container in which `before` and `after` run. Default: the first one that mounts a PVC. */
   readonly container?: string | undefined;
   /** Do not run the hooks in Velero's annotations. */
   readonly ignoreHookAnnotations?: boolean | undefined;
@@ -20,7 +20,7 @@ export interface BackupHooks {
 export interface PodHook {
   readonly command: readonly string[];
   readonly container: string;
-  /** Undefined: the limit of any other wait. */
+  /** The hook's timeout. If undefined, the operation's general timeout applies. */
   readonly timeoutMs: number | undefined;
   readonly mayFail: boolean;
 }
@@ -31,7 +31,8 @@ const ANNOTATED_TIMEOUT_MS = 30_000;
 const hasOptions = ({ before, after }: BackupHooks) => (before ?? after) !== undefined;
 
 /**
- * Why the hooks in the pod's annotations do not run, if it has any and the user may expect them.
+ * Returns why the hooks in the pod's Velero annotations are skipped. Undefined if the hooks run, if
+ * there are none, or if the user has turned them off.
  */
 export function whySkipped(
   { metadata }: Pod,
@@ -48,8 +49,8 @@ export function whySkipped(
 }
 
 /**
- * Either option replaces both annotations, because the second usually undoes the first. Throws
- * OrdinalError `ORD_BACKUP_HOOK`.
+ * Returns the pod's hook for the phase. Either of `--before` and `--after` disables both annotated
+ * hooks, because the post hook usually undoes the pre hook. Throws OrdinalError `ORD_BACKUP_HOOK`.
  */
 export function hookOf(
   pod: Pod,

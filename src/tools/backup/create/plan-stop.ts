@@ -110,7 +110,8 @@ export function stopVerdict(view: StopView): StopVerdict {
   const { set, pod, isLeader, budgets } = view;
   const { unready, unreadyBefore, readyCount } = othersOf(view);
   const verdict = { areOthersReady: unready.length === 0 };
-  // An ordered set would not create the pod again.
+  // An `OrderedReady` set would not recreate the pod while a member with a lower ordinal is
+  // unready.
   if (unreadyBefore.length > 0 && set.spec?.podManagementPolicy !== 'Parallel')
     return { ...verdict, obstacle: `${unreadyBefore.join(', ')} must be ready first` };
   if (!isUp(pod)) return { ...verdict, obstacle: undefined };
@@ -121,7 +122,8 @@ export function stopVerdict(view: StopView): StopVerdict {
     return { ...verdict, obstacle };
   }
   const hasBudget = budgets.some((budget) => !isControlledBy(budget, set) && selects(budget, pod));
-  // Without any rule of its own, a set loses one member at a time, as in a rolling update.
+  // A set with neither `minAvailable` nor a PodDisruptionBudget may have only one member down at a
+  // time, as in a rolling update.
   const hasRule = minAvailable !== undefined || hasBudget;
   const isBlocked = unready.length > 0 && (!hasRule || (isLeader && readyCount === 0));
   return {
@@ -131,8 +133,9 @@ export function stopVerdict(view: StopView): StopVerdict {
 }
 
 /**
- * True if a budget forbids the eviction although its status counts every ready pod. Any other
- * refusal comes from a controller that is late. The set's own budgets follow `stopVerdict`.
+ * True if a PodDisruptionBudget forbids the eviction and its status is up to date. Any other
+ * refusal means only that the budget's controller lags behind. The set's own budgets are ignored,
+ * because `stopVerdict` applies their rules.
  */
 export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
   return budgets.some((budget) => {
@@ -150,7 +153,10 @@ export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
 /** A member that restarts, or that a rollout replaces, is usually back within this time. */
 export const UNREADY_MS_MAX = 120_000;
 
-/** The unready members because of which this one cannot stop, and whether one of them stays so. */
+/**
+ * Returns the unready members that keep this member from stopping, and whether any of them is
+ * likely to stay unready.
+ */
 export function unreadyObstacles(view: StopView, nowMs: number) {
   const { pod, pods, budgets } = view;
   const isBlocked =

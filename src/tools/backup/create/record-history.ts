@@ -40,7 +40,10 @@ const containedScopes = (objects: readonly KubernetesObject[]) =>
     ...coveredScopes(near),
   ]);
 
-/** A break that only some members have is reported once, and any other until it is settled. */
+/**
+ * Warns about breaks in the data's history. A break that affects only some members is reported
+ * once, and a total break in every backup until it is settled.
+ */
 export function warnOfBreaks(
   { name, info, earlier }: Pick<NewDescription, 'name' | 'info' | 'earlier'>,
   { warn }: Work,

@@ -1,4 +1,4 @@
-// `backup --cronjob`: tells `ordinal audit` which PVCs this run has stored.
+// `backup --cronjob`: records on the CronJob which PVCs this run has stored, for `ordinal audit`.
 import { cronJobs } from '../../../core/api/other-resources.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { timeOfName } from '../format/backup-format.ts';

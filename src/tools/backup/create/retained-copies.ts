@@ -1,6 +1,6 @@
-// With the policy `Retain`, the temporary volumes and snapshots of a backup or a verification would
-// outlive it. Only those that this run has created are deleted. A name proves nothing, so what only
-// looks like the copy of an earlier run is reported.
+// Deletes the temporary volumes and snapshots of a backup or a verification, which the policy
+// `Retain` would keep. Only objects that this run has created are deleted. Objects whose names
+// suggest an earlier run are only reported, because a name is no proof.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import {
   isTerminating,
@@ -37,7 +37,10 @@ import type { Work } from '../../../core/volume-copy/work.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
 import type { SnapshotClass } from './snapshot-classes.ts';
 
-/** The names of the PersistentVolumes and VolumeSnapshotContents that this run has caused. */
+/**
+ * The names of the PersistentVolumes and VolumeSnapshotContents that were created for this backup
+ * run.
+ */
 export interface Temporary {
   readonly volumes: string[];
   readonly contents: string[];
@@ -51,7 +54,10 @@ interface UsedClasses {
 
 type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
 
-/** The snapshots and PVCs of a backup are named after its Job, which is the first group. */
+/**
+ * Matches the snapshots and PVCs of a backup, which are named after its Job. The first capture
+ * group is the Job's name.
+ */
 const OF_BACKUP = new RegExp(`^(${BACKUP_MANAGER}-[a-z0-9]{5})(-\\d+){1,2}$`);
 
 const unlessHidden = ignoring(isHidden);
@@ -116,7 +122,8 @@ export async function stopRetaining(
       await change(volumeSnapshotContents, status?.boundVolumeSnapshotContentName);
     }
   } catch {
-    // Most users may not read the contents, and most classes do not retain them.
+    // Errors are ignored: most users may not read snapshot contents, and most classes do not retain
+    // them.
   }
 }
 
@@ -134,7 +141,10 @@ async function setPolicyDelete<T extends Content>(
   await client.resource(kind).patch({ name: nameOf(content) }, { type: 'merge', body });
 }
 
-/** Call it when the Job of the backup is gone. It never throws. */
+/**
+ * Deletes the backup's temporary volumes and snapshot contents that a `Retain` policy has kept.
+ * Call it after the backup's Job is gone. It never throws.
+ */
 export async function deleteRetainedCopies(
   client: Client,
   backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
@@ -170,7 +180,10 @@ function jobOf(
   return source?.namespace === namespace ? OF_BACKUP.exec(source.name ?? '')?.[1] : undefined;
 }
 
-/** Deletes those of `contents` that are still retained. Returns all other retained ones. */
+/**
+ * Deletes the snapshot contents named in `contents` that still have the policy `Retain`. Returns
+ * all other snapshot contents with that policy.
+ */
 async function deleteRetainedContents(
   client: Client,
   { plan, contents }: { plan: UsedClasses; contents: readonly string[] },
@@ -178,7 +191,7 @@ async function deleteRetainedContents(
   const api = client.resource(volumeSnapshotContents);
   const groupClasses = plan.groups.flatMap(({ groupClass }) => groupClass ?? []);
   if (![...plan.classes.values(), ...groupClasses].some(({ retains }) => retains)) {
-    // The policy of a default class is not known.
+    // The deletion policy of a default class is not known, so the first content is checked instead.
     const [name] = contents;
     const left = name && (await api.get({ name }).catch(unlessHidden));
     if (!left || !isRetained(left)) return [];
@@ -206,7 +219,7 @@ async function warnOfEarlierCopies(
   const left: string[] = [];
   for (const { name, job } of found) {
     if (job === undefined) continue;
-    // Another backup may be running.
+    // An object whose Job still exists belongs to another running backup, and is not reported.
     const reading = client.resource(jobs).get({ namespace, name: job });
     if (await reading.then(() => false, isNotFound)) left.push(name);
   }
@@ -218,7 +231,7 @@ async function warnOfEarlierCopies(
 }
 
 export interface TemporaryVolumes {
-  /** The volumes have the storage classes of these PVCs. */
+  /** The original PVCs, whose storage classes the temporary volumes share. */
   readonly claims: readonly PersistentVolumeClaim[];
   /** The volumes that are known by name. */
   readonly volumes: readonly string[];
@@ -226,8 +239,8 @@ export interface TemporaryVolumes {
 }
 
 /**
- * Lets their provisioner delete them as soon as their PVCs are gone. Returns the other retained
- * volumes that it has seen. It never throws.
+ * Sets the reclaim policy of the temporary volumes to `Delete`, so that they are deleted with their
+ * PVCs. Returns the other retained volumes that it has seen. It never throws.
  */
 export async function deleteRetainedVolumes(
   client: Client,

@@ -1,5 +1,6 @@
-// The temporary PVCs through which snapshots are read. Kubernetes binds such a PVC to an Available
-// volume of its class whatever its `dataSource` says, and deleting the PVC would then reclaim that.
+// The temporary PVCs through which snapshots are read. Kubernetes may bind such a PVC to an
+// existing Available volume of its class despite its `dataSource`, and deleting the PVC would then
+// reclaim that volume.
 import type {
   PersistentVolumeClaim,
   PodTemplateSpec,
@@ -23,8 +24,9 @@ import { isOfBackup } from '../objects/stored-objects.ts';
 import { type ClaimSnapshot, copyOf } from './snapshots.ts';
 
 /**
- * The end of the name of a Job that has no pod and no deadline. As a second owner it keeps a PVC
- * until that is known to be provisioned. A schedule may delete Jobs, but may not change PVCs.
+ * The name suffix of a keeper Job, which has no pod and no deadline. As a second owner, it keeps a
+ * PVC from being garbage-collected until the PVC's volume is known to be newly provisioned. A Job
+ * is used because a schedule may delete Jobs, but may not change PVCs.
  */
 const KEEPER = '-keeper';
 const OWN_COPY = { is: 'own-copy', of: 'the backup' } as const;
@@ -67,7 +69,8 @@ export async function mountSnapshots(
   }
   const bound = await Promise.all(names.map((name) => api.get({ namespace, name })));
   const foreign = bound.filter((claim) => !isProvisioned(claim));
-  // Such a volume has become Available since the list was read.
+  // These PVCs were bound to existing volumes that became Available after the volumes were listed.
+  // Those volumes must outlive the PVCs.
   for (const claim of volumes ? foreign : []) await keepVolume(client, claim);
   if (foreign[0])
     throw notFromSnapshot(snapshots[bound.indexOf(foreign[0])]!, foreign[0].spec?.volumeName);
@@ -92,8 +95,8 @@ async function createKeeper(
 }
 
 /**
- * Deletes the keeper Jobs of these PVCs, and those that a killed backup has left as a PVC's only
- * owner.
+ * Deletes the keeper Jobs of the named PVCs. Also deletes any keeper Job that is the only owner of
+ * a PVC, which is what a killed backup leaves behind.
  */
 async function removeKeepers(
   client: Client,

@@ -22,10 +22,13 @@ import {
 } from '../../../core/api/storage/volume-disk.ts';
 import type { Client } from '../../../core/client/client.ts';
 
-/** Without a name, the default class of the driver is meant. */
+/** A VolumeSnapshotClass. If `name` is absent, the driver's default class is used. */
 export interface SnapshotClass {
   readonly name?: string;
-  /** The volume was created by hand and is hidden from this user, so it may have no snapshots. */
+  /**
+   * The volume was provisioned statically and this user cannot read it, so we do not know whether
+   * it supports snapshots.
+   */
   readonly isGuess?: boolean;
   /** The class's `deletionPolicy` is `Retain`. */
   readonly retains?: boolean;

@@ -39,17 +39,27 @@ import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classe
 
 /** Snapshots of large volumes take their time. */
 const SNAPSHOT_MS_MAX = 24 * 3600 * 1000;
-/** For an error that no retry removes. The controller of another driver may complain first. */
+/**
+ * How long an error must persist to count as permanent, because another driver's controller may
+ * briefly set one.
+ */
 const FINAL_ERROR_MS = 5000;
-/** The snapshot controller reports these before it has asked any driver. */
+/**
+ * Matches the configuration errors that the snapshot controller reports before it calls any driver.
+ */
 const MISCONFIGURED = /snapshot ?class|CSI PersistentVolumeSource/i;
-/** A snapshot controller takes up a new snapshot within seconds. */
+/**
+ * How long a snapshot may stay without a status before the cluster is assumed to have no snapshot
+ * controller. A controller normally responds within seconds.
+ */
 const UNHEARD_MS = 60_000;
 
 export const WITHOUT_SNAPSHOTS =
   'use --without-snapshots, which stops one member at a time to copy its volumes';
 
-/** PVCs of one set, which should be from one moment, or a single PVC. */
+/**
+ * Either the PVCs of one set, whose snapshots should be taken at the same moment, or a single PVC.
+ */
 export interface ClaimGroup {
   /** Selects the PVCs; absent for a single PVC. */
   readonly selector?: LabelSelector;
@@ -99,11 +109,14 @@ interface SnapshotRequest {
   readonly onFailure: OnFailure;
   /** Called when all have been requested. */
   readonly onRequested?: () => void;
-  /** Called when all have been cut, which may be long before they are ready. */
+  /** Called when all snapshots have been cut, which may be long before they are ready to use. */
   readonly onCut?: (() => Promise<void>) | undefined;
 }
 
-/** Resolves when all are ready or have failed. They belong to `owner`. */
+/**
+ * Takes the snapshots, with `request.owner` as their owner. Resolves when each of them is ready or
+ * has failed.
+ */
 export async function takeSnapshots(
   client: Client,
   request: SnapshotRequest,
@@ -262,7 +275,8 @@ async function untilReady<T extends AnySnapshot>(
     message = status?.error?.message;
     failedMs = message === undefined ? undefined : (failedMs ?? nowMs);
     if (message === undefined || nowMs - (failedMs ?? nowMs) < FINAL_ERROR_MS) return undefined;
-    // A CSI driver is asked again after an error, which is cleared when it succeeds.
+    // The error of a third-party CSI driver is not final: the request is retried, and the error is
+    // cleared if a retry succeeds.
     const isFinal = driverOf(claim) === LOCAL_PROVISIONER || MISCONFIGURED.test(message);
     if (isFinal || nowMs - (failedMs ?? nowMs) > timeoutOf(work)) throw failure(source, message);
     if (!isReported) work.warn(`the snapshot of ${source} is being retried: ${message}`);

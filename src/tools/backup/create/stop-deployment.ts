@@ -30,11 +30,15 @@ function deploymentsToStop({ claims, objects }: Wanted): Deployment[] {
     )
     .filter(({ spec }) => claims.some((one) => namedClaims(spec?.template ?? {}).has(nameOf(one))));
   const writing = using.filter(({ spec }) => writesTo(claims, spec!.template));
-  // A reader has to stop too if its volume allows no second mount.
+  // If no Deployment writes, those that only read are returned. They have to stop too if the volume
+  // allows no second mount.
   return writing.length > 0 ? writing : using;
 }
 
-/** Undefined unless only Deployments write to the PVCs, and the scheduler places their pods. */
+/**
+ * Returns a handle that stops the Deployments which write to the PVCs. Undefined if anything else
+ * writes to the PVCs, or if the pods bypass the scheduler.
+ */
 export async function stoppableDeployments(
   cluster: OpenCluster,
   { claims, objects }: Wanted,
@@ -103,7 +107,10 @@ export async function stoppableDeployments(
   };
 }
 
-/** When the helper is gone, kube-scheduler takes up to five minutes to try a pending pod again. */
+/**
+ * Evicts the pending pods so that new ones replace them. After the helper pod is gone,
+ * kube-scheduler would take up to five minutes to retry a pending pod.
+ */
 async function wakePending(cluster: OpenCluster, pods: readonly Pod[]): Promise<void> {
   for (const pod of pods.filter(({ spec }) => !spec?.nodeName))
     await requestEviction(cluster, pod, { resourceVersion: pod.metadata.resourceVersion });
@@ -119,7 +126,10 @@ function cannotStop(title: string, obstacle: string): OrdinalError {
   return new OrdinalError('ORD_BACKUP_STOP', `cannot stop ${title}: ${obstacle}`, { action });
 }
 
-/** Otherwise the first pods would be stopped for nothing. */
+/**
+ * Checks that the PodDisruptionBudgets allow evicting all pods. Otherwise the first pods would be
+ * stopped for a copy that cannot happen.
+ */
 async function awaitBudgets({ client }: OpenCluster, { title, pods }: Evictions, { signal }: Work) {
   if (pods.length < 2) return;
   const findRefusing = async () => {

@@ -33,10 +33,16 @@ import {
   worksSteadily,
 } from './plan-stop.ts';
 
-/** Even a refusal that looks final may end, as when an operator changes its budget. */
+/**
+ * How long a refused eviction is retried even if the refusal looks final, because an operator may
+ * still change its PodDisruptionBudget.
+ */
 export const REFUSED_MS_MAX = 8000;
 const REPORT_AFTER_MS = 3000;
-/** After an outage, the helper may outlive its removal, or the scheduler may still see it. */
+/**
+ * How often the scheduling of a pending member is triggered again. After an outage, the helper pod
+ * may be removed late, or the scheduler may still see it.
+ */
 const WAKE_EVERY_MS = 20_000;
 
 interface Stopping {
@@ -51,7 +57,10 @@ export interface Stoppable {
   readonly pods: readonly Pod[];
   /** The labels of the pods that must not start during the copy. */
   readonly blocks: readonly LabelSelector[];
-  /** The mark exempts the present pods from the helper's anti-affinity. */
+  /**
+   * Runs `action` while the present pods have a label that exempts them from the helper's
+   * anti-affinity.
+   */
   whileMarked(action: () => Promise<void>): Promise<void>;
   /** Calls `onStop` when the downtime begins. */
   stop(onStop: () => void): Promise<void>;
@@ -141,7 +150,10 @@ export function stoppableMember(
   };
 }
 
-/** Waits briefly. Returns the unready members that then still keep this one from stopping. */
+/**
+ * Waits briefly for the other members to become ready. Returns the unready members that still
+ * prevent stopping this member.
+ */
 export async function awaitOtherMembers(
   { client }: OpenCluster,
   { set, member: { pod }, leadership }: Stopping,
@@ -197,7 +209,8 @@ async function evict(
       hopefulMs = steadyMs(systemClock);
       return undefined;
     }
-    // A leader whose labels have just changed may already follow another member.
+    // A leader is evicted only if its pod is unchanged, because new labels may mean that it has
+    // become a follower.
     const { resourceVersion } = pod.metadata;
     obstacle ??= await requestEviction(cluster, pod, leads ? { resourceVersion } : {});
     if (obstacle === undefined) return true;
@@ -221,8 +234,9 @@ async function evict(
 }
 
 /**
- * The controller protects a leader from evictions until it has this mark. The hook does not run:
- * the leader would follow its successor, and its copy would be of a later history than the others.
+ * Marks the leader as handed over, because the controller protects it from eviction until then. The
+ * `handOver` hook is not run: the old leader would follow its successor, and its copy would belong
+ * to a later history than the other copies.
  */
 async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): Promise<void> {
   if (!set.spec?.hooks?.handOver) return;
@@ -232,7 +246,7 @@ async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): P
   await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
 }
 
-/** Returns the reason if a PodDisruptionBudget forbids it. */
+/** Evicts the pod. Returns the reason if a PodDisruptionBudget forbids the eviction. */
 export async function requestEviction(
   { client }: OpenCluster,
   pod: Pod,

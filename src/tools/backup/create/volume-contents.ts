@@ -4,9 +4,15 @@ import type { VolumeMeasure } from '../format/volume-record.ts';
 
 export type VolumeContents = Pick<VolumeMeasure, 'files' | 'fileBytes' | 'databases'>;
 
-/** An empty database has tens of megabytes, so its size may not show that it is a new one. */
+/**
+ * Matches the files that a database writes only when it is initialized. They reveal a reinitialized
+ * database, which its size may not, because even an empty one has tens of megabytes.
+ */
 const MARKER = new RegExp(String.raw`^\.(/[^/]+){0,4}/(${WRITTEN_ONCE})$`);
-/** PostgreSQL has that file in each of its databases, too. */
+/**
+ * Matches the additional PG_VERSION file in each PostgreSQL database's directory, which is no
+ * marker.
+ */
 const OF_ONE_DATABASE = /\/\d+\/PG_VERSION$/;
 const DATABASES_MAX = 16;
 
@@ -15,7 +21,10 @@ export class ContentsCounter {
   #fileBytes = 0;
   readonly #databases = new Set<number>();
 
-  /** `modified` is in seconds, as find prints it. Restores and migrations keep it. */
+  /**
+   * Counts a file. `modified` is its mtime in seconds, as `find` prints it. Restores and migrations
+   * preserve the mtime.
+   */
   addFile(name: string, { bytes, modified }: { bytes: number; modified: string }): void {
     this.#files++;
     this.#fileBytes += bytes;

@@ -19,7 +19,10 @@ import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 
 const NO_DATA: VolumeMeasure = { storedBytes: 0, compression: '', files: 0, fileBytes: 0 };
-/** Such a name is never used again, unlike that of a PersistentVolume that was written by hand. */
+/**
+ * Matches the name of a dynamically provisioned PersistentVolume. Unlike a hand-written name, it is
+ * never reused.
+ */
 const PROVISIONED_VOLUME = /^pvc-[0-9a-f]{8}-[0-9a-f-]{27}$/;
 
 export interface ReadVolumes {
@@ -59,7 +62,10 @@ export function volumeRecords({ objects, measures, mayExist }: ReadVolumes): Vol
   });
 }
 
-/** The UID of a PVC is the key of the fingerprints in its index, so only digests are stored. */
+/**
+ * The IDs by which later backups recognize the PVC's data. They are digests, because the PVC's UID
+ * is the secret key of the fingerprints in the volume's index.
+ */
 function idsOf(claim: PersistentVolumeClaim): string[] {
   const volume = claim.spec?.volumeName ?? '';
   const names = [

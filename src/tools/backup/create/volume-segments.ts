@@ -10,10 +10,15 @@ const SEGMENT_BYTES = 32 * 2 ** 20;
 /** The overhead that is counted for each file, so that a segment has about 8,000 tiny files. */
 const ENTRY_BYTES = 4096;
 
-/** Some file systems keep whole seconds only, so a later change could get the same time. */
+/**
+ * How old a ctime must be to be reliable. Some file systems store whole seconds only, so a later
+ * change could get the same ctime.
+ */
 const SETTLED_SECONDS = 2;
 
-/** In a snapshot of this moment, change times before the result can be relied on. */
+/**
+ * For a snapshot taken at `frozenMs`, returns the time in seconds before which a ctime is reliable.
+ */
 export const settledSecondsAt = (frozenMs: number) => Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
 export interface Segment extends Selection {
@@ -21,7 +26,9 @@ export interface Segment extends Selection {
   readonly bytes: number;
   /** A digest of names, sizes and modification times. If it differs, the segment has changed. */
   readonly listing: string;
-  /** Also covers inodes and change times, which no program can set. */
+  /**
+   * Like `listing`, but the digest also covers inodes and change times, which no program can set.
+   */
   readonly stamps: string;
   /** The latest change time of its files, in seconds. */
   readonly changedSeconds: number;
@@ -40,7 +47,10 @@ interface Entry {
 
 const RECORD = /^(\S) (\d+) (\d+) (\S+) (\S+) (\d+) (.+)$/s;
 
-/** Takes the output of `listScript`. Of most files it keeps only the name. */
+/**
+ * Plans the segments from the output of `listScript`. For most files, only the name is kept in
+ * memory.
+ */
 export class SegmentPlanner {
   /** The earliest change time of any file, in seconds. */
   oldestSeconds = Infinity;
@@ -48,7 +58,10 @@ export class SegmentPlanner {
   #rest = '';
   readonly #large: Segment[] = [];
   readonly #small = new SegmentFiller();
-  /** By inode. tar recognizes hard links only within one archive. */
+  /**
+   * The hard-linked files by inode. They are kept together, because tar recognizes hard links only
+   * within one archive.
+   */
   readonly #linked = new Map<string, Entry[]>();
 
   push(piece: Buffer): void {

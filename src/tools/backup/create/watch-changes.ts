@@ -6,8 +6,9 @@ import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 
 /**
- * Takes two seconds. The result tells whether a file has changed after the first of them. A raw
- * volume does not show that, so it always counts as changed.
+ * Starts watching the volumes, which takes two seconds. The returned function reports whether any
+ * file has changed since the end of the first second. A raw volume has no file times, so it always
+ * counts as changed.
  */
 export async function watchChanges(shell: Shell, claims: readonly PersistentVolumeClaim[]) {
   if (claims.some((claim) => dataKindOf(claim) === 'raw')) return () => Promise.resolve(true);

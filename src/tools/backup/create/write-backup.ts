@@ -172,7 +172,8 @@ function describe(
     ordinal: VERSION,
     ...(set === undefined ? {} : { set }),
     ...(operated && !isOfSet && { setKind: groupKindOf(operated) }),
-    // Earlier versions ignore the format for `--keep`, but count only backups with a `cluster`.
+    // Replaced data gets no `cluster`, so that `--keep` of earlier versions does not count it.
+    // Those versions ignore the format, but count only backups with a `cluster`.
     ...(cluster === undefined ? {} : { ...(!details?.previous && { cluster }), identity: here }),
     ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
     ...(encryption && { recipients: encryption.recipients }),

@@ -25,9 +25,12 @@ export interface VolumeSource {
   readonly writer: PartWriter;
   readonly fingerprint: Fingerprint;
   readonly earlierSegments: readonly EarlierSegment[];
-  /** When the file system was frozen for its snapshot. Undefined: change times prove nothing. */
+  /**
+   * When the file system was frozen for its snapshot. If undefined, change times cannot be used to
+   * detect unchanged files.
+   */
   readonly frozenMs: number | undefined;
-  /** The snapshot may lack the data of large files that have no later change time. */
+  /** A ctime. The snapshot may lack the data of large files that have not changed since then. */
   readonly omitsUnchangedSince: number | undefined;
 }
 
@@ -137,7 +140,10 @@ async function planSegments(source: VolumeSource, work: Work) {
   return { segments, contents: planner.contents.result() };
 }
 
-/** Takes the segment from the last backup. Undefined: it has changed, or a part is damaged. */
+/**
+ * Reuses the segment from the last backup. Returns undefined if the segment has changed, or if one
+ * of its parts is damaged.
+ */
 async function reuseSegment(
   { shell, writer, fingerprint }: VolumeSource,
   reader: PlannedSegment & VolumeReader,

@@ -62,8 +62,8 @@ export async function writeVolumes(
     const earlierSegments = await readIndex(earlier, volume, encryption !== undefined);
     const writer = new PartWriter({ volume, fingerprint, earlierSegments }, output);
     const mounted = { ...packing, ...places[index]! };
-    // Ordinal's driver freezes the file system. The snapshots of others may contain data whose
-    // change time was still in memory, or the reverse.
+    // Only Ordinal's own driver is known to freeze the file system. A third-party snapshot may have
+    // a file's new data without its new change time, or the reverse.
     const frozenMs = driverOf(claim) === LOCAL_PROVISIONER ? snapshotMs : undefined;
     const source = {
       shell,
@@ -81,7 +81,8 @@ export async function writeVolumes(
       const storedBytes = await writer.finish(segments);
       output.measures.set(keyOf(claim), { storedBytes, compression, ...contents });
     } catch (error) {
-      // The first error is the one to report, and SHA256SUMS lists none of these files.
+      // A failed cleanup is ignored: the first error is the one to report, and leftover parts are
+      // harmless because SHA256SUMS does not list them.
       await writer.abandon().catch(() => {});
       throw error;
     } finally {

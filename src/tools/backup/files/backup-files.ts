@@ -22,7 +22,7 @@ export interface FileSource extends DecryptionOptions {
   /** Files or directories, such as `data-web-0/uploads`. Default: all. */
   readonly paths?: readonly string[] | undefined;
   readonly allowFailed?: boolean | undefined;
-  /** No visitor wants the data of a file. */
+  /** True if the files are only listed, so that their data is not needed. */
   readonly isListing?: boolean;
   readonly environment?: Environment;
 }
@@ -85,7 +85,10 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
-/** Without a cluster there is no current namespace, so the only one that has the set is taken. */
+/**
+ * Resolves the set that the user has named to a scope. Without a cluster there is no current
+ * namespace, so the default is the only namespace that has backups of the set.
+ */
 async function scopeFor(word: string, { namespace }: FileSource, { place, backup }: OpenPlace) {
   const other = otherSubject(word, namespace ?? '');
   if (other?.namespace) return scopeName(setKeyOf(other));

@@ -52,7 +52,7 @@ class Extraction {
   readonly target: TargetFolder;
   readonly #work: Work;
   readonly #files = new Set<string>();
-  /** The hard links to files that were not extracted, by the path that has their data. */
+  /** Maps the path of each file that was not extracted to the hard links that point to it. */
   readonly #orphans = new Map<string, string[]>();
 
   constructor(target: TargetFolder, work: Work) {
@@ -70,7 +70,10 @@ class Extraction {
     }
   };
 
-  /** An archive has the data of a file with several names only once, so it is read again. */
+  /**
+   * Extracts the hard links whose target was not selected. The archive is read again, because it
+   * stores the data only under the file's first name.
+   */
   async addOrphanedLinks(files: BackupFiles): Promise<void> {
     if (this.#orphans.size === 0) return;
     const orphans = new Map(this.#orphans);

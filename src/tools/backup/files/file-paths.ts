@@ -19,8 +19,9 @@ export const isWithin = (path: string, directory: string) =>
   directory === '' || path === directory || path.startsWith(`${directory}/`);
 
 /**
- * True if a symbolic link at `path` leads to somewhere below `root`. After another name, which may
- * be a link itself, `..` could lead anywhere.
+ * True if a symbolic link at `path` points to a location below `root`. `..` is allowed only at the
+ * start of the target, because after another component, which may itself be a link, it could lead
+ * anywhere.
  */
 export function staysInside(target: string, { path, root }: { path: string; root: string }) {
   const parts = tidyPath(target).split('/');

@@ -8,10 +8,13 @@ import type { FileSink, StoredEntry } from './visit-archive.ts';
 import { staysInside, displayPath } from './file-paths.ts';
 import { sparseWriter } from './sparse-file.ts';
 
-/** One entry cannot be created; the others can. */
+/** Thrown when one entry cannot be created. The extraction continues with the other entries. */
 export class Refusal extends Error {}
 
-/** On Windows, these separate directories or name a drive or a stream. */
+/**
+ * The characters that are refused in paths. On Windows, they separate directories or introduce a
+ * drive or an alternate data stream.
+ */
 const SEPARATORS = process.platform === 'win32' ? /[\\:]/ : /\0/;
 
 export class TargetFolder {
@@ -82,7 +85,10 @@ export class TargetFolder {
     };
   }
 
-  /** After a failure, no file is left that only looks complete. */
+  /**
+   * Deletes the partly written file after a failure, so that nobody mistakes it for a complete
+   * file.
+   */
   removeUnfinished(): void {
     if (!this.#unfinished) return;
     closeSync(this.#unfinished.descriptor);
@@ -101,7 +107,7 @@ export class TargetFolder {
   }
 }
 
-/** As on Linux. */
+/** The maximum length of a path, as on Linux. */
 const PATH_BYTES_MAX = 4096;
 
 function creating<T>(create: () => T): T {

@@ -12,7 +12,10 @@ export interface StoredEntry extends Pick<TarEntry, 'type' | 'sparse' | 'linkNam
   readonly path: string;
   /** The path of the volume's root directory. */
   readonly root: string;
-  /** Undefined for a raw volume, whose size is known only when it has been read. */
+  /**
+   * The size of the entry. Undefined for a raw volume, whose size is known only after it has been
+   * read.
+   */
   readonly bytes: number | undefined;
 }
 
@@ -38,7 +41,10 @@ export function rawEntry(root: string, bytes?: number): StoredEntry {
   return { root, path: root, type: 'file', linkName: '', attributes, bytes };
 }
 
-/** Takes an uncompressed tar archive. It is done when each path has turned out to be a file. */
+/**
+ * Passes the entries of an uncompressed tar archive to `begin`. `isDone` becomes true once every
+ * wanted path has been read and was not a directory, so that the rest can be skipped.
+ */
 export function archiveVisitor({ root, paths, begin }: Visit) {
   const open = new Set(paths);
   let sink: FileSink | undefined;
@@ -87,7 +93,8 @@ export async function visitArchive(
     }
     sink.end();
   } catch (error) {
-    // The reader of archives was made for images, and its errors say so.
+    // The tar reader was written for image layers, so its errors are converted to errors about a
+    // damaged backup.
     throw error instanceof OrdinalError && error.code === 'ORD_IMAGE_LAYER'
       ? asDamage(error)
       : error;

@@ -4,12 +4,12 @@ import { decompress } from '../../../core/volume-copy/decompress.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { VolumeFiles } from './backup-format.ts';
 
-/** The start of an archive is enough. */
+/** How much of the start of an archive is read to find the owner. */
 const BYTES_MAX = 64 * 2 ** 20;
 
 /**
- * The most frequent owner other than root. The kubelet sets the group to `fsGroup`, so the group
- * says little.
+ * Returns the most frequent file owner other than root. A file's group says little about the
+ * process that wrote it, because the kubelet sets the group to `fsGroup`.
  */
 export async function ownerOfArchive(
   data: AsyncIterable<Buffer>,

@@ -32,13 +32,22 @@ export interface DescribedBackup {
   /** The description is in an archive storage class. */
   readonly isArchived?: boolean;
   readonly verifications?: readonly Verification[];
-  /** A user has released the backup, so retention no longer holds it after a break. */
+  /**
+   * A user has released the backup, so retention no longer keeps it because of a break in the
+   * data's history.
+   */
   readonly isReleased?: boolean;
-  /** In the backup of a cluster, the namespaces whose breaks no longer hold it. */
+  /**
+   * For the backup of a whole cluster: the namespaces for which a user has released it. Retention
+   * no longer keeps the backup because of breaks in their history.
+   */
   readonly releasedNamespaces?: readonly string[];
 }
 
-/** By the digest of backup.yaml. A backup of many volumes reads each description many times. */
+/**
+ * Caches the parsed descriptions by the digest of backup.yaml, because a backup of many volumes
+ * reads each description many times.
+ */
 const parsedInfos = new WeakMap<BackupPlace, Map<string, BackupInfo>>();
 
 /** Returns undefined if there is no such backup. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
@@ -90,14 +99,20 @@ async function describeBackup(place: BackupPlace, name: string): Promise<Describ
 
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 
-/** The last verification that failed. To ask about one application, pass its `viewOf`. */
+/**
+ * Returns the last failed verification. To check only one application, pass the backup's `viewOf`
+ * that application.
+ */
 export const failureOf = ({ verifications = [] }: DescribedBackup) =>
   verifications.findLast(({ failure }) => failure !== undefined);
 
 export const isVerified = (backup: DescribedBackup) =>
   isGood(backup) && !!backup.verifications?.length;
 
-/** A backup to rely on, as far as its description shows. */
+/**
+ * Whether the description shows a usable backup: it is complete, is not data that a restore has
+ * replaced, and has failed no verification.
+ */
 export const isGood = (backup: DescribedBackup) =>
   !!backup.info && !isPartial(backup.info) && !backup.info.previous && !failureOf(backup);
 

@@ -16,24 +16,37 @@ export const OWNERS_FILE = 'owners.json';
 export const NAMESPACE_FILE = 'namespace.json';
 /** Written after the backup, so SHA256SUMS does not list it. */
 export const VERIFICATION_FILE = 'verification.json';
-/** Not listed in SHA256SUMS either. If this file exists, no break holds the backup any longer. */
+/**
+ * If this file exists, retention no longer holds the backup because of a break. SHA256SUMS does not
+ * list it.
+ */
 export const RELEASE_FILE = 'released.json';
-/** Lists the namespaces whose holds have ended. Earlier versions ignore it, and keep the backup. */
+/**
+ * The file that lists the namespaces for which a user has released the backup from its retention
+ * hold. Earlier versions ignore the file, and keep the backup.
+ */
 export const RELEASED_NAMESPACES_FILE = 'released-namespaces.txt';
 export const AMENDED_FILES = [VERIFICATION_FILE, RELEASE_FILE, RELEASED_NAMESPACES_FILE];
 
 export const FORMAT = 1;
-/** With raw volumes, which earlier versions would leave empty. */
+/** The format of a backup with raw block volumes, which earlier versions would restore as empty. */
 export const RAW_FORMAT = 2;
-/** Objects and volumes are encrypted, in files whose names end with `ENCRYPTED`. */
+/**
+ * The format version of backups whose objects and volumes are encrypted, in files with the suffix
+ * `ENCRYPTED`.
+ */
 export const ENCRYPTED_FORMAT = 3;
 /**
- * Earlier versions would restore replaced data as the latest backup, and only part of a Helm
- * release or a namespace. It is encrypted if it has recipients.
+ * The format of replaced data, and of the backup of a Helm release or a namespace. Earlier versions
+ * must refuse it: they would restore replaced data as the latest backup, and only part of a release
+ * or a namespace. Such a backup is encrypted if it has recipients.
  */
 export const EXTENDED_FORMAT = 4;
 export const FORMATS = [FORMAT, RAW_FORMAT, ENCRYPTED_FORMAT, EXTENDED_FORMAT];
-/** restic has the volumes, and encrypts everything itself. */
+/**
+ * The format version of backups whose volumes are stored by restic, which encrypts everything
+ * itself.
+ */
 export const RESTIC_FORMAT = 5;
 export const ENCRYPTED = '.age';
 
@@ -42,7 +55,10 @@ export const isEncrypted = ({ format, recipients }: BackupInfo) =>
 
 const MIB = 2 ** 20;
 
-/** Files are read into memory, so a backup may not decide how large they are. */
+/**
+ * The size limit for a file of a backup. Files are read into memory, so their size must be bounded
+ * whoever wrote the backup.
+ */
 export function bytesMaxOf(file: string): number {
   // A part has at most 16 MiB before it is encrypted.
   if (file.startsWith('volumes/')) return 17 * MIB;
@@ -55,22 +71,29 @@ export interface BackupInfo {
   readonly format: number;
   readonly created: string;
   readonly ordinal: string;
-  /** `shop/web`; absent: everything. */
+  /** What was backed up, such as `shop/web`. Absent for a backup of the whole cluster. */
   readonly set?: string;
   /** The UID of the namespace kube-system, or of the set's namespace. Older backups have none. */
   readonly cluster?: string;
   readonly identity?: ClusterIdentity;
-  /** `shop.web`: the workloads in the backup of a Helm release or a namespace. */
+  /**
+   * For the backup of a Helm release or a namespace: the scopes of its workloads, such as
+   * `shop.web`.
+   */
   readonly covers?: readonly string[];
   /**
-   * The scopes of all namespaces and applications that have objects here. Older backups lack it.
+   * The scopes of all namespaces and applications that have objects in this backup. Older backups
+   * lack this field.
    */
   readonly contains?: readonly string[];
   /** The namespaces that existed, and that `--exclude-namespace` has left out. */
   readonly excluded?: readonly string[];
   /** Present if this is the data that a restore in place has replaced. */
   readonly previous?: PreviousData;
-  /** The group and kind of `set`, if it is an operator's object. A set's name may have dots too. */
+  /**
+   * The group and kind of `set`, if that is an operator's custom resource. `set` alone is
+   * ambiguous, because the name of a StatefulSet may contain dots too.
+   */
   readonly setKind?: string;
   /** The backups that its PVCs were restored from. */
   readonly restoredFrom?: readonly string[];
@@ -84,9 +107,12 @@ export interface BackupInfo {
   readonly claimsWithoutData?: readonly string[];
   /** The sets that have members in other clusters as well. */
   readonly divided?: readonly DividedSet[];
-  /** Older backups and replaced data have none. */
+  /** A record of each volume. Absent in older backups and in replaced data. */
   readonly volumes?: readonly VolumeRecord[];
-  /** Where the volumes of this or an earlier backup did not continue those before them. */
+  /**
+   * The points at which the volumes of this or an earlier backup no longer had the data of the
+   * backup before.
+   */
   readonly breaks?: readonly Break[];
   /** The volumes of a backup in restic. */
   readonly snapshots?: readonly ResticSnapshot[];
@@ -103,24 +129,25 @@ export interface ClusterIdentity {
 }
 
 export interface PreviousData {
-  /** The backup that replaced it. */
+  /** The backup whose restore has replaced this data. */
   readonly replacedBy: string;
-  /** The replaced data stays when the restore has succeeded. */
+  /** True if retention never deletes the replaced data (`--keep-previous`). */
   readonly isKept: boolean;
 }
 
 export interface DividedSet {
-  /** `shop/web`. */
+  /** The set's key, such as `shop/web`. */
   readonly set: string;
   /**
-   * The cluster whose members are in this backup, and the set's home, as `spec.clusters` has them.
+   * The cluster whose members are in this backup, and the set's home cluster, by their names in
+   * `spec.clusters`.
    */
   readonly cluster: string;
   readonly home: string;
 }
 
 export interface LeftOut {
-  /** gaps.ts reads the name of the missing object from this text. */
+  /** Describes what was left out. gaps.ts parses the name of the missing object from this text. */
   readonly what: string;
   readonly reason: string;
 }
@@ -131,7 +158,10 @@ export interface VolumeFiles {
   readonly claim: string;
   readonly kind: DataKind;
   readonly compression: Compression;
-  /** In order. With restic, the ID of its snapshot. */
+  /**
+   * The files that hold the volume's data, in order. With restic, the only entry is the ID of the
+   * restic snapshot.
+   */
   readonly files: readonly string[];
   /** The size of these files. */
   readonly bytes?: number | undefined;
@@ -150,8 +180,8 @@ function backupName(created: string, set: string | undefined): string {
 }
 
 /**
- * The name of a new backup. It comes after all others of its place, also if the clock was put back
- * since: the last by name is the one that is restored, and that `--keep` keeps.
+ * The name of a new backup. It sorts after all other backups in the location, even if the clock was
+ * set back, because restores and `--keep` treat the last name as the newest backup.
  */
 export function nextBackupName(
   created: string,
@@ -176,7 +206,7 @@ export function isBackupName(name: string): boolean {
   return /^\d{8}T\d{6}(\.\d{3})?Z-[a-z0-9.-]+$/.test(name);
 }
 
-/** What the backup has: `all`, or `shop.web`. */
+/** The scope in a backup's name: `all` for a whole cluster, or for example `shop.web`. */
 export const scopeOf = (name: string) => name.slice(name.indexOf('-') + 1);
 
 export const namespaceScope = (namespace: string) => `${namespace}.namespace.${namespace}`;

@@ -38,7 +38,10 @@ export async function identityOf(
 export const mainIdOf = ({ system, namespace, account }: ClusterIdentity) =>
   system ?? namespace ?? account;
 
-/** Earlier versions recorded one UID, without saying what it is of. */
+/**
+ * Returns the cluster identity that a backup records. Earlier versions recorded a single UID, and
+ * not which object it belongs to.
+ */
 export const recordedIdentity = ({ identity, cluster }: BackupInfo): ClusterIdentity =>
   identity ?? (cluster === undefined ? {} : { account: cluster });
 
@@ -53,6 +56,7 @@ export function originOf(
   if (uidsOf(there).some((uid) => uid && uidsOf(here).includes(uid))) return 'own';
   if (!there.authority || !here.authority) return 'unknown';
   if (there.authority === here.authority) return 'own';
-  // After the loss of a namespace, a CA that was rotated would look like another cluster.
+  // A different CA means another cluster only if the namespace still exists. Otherwise this may be
+  // the same cluster with a rotated CA.
   return here.namespace || here.account ? 'other' : 'unknown';
 }

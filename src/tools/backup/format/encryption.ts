@@ -45,7 +45,7 @@ export async function openEncryption(options: EncryptionOptions): Promise<Encryp
     try {
       encrypter.addRecipient(key);
     } catch {
-      // The text is not repeated, because it may be a private key.
+      // The error does not quote the value, because the user may have passed a private key.
       throw keyError(`${source} is not an age public key`, action);
     }
   }

@@ -30,7 +30,10 @@ function kindOf({ what }: LeftOut) {
 /** Undefined if a whole kind or API is missing. */
 export const namespaceOfGap = (gap: LeftOut) => objectOf(gap)?.namespace;
 
-/** The entries that a backup of `scope` alone would have too. `all` gets those of no namespace. */
+/**
+ * The entries of `leftOut` that concern `scope`. For the scope `all`, these are the entries that
+ * belong to no namespace.
+ */
 export function gapsOf({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOut[] {
   if (scope === 'all') return leftOut.filter((gap) => !objectOf(gap));
   const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
@@ -55,7 +58,8 @@ export function mayLack(info: BackupInfo, claim: string): boolean {
   const namespace = namespaceIn(claim);
   if (hasGapIn(info, claim) || excluded?.includes(namespace)) return true;
   if (leftOut.length === 0 || volumes?.some((one) => one.claim === claim)) return false;
-  // Earlier versions recorded no break for a deleted PVC while anything was left out.
+  // In a backup of an earlier version, the PVC's absence is no proof: those versions recorded no
+  // break for a deleted PVC if anything was left out.
   if (!contains) return true;
   return leftOut.some((gap) => {
     const [object, kind] = [objectOf(gap), kindOf(gap)];

@@ -1,7 +1,10 @@
 // Cuts a stream into parts at content-defined boundaries. Unchanged data gives the same parts as in
 // the last backup, even if earlier data has grown.
 
-/** Small enough to be kept in memory and sent at once, and not so small that they are many. */
+/**
+ * The size range of a part. Parts must fit in memory and in one request, without being so small
+ * that a backup has too many.
+ */
 const PART_BYTES_MIN = 2 * 2 ** 20;
 const PART_BYTES_MAX = 16 * 2 ** 20;
 /** The hash has zeros in these bits once in 2 MiB on average. */

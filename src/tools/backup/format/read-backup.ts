@@ -149,7 +149,10 @@ async function* readAhead(files: readonly string[], read: (file: string) => Prom
   yield* pending;
 }
 
-/** YAML aliases let a document expand, so the documents together may expand only a little. */
+/**
+ * Parses the stored objects. YAML aliases can make a small document expand enormously, so the total
+ * parsed size is limited.
+ */
 function parseObjects(text: string, name: string): KubernetesObject[] {
   const objects: KubernetesObject[] = [];
   let lengthLeft = 2 * text.length + DOCUMENT_LENGTH_MAX;
@@ -187,7 +190,10 @@ export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
   return listed;
 }
 
-/** For the scope `all`, the caller has to judge the namespaces with `chooseForNamespaces`. */
+/**
+ * The name of the latest backup to use for `scope`. For the scope `all`, the caller still has to
+ * choose a backup for each namespace with `chooseForNamespaces`.
+ */
 export async function lastName(
   place: BackupPlace,
   scope: string | undefined,
@@ -199,7 +205,8 @@ export async function lastName(
   const isWider = (name: string) =>
     /^[^.]+\.(release|namespace)\./.test(scopeOf(name)) &&
     scopeOf(name).split('.')[0] === scope?.split('.')[0];
-  // Backups without a cluster are from versions that did not record the kind either.
+  // A backup without `cluster` always matches, because the versions that wrote it did not record
+  // the kind either.
   const isOfKind = ({ info }: DescribedBackup) =>
     isOperated === undefined ||
     !info?.set ||

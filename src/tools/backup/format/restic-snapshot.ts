@@ -5,11 +5,11 @@ import type { DataKind } from '../../../core/volume-copy/archive-scripts.ts';
 /** The only file in the snapshot of a raw block volume. */
 export const RAW_FILE = 'volume.raw';
 
-/** A period, from and to these seconds since 1970. */
+/** A time range: its start and end in seconds since 1970. */
 export type Seconds = readonly [number, number];
 
 export interface ResticSnapshot {
-  /** `shop/data-web-0`. */
+  /** The PVC's key, such as `shop/data-web-0`. */
   readonly claim: string;
   /** A digest of the UID of the PVC. */
   readonly of: string;
@@ -23,13 +23,13 @@ export interface ResticSnapshot {
   readonly root?: { readonly mode: number; readonly uid: number; readonly gid: number };
   /** The most frequent owner other than root. */
   readonly user?: { readonly uid: number; readonly gid: number };
-  /** A file with a change time in this period may have been written again without a new one. */
+  /** The ctime range in which a file may have been written again without getting a new ctime. */
   readonly doubt?: Seconds;
 }
 
 export const namespaceOfSnapshot = ({ claim }: ResticSnapshot) => claim.split('/')[0]!;
 
-/** These values become parts of scripts. */
+/** Validates a snapshot record strictly, because its values are inserted into shell scripts. */
 export function isSnapshot(value: unknown): boolean {
   if (!isJsonObject(value)) return false;
   const { claim, id, kind, bytes, diskBytes, root, user, doubt } = value;

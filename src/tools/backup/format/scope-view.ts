@@ -51,7 +51,10 @@ export function namespacesIn(backups: readonly DescribedBackup[]): string[] {
   return [...new Set([...stored.map(namespaceIn), ...excluded])].toSorted();
 }
 
-/** The views of the backups that have `scope`, or whose description does not rule that out. */
+/**
+ * Returns the views of the backups that contain `scope`, or that may contain it as far as their
+ * descriptions show.
+ */
 export function viewsWith(backups: readonly DescribedBackup[], scope: string): DescribedBackup[] {
   const hasVolumes = backups.some(({ info }) =>
     info?.volumes?.some(({ scopes }) => scopes.includes(scope)),
@@ -59,7 +62,8 @@ export function viewsWith(backups: readonly DescribedBackup[], scope: string): D
   const mayHave = ({ name, info }: DescribedBackup) => {
     if (scopeOf(name) !== 'all') return false;
     if (!info?.volumes || gapsOf(info, scope).some(namespaceOfGap)) return true;
-    // Earlier versions recorded only the applications that have volumes.
+    // A backup of an earlier version may contain an application without volumes, because those
+    // versions recorded only the applications that have volumes.
     return !info.contains && !hasVolumes;
   };
   return backups

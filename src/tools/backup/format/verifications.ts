@@ -13,11 +13,14 @@ export interface Verification {
   readonly time: string;
   /** Absent if it passed. */
   readonly failure?: string;
-  /** The scope whose verification found this failure, if that is another one. */
+  /** The scope whose verification found this failure, if it differs from `scope`. */
   readonly foundBy?: string;
 }
 
-/** Earlier releases stored this after any timeout, so it is no evidence about the data. */
+/**
+ * A failure that is ignored when results are read. Earlier releases stored it after any timeout, so
+ * it is no evidence about the data.
+ */
 const MERE_TIMEOUT = 'the members did not become ready';
 
 export const readVerifications = async (place: BackupPlace, backup: string) =>
@@ -33,7 +36,7 @@ async function readEntries(place: BackupPlace, backup: string): Promise<Verifica
   }
 }
 
-/** The set that was verified, in its backup. */
+/** Identifies what was verified: a scope within one backup. */
 interface Subject {
   readonly place: BackupPlace;
   readonly backup: string;
@@ -42,7 +45,10 @@ interface Subject {
   readonly affected?: readonly string[] | undefined;
 }
 
-/** Returns the error to report: `error`, or one that adds that its result was not stored. */
+/**
+ * Stores a failed verification with the backup, and returns the error to report. That is `error`,
+ * with a note added if the failure could not be stored.
+ */
 export async function storeFailure(
   subject: Subject,
   reason: string,
@@ -66,7 +72,10 @@ export async function storeSuccess(subject: Subject, { warn }: Work): Promise<vo
   );
 }
 
-/** The failure of a `--run` command that a pass for this scope would erase, and its scopes. */
+/**
+ * Returns the stored failure of a `--run` command that a passing verification of this scope would
+ * erase, and the scopes that it affects.
+ */
 export async function commandFailureOf({ place, backup, scope }: Subject) {
   const found = (await readEntries(place, backup)).filter(
     (one) => [one.scope, one.foundBy].includes(scope) && one.failure?.startsWith(COMMAND_FAILED),

@@ -17,13 +17,16 @@ type Claims = readonly PersistentVolumeClaim[];
 export interface MountedClaims {
   /** The PVCs of one namespace, in the order of their mounts. */
   readonly claims: Claims;
-  /** By the cluster's clock, not later than their snapshots. Absent: they are the live volumes. */
+  /**
+   * A time by the cluster's clock that is no later than the snapshots of the PVCs. Absent if the
+   * live volumes are mounted.
+   */
   readonly snapshotMs?: number;
-  /** The value with which the snapshots were requested. */
+  /** The `OMIT_UNCHANGED_SINCE` value with which the snapshots were requested. */
   readonly omitsUnchangedSince?: number | undefined;
   /** No pod uses the PVCs. */
   readonly isStopped?: boolean;
-  /** For data that a restore is about to delete. */
+  /** Also stores excluded paths. It is set for data that a restore is about to delete. */
   readonly ignoresExclusions?: boolean;
 }
 
@@ -38,11 +41,17 @@ export interface VolumeWriter {
   readonly helper: HelperNeeds;
   /** Throws if this helper pod could not store the volumes. They need not be mounted. */
   check(shell: Shell, claims: Claims, work: Work): Promise<void>;
-  /** Copies volumes that are in use, so that `write` has less to do. That is no backup yet. */
+  /**
+   * Copies the volumes while they are still in use, so that `write` has less to do. This copy does
+   * not count as a backup.
+   */
   copyAhead?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
   /** A volume that fails leaves nothing in the backup. */
   write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
-  /** As `write`, but it first does all that does not need the member to be stopped. */
+  /**
+   * Stops the member and writes its volumes like `write`. All work that is possible while the
+   * member runs is done first.
+   */
   stopAndWrite?(shell: Shell, stopping: StoppableClaims, work: Work): Promise<void>;
   discard(claims: Claims): Promise<void>;
   /** After all writes: throws unless the storage has the volume of the PVC `namespace/name`. */
@@ -66,7 +75,10 @@ export interface VolumeReader {
   readonly helper: HelperNeeds;
   /** The data does not pass through this machine. */
   readonly isFetchedByHelper: boolean;
-  /** Who the member ran as, for a restore that may not use root. */
+  /**
+   * Returns the user and group that the member ran as, for a restore that is not allowed to run as
+   * root.
+   */
   ownerOf(volume: VolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
   /** Reads all of the volume on this machine. */
   check(volume: VolumeFiles, work: Work): Promise<void>;
@@ -115,7 +127,10 @@ export interface Maintained {
   readonly isDamaged?: boolean;
 }
 
-/** A location with an engine stores volumes by itself, and not as files of the backup. */
+/**
+ * Stores volumes with an external tool (restic) instead of as archives among the files of the
+ * backup.
+ */
 export interface VolumeEngine {
   writer(backup: string, tally: Tally, cluster: OpenCluster): VolumeWriter;
   reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;

@@ -8,7 +8,9 @@ import { readIntact, type BackupPlace, type StoredFile } from '../storage/backup
 export interface Earlier {
   readonly place: BackupPlace;
   readonly backup: string;
-  /** By the clock of the command that wrote it, shortly before its snapshots. */
+  /**
+   * When the backup began, shortly before its snapshots, by the clock of the command that wrote it.
+   */
   readonly createdMs: number;
   readonly sums: Sums;
   /** The earlier backup's files by digest. */
@@ -21,10 +23,13 @@ export interface IndexedPart {
   readonly bytes: number;
 }
 
-/** The fingerprints are those of `Segment`. A volume that is read as a whole has none. */
+/**
+ * A segment in the index, with the fingerprints of the digests in `Segment`. A volume that is read
+ * as a whole has no such fingerprints.
+ */
 export interface IndexedSegment {
   readonly listing?: string;
-  /** Absent if the change times could not be relied on. */
+  /** A digest that covers the files' change times. Absent if those times could not be relied on. */
   readonly stamps?: string | undefined;
   /** The digest of the uncompressed archive, as the helper pod computes it. */
   readonly content?: string | undefined;
@@ -37,7 +42,10 @@ export interface EarlierSegment extends IndexedSegment {
 
 export type Fingerprint = (digest: string) => string;
 
-/** Nothing is reused after a change of the PVC, the compression or the recipients. */
+/**
+ * Returns the function that turns a digest into a fingerprint. Its key covers the PVC's UID, the
+ * compression and the recipients, so no part is reused after any of them changes.
+ */
 export function fingerprinter(
   claimUid: string,
   {

@@ -7,7 +7,10 @@ import { isSnapshot } from './restic-snapshot.ts';
 export interface VolumeMeasure {
   /** The size of the volume's parts in the backup. */
   readonly storedBytes: number;
-  /** Sizes that were compressed in different ways cannot be compared. */
+  /**
+   * The compression method. It is recorded because the sizes of differently compressed archives
+   * cannot be compared.
+   */
   readonly compression: string;
   /** How many files it has, and their size. Absent if the volume was read as a whole. */
   readonly files?: number;
@@ -17,13 +20,19 @@ export interface VolumeMeasure {
 }
 
 export interface VolumeRecord {
-  /** `shop/data-web-0`. */
+  /** The PVC's key, such as `shop/data-web-0`. */
   readonly claim: string;
-  /** `shop/data-web`: the PVCs of one claim template are a group. Any other PVC is its own. */
+  /**
+   * The PVC's group, such as `shop/data-web`. The PVCs of one claim template form a group, and any
+   * other PVC is a group by itself.
+   */
   readonly group: string;
   /** The scopes whose restore includes the PVC, such as `shop.web` and `shop.namespace.shop`. */
   readonly scopes: readonly string[];
-  /** Digests of the UIDs that this data has had. Empty: a member lacks this PVC. */
+  /**
+   * Digests of the UIDs of the PVCs and volumes that have held this data. Empty if a member should
+   * have this PVC, but it does not exist.
+   */
   readonly ids: readonly string[];
   /** The volume's member is offline or scaled away, so its data is not current. */
   readonly isIdle?: boolean;
@@ -43,7 +52,10 @@ export interface Loss {
   readonly measure: VolumeMeasure;
 }
 
-/** The data of a group does not continue that of an earlier backup. Later backups repeat it. */
+/**
+ * A break in the history of a group of PVCs: they no longer have the data of an earlier backup.
+ * Each later backup records the break again.
+ */
 export interface Break {
   /** The last backup of the earlier data, and the first one without it. */
   readonly before: string;
@@ -51,7 +63,10 @@ export interface Break {
   readonly group: string;
   readonly scopes: readonly string[];
   readonly losses: readonly Loss[];
-  /** `total`: no member has the earlier data. `settled`: it was restored or has returned since. */
+  /**
+   * `total`: no member has the earlier data. `settled`: the earlier data has since been restored or
+   * has reappeared.
+   */
   readonly state: 'total' | 'partial' | 'settled';
 }
 
@@ -77,7 +92,7 @@ const isBreak = (value: unknown) =>
   isListOf(value['scopes'], isText) &&
   isListOf(value['losses'], isLoss);
 
-/** For the content of a backup.yaml, which anyone may have written. */
+/** Validates the history fields of a backup.yaml, which is untrusted input. */
 export const hasValidHistory = ({
   volumes = [],
   breaks = [],

@@ -102,7 +102,7 @@ export function templateOf(object: KubernetesObject): [name: string, template: P
   return template ? [[`${object.kind} ${nameOf(object)}`, template]] : [];
 }
 
-/** As the helper pod mounts them. */
+/** Describes the PVCs in the form that `mountAll` takes. */
 export const mountsOf = (claims: readonly PersistentVolumeClaim[]) =>
   claims.map((claim) => ({ claim: nameOf(claim), isRaw: isBlock(claim) }));
 

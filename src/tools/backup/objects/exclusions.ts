@@ -3,10 +3,16 @@ import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
 
-/** Paths become parts of scripts and patterns. */
+/**
+ * A valid excluded path. Quotes and wildcards are refused, because paths are inserted into shell
+ * scripts and patterns.
+ */
 const PATH = /^(\/[^/'"*?[\]\\$\p{Cc}]+)+\/?$/u;
 
-/** Relative to the root of the volume. Throws OrdinalError `ORD_VOLUME_DATA`. */
+/**
+ * Returns the paths that the PVC's annotation excludes, relative to the root of the volume. Throws
+ * OrdinalError `ORD_VOLUME_DATA`.
+ */
 export function excludedPaths(claim: KubernetesObject): string[] {
   const text = claim.metadata.annotations?.[EXCLUDE]?.trim() ?? '';
   if (isExcluded(claim) || /^false$/i.test(text)) return [];

@@ -30,7 +30,8 @@ export interface NamespaceFacts {
 }
 
 /**
- * The absence of these kinds goes unnoticed: no pod of the restored application fails without them.
+ * The kinds whose objects are recorded by name. Users would not notice that they are missing,
+ * because no pod of the restored application fails without them.
  */
 const NOTED_KINDS = [
   cronJobs,
@@ -44,7 +45,10 @@ const NOTED_KINDS = [
   horizontalPodAutoscalers,
 ] as readonly ResourceDefinition[];
 
-/** The cluster sets the first. The second would allow a verification to empty the namespace. */
+/**
+ * Namespace labels that are not stored. The cluster sets the name label itself, and the scratch
+ * label would allow a verification to empty the namespace.
+ */
 const UNSTORED_LABELS = ['kubernetes.io/metadata.name', SCRATCH_LABEL];
 
 export async function readNamespaceFacts(
@@ -62,7 +66,10 @@ async function labelsOfNamespace(client: Client, name: string) {
   return found && storedLabels(found.metadata.labels ?? {});
 }
 
-/** The objects and labels that the namespace had and lacks now, as far as this user can see. */
+/**
+ * Returns the objects and labels that the namespace had at backup time but lacks now, as far as
+ * this user can see.
+ */
 export async function missingFrom(client: Client, namespace: string, facts: NamespaceFacts) {
   const objects = facts.others.length > 0 ? await notedObjects(client, namespace) : [];
   const present = new Set(objects.map(wordFor));
@@ -88,7 +95,10 @@ export const storedLabels = (labels: Readonly<Record<string, string>>) =>
 
 const wordFor = (object: KubernetesObject) => `${object.kind}/${nameOf(object)}`;
 
-/** One at a time, because each further connection costs a TLS handshake. */
+/**
+ * Lists the objects of `NOTED_KINDS`, one kind at a time, because each parallel request would cost
+ * another TLS handshake.
+ */
 async function notedObjects(client: Client, namespace: string): Promise<KubernetesObject[]> {
   const found: KubernetesObject[] = [];
   const unlessRefused = ignoring((error) => error instanceof StatusError);

@@ -16,8 +16,8 @@ import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
 
 /**
- * The named object with all objects that belong to it, or an empty list. It comes first unless it
- * is a set.
+ * Returns the named object and all objects that belong to it, or an empty list if it is missing. An
+ * operator's object comes first in the list; a set need not.
  */
 export function namedObjects(
   objects: readonly KubernetesObject[],
@@ -38,7 +38,10 @@ export const isOperated = (objects: readonly KubernetesObject[], object: Kuberne
   !isSet(object) &&
   objects.some((one) => isControlledBy(one, object) && (isSet(one) || isClaim(one)));
 
-/** The object, what it controls, its credentials, and what belongs to its sets. */
+/**
+ * Returns the custom resource `owner`, the objects that it controls, its credentials, and the
+ * objects that belong to its sets.
+ */
 export function operatedObjects(
   objects: readonly KubernetesObject[],
   owner: KubernetesObject,
@@ -74,7 +77,9 @@ function isReadByOperator(owner: KubernetesObject, sets: readonly AnySet[]) {
 const isNamedInSpec = (owner: KubernetesObject, object: KubernetesObject) =>
   JSON.stringify((owner as { spec?: unknown }).spec ?? {}).includes(`"${nameOf(object)}"`);
 
-/** The object that all sets and pods have as their controller, if it is there. */
+/**
+ * Returns the common controller of all sets and pods, if they have one and it is among `objects`.
+ */
 export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObject | undefined {
   const workloads = objects.filter((one) => isSet(one) || groupKindOf(one) === '/Pod');
   const [uid, ...others] = new Set(workloads.map((one) => controllerOf(one)?.uid));
@@ -82,11 +87,16 @@ export function ownerOfSets(objects: readonly KubernetesObject[]): KubernetesObj
   return objects.find(({ metadata }) => metadata.uid === uid);
 }
 
-/** An operator cannot recreate these with the same contents. */
+/**
+ * True for PVCs, Secrets and ConfigMaps, which an operator cannot recreate with the same contents.
+ */
 export const holdsData = (object: KubernetesObject) =>
   ['/PersistentVolumeClaim', '/Secret', '/ConfigMap'].includes(groupKindOf(object));
 
-/** The operator recreates the other objects, with the right names in them. */
+/**
+ * True if the object is restored together with its owner. Of the objects that the owner controls,
+ * only those with data are restored; the operator recreates the rest with the right names.
+ */
 export function isRestoredWith(owner: KubernetesObject, object: KubernetesObject): boolean {
   return !isControlledBy(object, owner) || holdsData(object);
 }
@@ -117,7 +127,8 @@ export function renameOperated(
   return objects.map((object) => {
     const { labels, ownerReferences } = object.metadata;
     const owners = ownerReferences?.map((one) => ({ ...one, name: rename(one.name) }));
-    // The operator creates the sets, but their templates decide where the volumes are placed.
+    // Sets are relabelled although the operator creates them, because the restore uses their pod
+    // templates to place the volumes.
     const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;
     const renamed = selectsPods(object)
       ? retargeted(object, relabel, { old, name })

@@ -42,7 +42,10 @@ const SET_KINDS = [
   roleBindings,
 ] as readonly ResourceDefinition[];
 
-/** Each needs a connection of its own, whose TLS handshake takes longer than a small list. */
+/**
+ * How many list requests run in parallel. Each needs its own connection, whose TLS handshake takes
+ * longer than a small list.
+ */
 const LISTS_AT_ONCE = 3;
 
 /** These APIs compute their answers and store nothing, so a backup loses nothing without them. */
@@ -95,7 +98,8 @@ export async function readAround(client: Client, set: SetName): Promise<Reading>
     const reason = reasonOf(outcome.reason);
     if (kind.group !== roles.group)
       return { what: `${qualifiedResource(kind)} of ${namespace}`, reason };
-    // The role `edit` cannot list Roles. They matter only to a set with its own ServiceAccount.
+    // The built-in role `edit` cannot list Roles or RoleBindings. That gap is reported only for a
+    // set with its own ServiceAccount, because no other set needs them.
     const what = `${kind.kind}s of the ServiceAccount ${account}`;
     return account === undefined ? [] : { what, reason };
   });
@@ -163,7 +167,10 @@ async function keptKinds(client: Client) {
   return { kinds: kept, leftOut, notes };
 }
 
-/** Lists every kind. One that is forbidden in the cluster is listed in the user's namespace. */
+/**
+ * Lists the objects of every kind. If the user may not list a kind cluster-wide, it is listed in
+ * the user's namespace.
+ */
 export async function readEverything({ client, namespace }: OpenCluster): Promise<Reading> {
   const { kinds, leftOut, notes } = await keptKinds(client);
   notes.unshift(...(await snapshotNotes(client)));

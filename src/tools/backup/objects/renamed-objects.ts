@@ -30,7 +30,8 @@ export function inNamespace(
     const old = namespaceOf(object);
     const moved = withReleaseIn(withoutNodePorts(withMetadata(object, { namespace })), old);
     if (groupKindOf(moved) === 'networking.k8s.io/NetworkPolicy') {
-      // A policy that names its own namespace would open the copy to the original.
+      // A NetworkPolicy that selects its own namespace by name must select the new one. Otherwise
+      // it would allow traffic between the copy and the original.
       return withSelectors(moved, (labels) =>
         labels[NAMESPACE_LABEL] === old ? { ...labels, [NAMESPACE_LABEL]: namespace } : labels,
       );
@@ -105,11 +106,15 @@ export function retargeted(
     return withoutNodePorts({ ...renamed, spec: { ...spec, ...selector } } as Service);
   }
   const changed = withSelectors(renamed, relabel);
-  // A policy that names no label of the set, such as a default deny, covers the copy as it is.
+  // A NetworkPolicy that uses no label of the set, such as a default deny, already applies to the
+  // copy and is left unchanged.
   return object.kind === 'NetworkPolicy' && jsonEqual(changed, renamed) ? object : changed;
 }
 
-/** `web` → `copy`: `web-read` → `copy-read`, `nginx` → `copy-nginx`. */
+/**
+ * The name of a related object in the copy. If `web` is renamed to `copy`, `web-read` becomes
+ * `copy-read` and `nginx` becomes `copy-nginx`.
+ */
 function otherName(text: string, { old, name }: Renaming): string {
   const isOwn = text === old || text.startsWith(`${old}-`);
   return isOwn ? name + text.slice(old.length) : `${name}-${text}`;
@@ -204,7 +209,7 @@ function renamedSet(set: AnySet, { rename, claimName }: Names): KubernetesObject
   } as KubernetesObject;
 }
 
-/** The original Service may still use the node ports. */
+/** Drops the node ports of a copied Service, because the original Service may still use them. */
 export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   const { spec } = object as Service;
   if (groupKindOf(object) !== '/Service' || !spec?.ports) return object;
@@ -212,7 +217,10 @@ export function withoutNodePorts(object: KubernetesObject): KubernetesObject {
   return { ...object, spec: { ...spec, ports } } as KubernetesObject;
 }
 
-/** Also drops the original's volume, and the last applied configuration with its old names. */
+/**
+ * Applies `changed` to the metadata. It also drops the annotations that refer to the original: its
+ * named volume and its last applied configuration.
+ */
 export function withMetadata(
   object: KubernetesObject,
   changed: Partial<KubernetesObject['metadata']>,

@@ -21,7 +21,10 @@ import { isRevision, ordinalInName, setAtRevision } from './set-objects.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */
 const UNDONE = 'ordinal.dev/update-undone';
-/** A controller handles a new set at once. If none runs yet, the restore tries again later. */
+/**
+ * How long to wait for the controller to record a new set's revision, which it normally does at
+ * once. If no controller runs yet, the restore tries again later.
+ */
 const FIRST_STATUS_MS_MAX = 10_000;
 
 /** The revisions to store, and the members that a restore will give another template. */
@@ -32,7 +35,8 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
   for (const set of sets.filter(isRollingOut)) {
     const what = `rollout of ${titleOf(set)}`;
     try {
-      // An operator would overwrite the old template before the set's controller has seen it.
+      // No revision is stored for a set that an operator manages. On restore, the operator would
+      // overwrite the old template before the set's controller has seen it.
       const revision = controllerOf(set) ? undefined : await currentRevision(client, set);
       if (revision) objects.push(revision);
       const pods = await listPods(client, namespaceOf(set));
@@ -79,7 +83,10 @@ async function currentRevision(client: Client, set: AnySet) {
   return { ...revision, metadata: { ...place, uid, labels, ownerReferences, ...annotations } };
 }
 
-/** A restored set creates each pod as it would after that pod was deleted. */
+/**
+ * True if a restore would give this member another pod template than it runs now. A restored set
+ * creates each pod as if that pod had been deleted.
+ */
 function changesTemplate(set: AnySet, pod: Pod, stored: ControllerRevision | undefined): boolean {
   const ordinal = ordinalInName(nameOf(pod), nameOf(set));
   if (ordinal === undefined || !isControlledBy(pod, set)) return false;
@@ -117,7 +124,10 @@ export function withoutMembers(earlier: AnySet): AnySet {
   };
 }
 
-/** Gives a set that was created `withoutMembers` its spec. Throws OrdinalError `ORD_TIMEOUT`. */
+/**
+ * Applies the real spec to a set that was created from `withoutMembers`. Throws OrdinalError
+ * `ORD_TIMEOUT`.
+ */
 export async function resumeRollout(client: Client, set: AnySet, signal?: AbortSignal) {
   const api = client.resource(set.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
   const name = namespacedName(set);

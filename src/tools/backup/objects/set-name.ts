@@ -9,7 +9,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
 
 export interface SetName {
-  /** `StatefulSet`, `OrdinalSet`, that of `custom`, or one of `OTHER_SUBJECTS`. */
+  /** `StatefulSet`, `OrdinalSet`, the kind of `custom`, or a key of `OTHER_SUBJECTS`. */
   readonly kind: string;
   /** Present for an object whose operator creates the sets. */
   readonly custom?: ResourceDefinition;
@@ -72,7 +72,10 @@ export function setKeyOf({ kind, custom, namespace, name }: SetName): string {
   return `${namespace}/${type ? `${type}.` : ''}${name}`;
 }
 
-/** The same set before or after `ordinal adopt`. Nothing else has such a name. */
+/**
+ * Swaps the kinds StatefulSet and OrdinalSet, to name the same set before or after `ordinal adopt`.
+ * Undefined if the subject is not a set.
+ */
 export function withOtherKind(set: SetName): SetName | undefined {
   if (!isSetName(set)) return undefined;
   return { ...set, kind: set.kind === 'StatefulSet' ? 'OrdinalSet' : 'StatefulSet' };
@@ -84,7 +87,10 @@ export function kindHint({ kind, name }: SetName): string {
   return `${article} ${kind} has this name; specify ${short}/${name}`;
 }
 
-/** The hint, if the cluster has the set with the other kind. */
+/**
+ * Returns `kindHint` if the set exists with the other kind: as an OrdinalSet instead of a
+ * StatefulSet, or the reverse.
+ */
 export async function otherKindHint(client: Client, set: SetName): Promise<string | undefined> {
   const other = withOtherKind(set);
   if (!other) return undefined;

@@ -90,9 +90,11 @@ function belongingTo(set: AnySet, near: readonly KubernetesObject[]) {
   const { imagePullSecrets = [] } = (near.find(isAccount) ?? {}) as Partial<ServiceAccount>;
   const isPullSecret = (one: KubernetesObject) =>
     imagePullSecrets.some(({ name }) => name === nameOf(one));
-  // Every namespace has the account `default`, but not with these pull secrets.
+  // The ServiceAccount `default` exists in every namespace, so it is included only if it has image
+  // pull Secrets.
   const needsAccount = account !== 'default' || imagePullSecrets.length > 0;
-  // The control plane deletes a token Secret whose account does not exist.
+  // The ServiceAccounts of token Secrets are included, because the control plane deletes a token
+  // Secret whose account does not exist.
   const tokenAccounts = near.filter((one) => secrets.has(nameOf(one))).map(accountOfToken);
   const isBoundRole = (object: KubernetesObject) =>
     bindings.some(({ roleRef }) => roleRef.kind === 'Role' && roleRef.name === nameOf(object));
@@ -152,7 +154,10 @@ function binds(object: KubernetesObject, account: string): boolean {
   );
 }
 
-/** `data-web-0`, also of members that the set does not have just now. */
+/**
+ * Whether the PVC is named like a member's PVC (`data-web-0`), even if the set does not currently
+ * have that member.
+ */
 export function isMemberClaim(claim: PersistentVolumeClaim, set: AnySet): boolean {
   return memberClaimParts(nameOf(claim), set) !== undefined;
 }

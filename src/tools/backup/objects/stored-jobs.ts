@@ -1,4 +1,4 @@
-// A restore never runs a Job again by itself, and names the Jobs that this concerns. Pure.
+// Keeps a restore from running Jobs again, and writes the notes that name the affected Jobs. Pure.
 import type { Job } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
@@ -6,12 +6,18 @@ import type { LeftOut } from '../format/backup-format.ts';
 import { byNamespace } from './claim-users.ts';
 import { groupKindOf, isOfBackup, isOver, isRecreated } from './stored-objects.ts';
 
-/** A namespace may keep thousands, and the description of a backup is read every hour. */
+/**
+ * How many Job names are listed. A namespace may keep thousands of Jobs, and a backup's description
+ * has to stay small because it is read every hour.
+ */
 const NAMES_MAX = 50;
 
 const isJob = (object: KubernetesObject): object is Job => groupKindOf(object) === 'batch/Job';
 
-/** A CronJob's Jobs do not count, because nothing waits for them by name. */
+/**
+ * True for a finished Job that the user has created. A CronJob's Jobs do not count, because nothing
+ * waits for them by name.
+ */
 export const isFinishedJob = (object: KubernetesObject) =>
   isJob(object) && isOver(object) && !isRecreated(object) && !isOfBackup(object);
 
@@ -26,7 +32,10 @@ export function finishedJobNotes(objects: readonly KubernetesObject[]): LeftOut[
   });
 }
 
-/** Undefined unless the object is a Job that would start. */
+/**
+ * Returns a suspended copy of a Job that would otherwise start, with a note for the user. Undefined
+ * for any other object.
+ */
 export function suspendedJob(
   object: KubernetesObject,
 ): { object: Job; caveat: string } | undefined {

@@ -32,7 +32,10 @@ import { UNEXAMINED } from '../../../core/volume-guard/plan/reason.ts';
 import { keptStatusOf } from '../../catalog/plan/judge-recovery.ts';
 import { REPLACED_DATA } from '../plan/restore-record.ts';
 
-/** By group and kind: the state of controllers, nodes and storage systems. */
+/**
+ * The kinds that are never backed up, as `group/Kind`. They hold the state of controllers, nodes
+ * and storage systems.
+ */
 const NEVER_KEPT = new Set([
   '/Event',
   '/Node',
@@ -59,7 +62,8 @@ const BUILT_IN_MARKS: Readonly<Record<string, RegExp>> = {
   'kubernetes.io/bootstrapping': /^rbac-defaults$/,
   'kube-aggregator.kubernetes.io/automanaged': /^/,
   'endpointslice.kubernetes.io/managed-by': /-controller\.k8s\.io$|ordinal\.dev/,
-  // The keys of a link belong to two running clusters, and imports are derived from links.
+  // The keys of a link between clusters are valid only for those two running clusters, and imported
+  // objects are derived from links.
   'ordinal.dev/link': /^/,
   'multicluster.ordinal.dev/imported': /^/,
 };
@@ -75,7 +79,7 @@ const CLUSTER_CONFIG_MAPS = new Set([
   'kube-system/kubelet-config',
   'kube-system/ordinal-stop',
 ]);
-/** By the group and kind of a controller: the kinds that it recreates. */
+/** Maps a controller's `group/Kind` to the kinds of objects that the controller recreates. */
 const RECREATED_BY: Readonly<Record<string, RegExp>> = {
   '/Node': /^Pod$/,
   '/PersistentVolumeClaim': /^Pod$/,
@@ -110,7 +114,7 @@ export const isKeptKind = (groupKind: string) => !NEVER_KEPT.has(groupKind);
 
 export const isKept = (object: KubernetesObject) => !isTerminating(object) && isOfUser(object);
 
-/** True for what users and operators have created, even if it is being deleted. */
+/** True for an object that a user or an operator has created, even if it is being deleted. */
 export function isOfUser(object: KubernetesObject): boolean {
   if (!isKeptKind(groupKindOf(object)) || isRecreated(object)) return false;
   return !isBuiltIn(object) && !isOver(object) && !isOfBackup(object);
@@ -128,7 +132,7 @@ export function accountOfToken(object: KubernetesObject): string | undefined {
   return isToken ? object.metadata.annotations?.[TOKEN_ACCOUNT] : undefined;
 }
 
-/** A pod or Job that has finished would run again. */
+/** True for a pod or Job that has finished. If it were restored, it would run again. */
 export function isOver(object: KubernetesObject): boolean {
   const { status } = object as Job & Pod;
   if (groupKindOf(object) === '/Pod') return /^(Succeeded|Failed)$/.test(status?.phase ?? '');
@@ -190,7 +194,10 @@ const LOCAL_ANNOTATIONS = [
   'volume.kubernetes.io/storage-provisioner',
 ];
 
-/** The object without what is true only in its cluster. Its dependents still need its UID. */
+/**
+ * Returns the object without its cluster-specific fields. The UID is kept, because the owner
+ * references of its dependents need it.
+ */
 export function portable(object: KubernetesObject): KubernetesObject {
   const { status: _status, ...rest } = object as KubernetesObject & { status?: unknown };
   const { name, namespace, uid, labels, annotations = {}, ownerReferences } = object.metadata;

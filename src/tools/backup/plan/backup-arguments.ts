@@ -5,7 +5,7 @@ import { Command } from 'commander';
 export const BACKUP_VERBS = ['list', 'verify', 'files', 'extract', 'release', 'prune'] as const;
 export type BackupVerb = (typeof BACKUP_VERBS)[number];
 
-/** A test compares these with the options in the help. */
+/** The options of `ordinal backup`. A test checks that they match the help text. */
 export const BACKUP_FLAGS = [
   '--kubeconfig <file>',
   '--context <name>',

@@ -1,7 +1,9 @@
-// The PVCs whose data no backup has, because their owner has said so.
+// The PVCs whose data is excluded from all backups at their owner's request.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
-/** `true`, or paths in the volume. */
+/**
+ * The annotation that excludes a PVC's data. Its value is `true`, or a list of paths in the volume.
+ */
 export const EXCLUDE = 'ordinal.dev/exclude-from-backup';
 
 export const isExcluded = ({ metadata }: KubernetesObject) =>

@@ -2,12 +2,21 @@
 // other commands can explain how to continue it. Earlier versions record only `FILLED_FROM`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 
-/** The volumes are incomplete until this backup has been written to them. */
+/**
+ * The annotation that names the backup being restored. The volumes are incomplete until that backup
+ * has been written to them.
+ */
 export const FILLED_FROM = 'ordinal.dev/filled-from';
-/** The volumes may have a directory with unpacked files beside their data. */
+/**
+ * The annotation that marks volumes which may contain a directory of unpacked backup files beside
+ * their data.
+ */
 export const UNPACKING = 'ordinal.dev/unpacking';
 export const RESTORE_RECORD = 'ordinal.dev/restore-record';
-/** On a PVC: the source of the data that its last restore has replaced. Empty if none is stored. */
+/**
+ * The PVC annotation that says where the data replaced by the last restore is stored. It is empty
+ * if that data was not stored.
+ */
 export const REPLACED_DATA = 'ordinal.dev/replaced-data';
 
 /** The arguments of `ordinal restore`. */
@@ -32,7 +41,10 @@ export const isSource = (text: unknown): text is string =>
 
 const FLAG = /^--(in-place|suspend|ordinal=\d+|identity=\P{Cc}+)$/u;
 
-/** Any tenant can write the annotation, so it must not add options or name another namespace. */
+/**
+ * Parses and validates the pod's restore record. Any tenant can write that annotation, so unknown
+ * options are dropped, and a record that names another namespace is ignored.
+ */
 export function recordOf({ metadata }: Pod): RestoreRecord | undefined {
   try {
     const { source, set, flags } = JSON.parse(

@@ -3,9 +3,11 @@
 import { isJsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
 
 export const STORED_CLAIMS = 'ordinal.dev/stored-claims';
-/** With these short keys, the annotation has room for about 9,000 PVCs. */
+/**
+ * Shortens the UID of a PVC to its key in the annotation, which then has room for about 9,000 PVCs.
+ */
 export const keyOfUid = (uid: string) => uid.slice(0, 13);
-/** A PVC that no run has stored for so long is forgotten. */
+/** A PVC is dropped from the annotation if no run has stored it for this long. */
 const KEPT_SECONDS = 60 * 24 * 3600;
 
 /** The start of the last backup that has each PVC, in seconds. */

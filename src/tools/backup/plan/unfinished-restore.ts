@@ -35,7 +35,10 @@ export interface UnfinishedRestore {
   readonly claimNames: readonly string[];
   /** The restore's PVCs that exist. */
   readonly claims: readonly PersistentVolumeClaim[];
-  /** `missing`: no data was replaced, but some PVCs have none yet. */
+  /**
+   * The state of the application's data. `missing` means that no data was replaced, but some PVCs
+   * have not been filled yet.
+   */
   readonly data: 'untouched' | 'replaced' | 'missing';
   /** The owners that `--suspend` has suspended. */
   readonly suspended: readonly Owner[];
@@ -51,7 +54,10 @@ interface Objects {
   readonly claims: readonly PersistentVolumeClaim[];
 }
 
-/** The objects may be of several namespaces. Owners are not looked up. */
+/**
+ * Finds the unfinished restores among the objects, which may come from several namespaces. It does
+ * not look up owners in the cluster.
+ */
 export function findUnfinished(all: Objects): UnfinishedRestore[] {
   const groups = new Map<string, Pod[]>();
   for (const pod of all.pods.filter((one) => isHeldMember(one) || isBlocker(one))) {
@@ -59,7 +65,8 @@ export function findUnfinished(all: Objects): UnfinishedRestore[] {
     groups.set(key, [...(groups.get(key) ?? []), pod]);
   }
   const found = [...groups.values()].map((pods) => restoreOf(pods, all));
-  // Somebody has removed the pods that kept the application away from these.
+  // Finds incomplete PVCs that no stopped member or blocker protects, because somebody has deleted
+  // those pods.
   const unguarded = all.claims.flatMap((claim): UnfinishedRestore[] => {
     const backup = annotationOf(claim, INCOMPLETE);
     if (backup === undefined || found.some(({ claims }) => claims.includes(claim))) return [];
@@ -121,7 +128,7 @@ export function concerns(restore: UnfinishedRestore, name: string): boolean {
   ].includes(name);
 }
 
-/** Clauses without a final period. */
+/** Describes the state of an unfinished restore, without a final period. */
 export function unfinishedText({
   backup,
   data,
@@ -151,7 +158,7 @@ const way = (how: string, args: readonly string[]): WayOn => ({
   commands: [{ program: 'ordinal', args }],
 });
 
-/** The ways to finish the restore, and to take it back. */
+/** Returns the instructions for finishing the restore and for undoing it. */
 export function waysOn(restore: UnfinishedRestore): [WayOn, WayOn] {
   const { record, namespace } = restore;
   const forwards = record

@@ -1,5 +1,6 @@
-// The snapshots of the main repository. Each is a tar archive with files of one backup. Opening a
-// repository takes half a second, so each also repeats the small files of the snapshots before it.
+// The snapshots of the main repository. Each is a tar archive with files of one backup. Each
+// snapshot also repeats the small files of earlier snapshots, which saves restic calls: opening a
+// repository takes half a second.
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -17,7 +18,10 @@ import { outlastingLocks, parseSnapshots, succeeded, summaryOf, type Snapshot } 
 import { isDamaged, type Repositories } from './repositories.ts';
 
 const ARCHIVE = 'backup.tar';
-/** The last entry. An archive without it is from a command that was killed. */
+/**
+ * The name of the archive's last entry. An archive that lacks this entry was written by a command
+ * that was killed.
+ */
 const INDEX = 'index.json';
 const SMALL_FILES = [SUMS_FILE, INFO_FILE, ...AMENDED_FILES];
 
@@ -41,7 +45,10 @@ export interface Stored {
 
 export class Descriptions {
   readonly namespaces = new Set<string>();
-  /** False if restic has skipped a snapshot, which may be the description of any backup. */
+  /**
+   * False if restic has skipped an unreadable snapshot. That snapshot may describe any backup, so
+   * the list of backups may be incomplete.
+   */
   isWhole = true;
   /** Valid after `list`. */
   readonly damage: DamageMarks;
@@ -105,7 +112,7 @@ export class Descriptions {
     const restic = outlastingLocks(main, { ...work, waitMs: timeoutOf(work) });
     succeeded(await restic(['forget', ...ids]), `forget the backup ${backup}`);
     this.#listing = undefined;
-    // restic exits with 0 even if the storage has refused to delete them.
+    // restic exits with 0 even if the storage has refused to delete the snapshots.
     if ((await this.list()).some(({ id }) => ids.includes(id)))
       throw new OrdinalError('ORD_RESTIC', 'the storage has refused to delete its snapshots');
   }
@@ -116,7 +123,7 @@ export class Descriptions {
     const listing = await main(['snapshots', '--no-lock']);
     const all = parseSnapshots(listing);
     this.damage.snapshots = all;
-    // restic exits with 0 if it cannot load a snapshot, and only complains.
+    // If restic cannot load a snapshot, it prints a warning but still exits with 0.
     if (listing.stderr.length > 0) await this.#noteSkipped(all);
     for (const snapshot of all.filter(({ tags }) => tags?.includes(tag)).toReversed()) {
       const [{ id }, backup] = [snapshot, backupOf(snapshot)];

@@ -1,5 +1,5 @@
-// restic's variables that name a file. They may have its content instead, so that a Secret can
-// provide them.
+// Handles restic's environment variables that name a file. Ordinal also accepts the file's content
+// in such a variable, so that a Secret can provide it.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,10 @@ export async function withContents(variables: Variables): Promise<Variables> {
   return result;
 }
 
-/** Passes the variables with paths in place of contents. Only this user can read those files. */
+/**
+ * Writes inline contents to temporary files that only this user can read, and calls `use` with
+ * variables that name those files.
+ */
 export async function withFiles<T>(
   environment: Environment,
   use: (withPaths: Environment) => Promise<T>,

@@ -1,14 +1,18 @@
-// Lets `restic backup` open and lock its repository while the member still runs, which takes a
-// second. restic then reads more exclusions from a pipe, and waits there until the gate is opened.
+// Lets `restic backup` open and lock its repository, which takes a second, before the member is
+// stopped. restic then blocks on reading an exclude file from a pipe, until the gate file is
+// created.
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 
-/** On such an exclusion, restic removes its lock and ends without reading the volume. */
+/**
+ * An invalid exclude pattern, which cancels the backup: restic removes its lock and exits without
+ * reading the volume.
+ */
 const INVALID_PATTERN = '[';
 
 /**
- * The script fails if the pipe was closed for another reason, because restic has then read too
- * early.
+ * Runs `command` so that it waits until the file `gate` exists. The script fails if the pipe was
+ * closed before then, because restic has then read the volume too early.
  */
 export const gatedScript = (gate: string, command: string) =>
   `( { until [ -e ${gate} ]; do sleep 0.02; done; : >${gate}.passed; cat ${gate}; } |
@@ -16,7 +20,7 @@ ${command} --exclude-file=/dev/stdin
 code=$?; [ -e ${gate}.passed ] || code=137; exit $code )`;
 
 interface Gated<T> {
-  /** Gets the `gate` for its calls of restic. */
+  /** Runs the restic backup. It has to pass `gate` to its restic calls. */
   readonly backUp: (gate: string) => Promise<T>;
   /** Runs while restic starts. restic reads the volume only if this has succeeded. */
   readonly first: () => Promise<void>;

@@ -5,9 +5,15 @@ import { systemClock, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Variables } from './file-variables.ts';
 
-/** Keys are renewed after this share of their lifetime, so that each run has most of it. */
+/**
+ * Keys are renewed after this fraction of their lifetime, so that each restic run starts with most
+ * of the lifetime left.
+ */
 const RENEWAL_SHARE = 0.1;
-/** AWS issues no keys for less than 15 minutes, so keys with less than this are about to end. */
+/**
+ * Keys with less time left than this are about to expire. AWS issues new keys for at least 15
+ * minutes.
+ */
 const LIFETIME_MS_MIN = 10 * 60_000;
 
 /** Infinity if the variables do not show it. */
@@ -17,7 +23,10 @@ function expiryMsOf(variables: Variables): number {
 }
 
 export class HelperKeys {
-  /** Variables that are no credentials, and take precedence. */
+  /**
+   * Environment variables other than credentials. They override the variables that come with the
+   * keys.
+   */
   readonly settings: Record<string, string> = {};
   readonly #obtain: () => Promise<Variables>;
   readonly #clock: Clock;
@@ -33,7 +42,7 @@ export class HelperKeys {
     return expiryMsOf(this.#variables) - this.#clock.now();
   }
 
-  /** The name of a variable that has a temporary token whose end is not known. */
+  /** The name of a variable that holds a temporary token with an unknown expiry time. */
   get undatedToken(): string | undefined {
     if (this.remainingMs < Infinity) return undefined;
     return ['AWS_SESSION_TOKEN', 'GOOGLE_ACCESS_TOKEN'].find((name) => this.#variables[name]);

@@ -18,15 +18,19 @@ import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
 /** The memory that restic needs grows with the number of files. */
 const MEMORY_LIMIT = '2Gi';
-/** From here on, restic collects its garbage more often. */
+/** restic's GOMEMLIMIT. Near this heap size, it collects garbage more often. */
 const HEAP_LIMIT = '1GiB';
-/** A NetworkPolicy drops packets, and restic would keep trying for 15 minutes. */
+/**
+ * The timeout for checking that the pod can reach the repository. If a NetworkPolicy drops its
+ * packets, restic would keep trying for 15 minutes.
+ */
 const PROBE_SECONDS = 15;
 /** Some tunnels to the kubelet cut a stream that has no output for five minutes, despite pings. */
 const HEARTBEAT = `while sleep 60 2>/dev/null; do echo >&2; done >/dev/null &
 trap "kill $!" EXIT`;
 /**
- * These commands may outlast temporary keys. Except for `dump`, a second run builds on the first.
+ * The restic commands that may run longer than temporary keys are valid. When repeated, `backup`
+ * and `restore` reuse the progress of the first run, but `dump` does not.
  */
 const TRANSFERS = ['backup', 'restore', 'dump'];
 const RUNS_MAX = 24;
@@ -45,12 +49,15 @@ export const helperNeeds = ({ environment }: Repositories): HelperNeeds => ({
 export interface HelperCall {
   /** The directory in which restic runs. */
   readonly directory?: string;
-  /** Where the output goes, instead of the outcome. */
+  /** A path in the pod to which standard output is redirected, instead of being returned. */
   readonly outputTo?: string;
   readonly seconds?: number;
-  /** For the progress that is reported. */
+  /** Describes the operation in progress reports. */
   readonly what?: string;
-  /** Patterns for `grep -E`. However many errors match them, they hide no other one. */
+  /**
+   * `grep -E` patterns for expected errors. However many of these errors occur, they do not push
+   * other errors out of the output.
+   */
   readonly expected?: readonly string[];
   /** See `behindGate`. */
   readonly gate?: string | undefined;
@@ -61,7 +68,7 @@ export type HelperRestic = (words: readonly string[], call?: HelperCall) => Prom
 /** Runs a script that may be long or secret, and may run more than once. */
 export const runScript = (shell: Shell, script: string, onStdout?: (piece: Buffer) => void) =>
   repeatIfBroken(() =>
-    // The braces keep a script that was cut off from running.
+    // The braces turn a truncated script into a syntax error, so that no part of it runs.
     shell.exec('eval "$(cat)"', { stdin: `{\n${script}\n}`, ...(onStdout && { onStdout }) }),
   );
 
@@ -89,7 +96,10 @@ ${call.gate ? gatedScript(call.gate, command) : command}
 code=$?; { ${report.join('; ')}; } >&2; rm "$errors"; exit $code`;
 }
 
-/** With expired keys, restic would keep trying for 15 minutes, so it is ended and run again. */
+/**
+ * Returns a function that runs restic in the helper pod. When the keys expire, restic is stopped
+ * and rerun with new ones, because it would otherwise keep retrying for 15 minutes.
+ */
 export function helperRestic(shell: Shell, keys: HelperKeys, work: Work): HelperRestic {
   return async (words, call = {}) => {
     const transfer = words.find((word) => TRANSFERS.includes(word));
@@ -160,7 +170,8 @@ export async function connectHelper(
     [0, EXIT.noRepository, EXIT.locked, EXIT.wrongPassword].includes(exitCode);
   let outcome = await probe();
   if (!isAnswer(outcome)) {
-    // If the storage is down for everybody, this waits for it.
+    // Checks the storage from this machine. If it is down for everybody, this call waits until it
+    // returns.
     succeeded(
       await repositories.main(['cat', 'config', '--no-lock']),
       `reach ${repositories.base}`,
@@ -194,7 +205,11 @@ export async function connectHelper(
   throw new OrdinalError('ORD_RESTIC', message, { action });
 }
 
-/** Other servers of that protocol, and a prefix that a proxy removes, allow such a location. */
+/**
+ * Adds advice to an error if the `rest:` location is too deep for rest-server. Such a location is
+ * not refused in advance, because it works with other REST servers and behind a proxy that strips a
+ * prefix.
+ */
 const withDepthAdvice = (base: string) => (cause: unknown) => {
   if (!(cause instanceof OrdinalError) || !/^rest:https?:\/\/[^/]+\/[^/]+\/[^/]/.test(base))
     throw cause;

@@ -1,5 +1,5 @@
-// Decides what a helper pod gets to reach the repository of one namespace. Whoever controls its
-// namespace can read all of that.
+// Chooses the credentials and settings with which a helper pod reaches the repository of one
+// namespace. Anyone who controls the pod's namespace can read them.
 import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
 import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
@@ -23,7 +23,9 @@ const CREDENTIALS: Readonly<Record<string, RegExp>> = {
   swift: /^(OS|ST)_[A-Z_]+$/,
   rest: /^RESTIC_REST_(USERNAME|PASSWORD)$/,
 };
-/** These variables accompany credentials, and are passed on only with those. */
+/**
+ * Variables that belong to the credentials, and are passed on only together with the credentials.
+ */
 const COMPANIONS = /^RESTIC_(TLS_CLIENT_CERT|AWS_ASSUME_ROLE_[A-Z_]+)$/;
 const PROXIES = /^(HTTPS?|NO)_PROXY$/i;
 
@@ -43,7 +45,10 @@ export interface HelperVariables {
 
 type Location = Pick<Repositories, 'base' | 'environment' | 'work' | 'keyOf'>;
 
-/** Throws OrdinalError `ORD_RESTIC` rather than pass on credentials that reach other backups. */
+/**
+ * Returns the environment for restic in a helper pod. Throws OrdinalError `ORD_RESTIC` rather than
+ * pass on credentials that give access to other backups.
+ */
 export async function helperVariables(
   location: Location,
   access: Access,
@@ -53,7 +58,8 @@ export async function helperVariables(
   const { variables: credentials, advice } = await credentialsFor(location, access);
   const variables = {
     ...(await withContents(picked(environment, SETTINGS))),
-    // A command that runs in a pod has the same network as its helpers.
+    // If this command runs in a pod, it shares the network with its helper pods, so they get its
+    // proxy settings.
     ...(environment['KUBERNETES_SERVICE_HOST'] && proxyVariables(location)),
     ...credentials,
     RESTIC_PASSWORD: location.keyOf(access.owner),
@@ -107,7 +113,8 @@ async function credentialsFor(
   const companions = work.shareCredentials
     ? await withContents(picked(environment, COMPANIONS))
     : {};
-  // Without credentials, this machine has an identity of its own, and the nodes may have one too.
+  // There are no keys to pass on, so this machine uses a cloud identity. The nodes may have such an
+  // identity too.
   if (Object.keys(own).every((name) => /^AZURE_(CLIENT|TENANT)_ID$/.test(name))) {
     const ofNode = `create the ServiceAccount ${OWN_ACCESS} with a workload identity in namespace ${namespace}, because this command has no keys that it could pass on`;
     return account

@@ -2,7 +2,10 @@
 import { isBackupName, timeOfName } from '../format/backup-format.ts';
 import type { Snapshot } from './outcome.ts';
 
-/** An overlapping backup has no description until it ends, and a first one may take days. */
+/**
+ * How long the snapshots of a backup without a description are kept. A concurrent backup has no
+ * description until it ends, and a first backup may take days.
+ */
 const UNFINISHED_MS_MAX = 7 * 24 * 3600 * 1000;
 const BACKUP = 'backup=';
 
@@ -12,7 +15,10 @@ export const tagsOf = (location: string, backup: string) => [
   `--tag=${BACKUP}${backup}`,
 ];
 
-/** A snapshot from `rewrite` keeps the tags of its original, so its host names its backup. */
+/**
+ * The host name for a snapshot that `restic rewrite` creates. Such a snapshot keeps the tags of its
+ * original, so the host name has to identify the backup.
+ */
 export const derivedHost = (backup: string, unique: string) => `${backup}_${unique}`;
 
 export function backupOf({ hostname = '', tags }: Snapshot): string | undefined {
@@ -23,9 +29,12 @@ export function backupOf({ hostname = '', tags }: Snapshot): string | undefined 
 export interface Accounts {
   /** The tag of the location. Any other snapshot is somebody else's. */
   readonly tag: string;
-  /** The snapshots that each finished or deleted backup needs. Undefined: that is not known. */
+  /**
+   * The snapshots that each finished or deleted backup needs. The value is undefined if they are
+   * unknown.
+   */
   readonly needed: ReadonlyMap<string, readonly string[] | undefined>;
-  /** A backup that is not among these does not exist. */
+  /** True if `needed` is complete, so that a backup that it lacks is known not to exist. */
   readonly isWhole: boolean;
   readonly nowMs: number;
 }

@@ -7,7 +7,7 @@ import { encodeS3, signS3, type S3Credentials } from '../storage/s3/s3-signature
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { Keys } from '../storage/s3/s3-settings.ts';
 
-/** The longest time that every service grants. */
+/** The lifetime of the keys, which is the longest that all supported services grant. */
 const VALID_SECONDS = 12 * 3600;
 const REQUEST_MS_MAX = 30_000;
 const RESPONSE_BYTES_MAX = 2 ** 20;
@@ -36,7 +36,10 @@ function tlsOf({ RESTIC_CACERT: ca, RESTIC_TLS_CLIENT_CERT: own }: Environment) 
   return { ...(ca && { ca: [...rootCertificates, ca] }), ...(own && { cert: own, key: own }) };
 }
 
-/** `environment` has the contents of restic's files. Throws an Error with the service's reason. */
+/**
+ * Requests the temporary keys. In `environment`, restic's file variables must hold contents, not
+ * paths. Throws an Error with the service's reason.
+ */
 export async function limitedKeys(
   wanted: Prefix,
   { keys, environment }: { keys: S3Credentials; environment: Environment },
@@ -45,7 +48,7 @@ export async function limitedKeys(
   const own = amazon ? `https://sts.${keys.region}.${amazon[1]}` : wanted.endpoint;
   const url = new URL(environment['AWS_ENDPOINT_URL_STS'] || own);
   const parameters = {
-    // MinIO takes the user's own permissions for the role.
+    // With `AssumeRole`, MinIO needs no role: it starts from the user's own permissions.
     ...(amazon ? { Action: 'GetFederationToken', Name: 'ordinal' } : { Action: 'AssumeRole' }),
     Version: '2011-06-15',
     DurationSeconds: `${VALID_SECONDS}`,

@@ -9,15 +9,18 @@ export interface LocalCall {
   readonly environment: Environment;
   readonly signal: AbortSignal;
   readonly stdin?: Buffer | string | undefined;
-  /** Receives the output instead of the outcome. */
+  /** Receives standard output as it arrives. The outcome then does not include it. */
   readonly onStdout?: ((piece: Buffer) => void) | undefined;
-  /** restic repeats every failed request for 15 minutes, also one with wrong credentials. */
+  /**
+   * Ends restic after this time. It retries every failed request for 15 minutes, even if the
+   * credentials are wrong.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
-/** As the program `timeout` and the shell report these. */
+/** The exit codes of `timeout` for a timeout, and of the shell for a missing program. */
 export const [TIMED_OUT, NOT_FOUND] = [124, 127];
-/** More than the objects of a backup may have. */
+/** The limit on buffered output. It is above the size limit for the objects of a backup. */
 const STDOUT_BYTES_MAX = 2 ** 30;
 const STDERR_BYTES_MAX = 16_384;
 

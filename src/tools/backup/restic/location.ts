@@ -4,7 +4,10 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { isBackupName } from '../format/backup-format.ts';
 import { RESTIC } from '../plan/restic-names.ts';
 
-/** The other backends of restic need a disk, a program or an SSH key that helper pods lack. */
+/**
+ * Matches the supported restic backends. The others need a disk, a program or an SSH key that
+ * helper pods lack.
+ */
 const REMOTE =
   /^(s3:(https?:\/\/)?[^/]+\/[^/]|rest:https?:\/\/[^/]|(azure|gs|swift):[^:]+:\/|b2:[^:])/;
 
@@ -17,7 +20,8 @@ export interface ResticLocation {
 /** Throws OrdinalError `ORD_RESTIC`. */
 export function parseLocation(words: string): ResticLocation {
   const address = words.slice(RESTIC.length);
-  // The location is printed, and recorded in the annotations of pods.
+  // Credentials in the location are refused, because the location is printed and is recorded in pod
+  // annotations.
   if (/^\w+:(https?:\/\/)?[^/]*@/.test(address) && !address.startsWith('sftp:')) {
     const action =
       'remove them, and set RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD or the AWS_… variables';
@@ -35,7 +39,7 @@ export function parseLocation(words: string): ResticLocation {
 }
 
 export function volumeRepository(base: string, namespace: string): string {
-  // A backup may have been written by anyone.
+  // The name is validated because it may come from a backup, which is untrusted input.
   if (!/^[a-z0-9][a-z0-9-]*$/.test(namespace))
     throw new OrdinalError('ORD_RESTIC', `"${namespace}" is not the name of a namespace`);
   if (/^b2:[^:]+$/.test(base)) return `${base}:volumes-${namespace}`;

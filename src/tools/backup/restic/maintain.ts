@@ -11,7 +11,10 @@ import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 const SHARES = 30;
 const DAY_MS = 24 * 3600 * 1000;
 
-/** A repository that fails does not end the others. */
+/**
+ * Checks and prunes the repositories. A failure in one repository does not stop the work on the
+ * others.
+ */
 export async function maintain(
   store: ResticStore,
   only: string | undefined,
@@ -39,7 +42,8 @@ async function checkAndPrune(
     ...work,
     waitMs: timeoutOf(work),
   });
-  // Another day's share would not show whether known damage is still there.
+  // A repository with known damage is checked completely, because today's share might not include
+  // the damaged data.
   const share = damage.has(namespace)
     ? '1/1'
     : `${(Math.floor(systemClock.now() / DAY_MS) % SHARES) + 1}/${SHARES}`;

@@ -48,7 +48,7 @@ export function lineReader(onLine: (line: string) => void): (piece: Buffer) => v
   };
 }
 
-/** Only for people: the last things that restic has complained about. */
+/** Returns restic's last error messages. They are meant for display, not for parsing. */
 export function complaintsOf({ exitCode, stderr }: ExecOutcome): string {
   const texts = stderr
     .toString()
@@ -99,7 +99,10 @@ export function parseSnapshots(outcome: ExecOutcome): Snapshot[] {
   return all.toSorted((one, other) => Date.parse(one.time) - Date.parse(other.time));
 }
 
-/** For a command that needs a lock. restic removes only the locks that it knows to be stale. */
+/**
+ * Wraps `restic` for commands that need a lock. If the repository is locked, it removes the locks
+ * that restic knows to be stale, and retries for up to `waitMs`.
+ */
 export function outlastingLocks(
   restic: Restic,
   { waitMs, warn }: { readonly waitMs: number; readonly warn: (message: string) => void },

@@ -16,7 +16,10 @@ export type LocalRestic = (
 
 type KeyHolder = 'namespace' | 'administrator';
 
-/** Once a location has answered, restic's own timeouts apply. */
+/**
+ * The timeout for the first contact with a location. Once the location has answered, restic's own
+ * timeouts apply.
+ */
 const FIRST_CONTACT_MS_MAX = 30_000;
 const PASSWORDS = ['RESTIC_PASSWORD', 'RESTIC_PASSWORD_FILE', 'RESTIC_PASSWORD_COMMAND'];
 const OF_ONE_REPOSITORY = ['RESTIC_REPOSITORY', 'RESTIC_REPOSITORY_FILE', 'RESTIC_KEY_HINT'];
@@ -28,7 +31,10 @@ export class Repositories {
   readonly base: string;
   readonly environment: Environment;
   readonly work: Work;
-  /** Has the descriptions and the objects. Its password never leaves this machine. */
+  /**
+   * The main repository, which holds the backup descriptions and the objects. Its password never
+   * leaves this machine.
+   */
   readonly main: LocalRestic;
   #masterKey: string | undefined;
   readonly #keyIds = new Map<string, Record<KeyHolder, string | undefined>>();
@@ -69,12 +75,13 @@ export class Repositories {
 
   async create(): Promise<void> {
     if (this.#masterKey !== undefined) return;
-    // An overlapping command may have been faster.
+    // A failure of `init` is ignored if the repository exists afterwards, because a concurrent
+    // command may have created it.
     const outcome = await this.main(['init']);
     if (!(await this.#readMasterKey())) succeeded(outcome, `create ${this.base}`);
   }
 
-  /** Marks the snapshots that the descriptions of this main repository account for. */
+  /** The tag of the volume snapshots that belong to the backups in this main repository. */
   get tag(): string {
     return `ordinal=${this.#derive('location').slice(0, 8)}`;
   }
@@ -83,20 +90,29 @@ export class Repositories {
     return this.#derive(`namespace ${namespace}`);
   }
 
-  /** Takes what `key list` has printed in a helper pod, which may be a tenant's. */
+  /**
+   * Records the key IDs from the output of `restic key list`. The output is untrusted, because a
+   * tenant may control the helper pod that printed it.
+   */
   noteKeys(namespace: string, listing: Buffer): void {
     const idOf = (isCurrent: boolean) =>
       new RegExp(`"current":${isCurrent},"id":"([0-9a-f]{8,64})"`).exec(listing.toString())?.[1];
     this.#keyIds.set(namespace, { namespace: idOf(true), administrator: idOf(false) });
   }
 
-  /** Each key that restic tries costs half a second. After a wrong hint, it tries them all. */
+  /**
+   * Returns the variable that tells restic which key to try first. Each key that restic tries costs
+   * half a second, and it tries all keys if the hint is wrong.
+   */
   hintFor(namespace: string, holder: KeyHolder): Record<string, string> {
     const id = this.#keyIds.get(namespace)?.[holder];
     return id ? { RESTIC_KEY_HINT: id } : {};
   }
 
-  /** A tenant can remove one of the two keys, so the other one is tried too. */
+  /**
+   * Runs restic on a namespace's repository. It falls back from the administrator's password to the
+   * namespace's key, because a tenant can remove either key.
+   */
   volumes(namespace: string): LocalRestic {
     const address = volumeRepository(this.base, namespace);
     const admin = this.#restic(address, this.hintFor(namespace, 'administrator'));
@@ -114,7 +130,10 @@ export class Repositories {
     };
   }
 
-  /** Lets the key of a namespace open its repository. */
+  /**
+   * Adds the namespace's key to the namespace's repository, which is created first if `isNew` is
+   * set.
+   */
   async admit(namespace: string, { isNew }: { readonly isNew: boolean }): Promise<void> {
     const address = volumeRepository(this.base, namespace);
     const restic = this.#restic(address);

@@ -45,7 +45,7 @@ export async function visitSnapshot(source: Source, visit: Visit): Promise<void>
   const isWhole = paths.includes('/');
   if (isWhole) begin({ ...rawEntry(root), type: 'directory' });
   if (!needsData || !isWhole) {
-    // A node is listed with its directory.
+    // `restic ls` reports an entry when its parent directory is listed.
     const listed = needsData ? paths.map((path) => posix.dirname(path)) : ['--recursive', ...paths];
     await check(await restic(['ls', '--no-lock', snapshot.id, ...listed], { onStdout: onNode }));
   }

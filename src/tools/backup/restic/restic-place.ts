@@ -78,7 +78,8 @@ function draftOf(descriptions: Descriptions, backup: string): BackupDraft {
     reuse: async () => false,
     discard: async (file) => void files.delete(file),
     finish: (sums) => descriptions.add(backup, files.set(SUMS_FILE, sums)),
-    // The volumes that were stored spare the next attempt their upload.
+    // The snapshots already stored are kept, so that the next attempt need not upload their data
+    // again.
     abandon: async () => {},
   };
 }

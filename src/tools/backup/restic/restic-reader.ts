@@ -70,7 +70,10 @@ interface Connection {
   readonly judge: Judge;
 }
 
-/** Storing the present data and writing the new data each take about as long as one reading. */
+/**
+ * The duration of a replacement, as a multiple of the time to read the data once. Storing the
+ * present data and writing the new data each take about that long.
+ */
 const REPLACEMENT_READS = 2;
 
 function targetOf(connection: Connection, work: Work): VolumeTarget {
@@ -114,7 +117,10 @@ function targetOf(connection: Connection, work: Work): VolumeTarget {
   };
 }
 
-/** restic compares the content of each file that exists, and writes only what differs. */
+/**
+ * Restores a snapshot into a volume. restic compares the content of each existing file, and writes
+ * only what differs.
+ */
 async function write(
   { shell, resticIn, snapshotOf, judge }: Connection,
   { volume, path, claim, mayEmpty }: Writing<Destination> & { readonly mayEmpty: boolean },
@@ -144,11 +150,13 @@ async function write(
       (name) => `--exclude=/${name}`,
     ),
     '--exclude-xattr=security.selinux',
-    // Holes would take away the space that a database has allocated for its log.
+    // `--sparse` is used only if the original files were sparse. Otherwise it would turn space that
+    // a database has preallocated for its log into holes.
     ...(diskBytes < bytes * SPARSE_SHARE ? ['--sparse'] : []),
   ];
   const restore = () => restic(words, { what: `writing PVC ${claim}`, expected: EXPECTED_ERRORS });
-  // restic deletes nothing if it has nothing to restore.
+  // restic does not delete old files when it restores an empty snapshot, so the volume is emptied
+  // here.
   if (mayEmpty && bytes === 0) await outputOf(shell, emptyScript(path, 'tar'));
   let outcome = await restore();
   if (mayEmpty && restoreOutcomeOf(outcome).is === 'blocked-by-old-files') {
@@ -167,10 +175,16 @@ async function write(
   await outputOf(shell, `{ ${attributes ?? ':'}; } 2>/dev/null\nsync -f ${path}`);
 }
 
-/** Below this share of their size on disk, the files are taken for sparse ones. */
+/**
+ * The files are treated as sparse if their disk usage is below this fraction of their apparent
+ * size.
+ */
 const SPARSE_SHARE = 0.95;
 
-/** Changes nothing. Throws OrdinalError `ORD_VOLUME_DATA`. */
+/**
+ * Throws OrdinalError `ORD_VOLUME_DATA` if the snapshot does not fit into the volume. It changes
+ * nothing.
+ */
 async function checkFits(shell: Shell, { path, claim }: Destination, snapshot: ResticSnapshot) {
   const script =
     snapshot.kind === 'raw'

@@ -23,7 +23,10 @@ export async function storedSnapshots({ place }: ResticStore) {
 
 export interface Tidying {
   readonly namespace: string;
-  /** The backups that this command has written or deleted, and what they need now. */
+  /**
+   * Maps each backup that this command has written or deleted to the snapshots that the backup
+   * needs now.
+   */
   readonly own: ReadonlyMap<string, readonly ResticSnapshot[]>;
   /** The snapshots of the repository, if they have just been listed. */
   readonly snapshots?: readonly Snapshot[];

@@ -1,5 +1,6 @@
-// Stores volumes with restic, which runs in the helper pod. restic skips a file whose times equal
-// those in the parent snapshot, so files whose times prove nothing are taken out of that parent.
+// Stores volumes with restic, which runs in the helper pod. restic skips a file whose timestamps
+// match the parent snapshot, so files that may have changed without new timestamps are first
+// removed from the parent.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -27,11 +28,19 @@ import { succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
 import { parseSurvey, surveyScript, type Survey } from './survey.ts';
 
-/** Some file systems keep whole seconds only. */
+/**
+ * The safety margin for comparing file times, because some file systems store whole seconds only.
+ */
 const TICK_SECONDS = 2;
-/** Linux writes a dirty page back within 35 seconds, and the journal soon after. */
+/**
+ * How long a write may take to reach the disk. Linux writes a dirty page back within 35 seconds,
+ * and the journal soon after.
+ */
 const WRITEBACK_SECONDS = 120;
-/** A stopped member does not wait long for the lock of a prune. */
+/**
+ * How long to wait for a prune to release its lock while a member is stopped. It is short, to limit
+ * the downtime.
+ */
 const STOPPED_LOCK_MS_MAX = 30_000;
 
 interface NewBackup {
@@ -56,7 +65,7 @@ interface Preparation {
 
 interface Pass extends Preparation, Pick<MountedClaims, 'snapshotMs' | 'isStopped'> {
   readonly volume: Volume;
-  /** Has to end before the first file is read. */
+  /** Stops the member. It has to finish before the first file is read. */
   readonly stop?: StoppableClaims['stop'];
 }
 
@@ -104,7 +113,10 @@ export class ResticWriter implements VolumeWriter {
     for (const claim of claims) this.#written.delete(keyOf(claim));
   }
 
-  /** A helper pod may be a tenant's, so its report alone does not count. */
+  /**
+   * Checks from this machine that the PVC's snapshot is in the repository. The helper pod's report
+   * is not enough, because a tenant may control that pod.
+   */
   async confirm(claim: string): Promise<void> {
     const { repositories, descriptions } = this.#store;
     const [id, namespace] = [this.#written.get(claim)?.id, namespaceIn(claim)];
@@ -126,7 +138,8 @@ export class ResticWriter implements VolumeWriter {
   async complete() {
     const snapshots = [...this.#written.values()];
     for (const { claim } of snapshots) await this.confirm(claim);
-    // The passes of volumes that have failed must be pruned too.
+    // Also records the namespaces of failed volumes, so that the snapshots of their earlier passes
+    // are pruned.
     for (const claim of this.#lastPasses.keys())
       this.#store.descriptions.namespaces.add(namespaceIn(claim));
     for (const namespace of new Set(snapshots.map(namespaceOfSnapshot))) {
@@ -186,7 +199,8 @@ export class ResticWriter implements VolumeWriter {
         `the files of PVC ${keyOf(claim)} cannot be listed`,
       );
     if (!last || !survey.doubtful) return { survey };
-    // Both ways read the parent's directories into the cache while the member still runs.
+    // Both `stats` and `rewrite` load the parent snapshot's directories into the cache while the
+    // member still runs.
     if (survey.doubtful.length === 0) {
       const { stdout } = await restic(['stats', '--no-lock', last.id]);
       // restic 0.19.0 prints lines of progress beside the JSON.
@@ -224,7 +238,7 @@ export class ResticWriter implements VolumeWriter {
     };
     const waitMs = isStopped || stop ? STOPPED_LOCK_MS_MAX : timeoutOf(work);
     const backUp = (gate?: string) => this.#backUp(volume, { parent, waitMs, gate }, work);
-    // A raw volume has no exclusions to wait for.
+    // A raw volume cannot use the gate, which works by making restic wait for an exclude file.
     const { summary, unread } =
       stop && survey
         ? await behindGate(shell, { backUp, first })
@@ -242,7 +256,8 @@ export class ResticWriter implements VolumeWriter {
       ...facts,
       ...(doubt && { doubt }),
     };
-    // A tenant may have changed the pod, and one wrong value would spoil the whole description.
+    // Validate what the helper pod has reported. A tenant may have changed the pod, and one invalid
+    // value would spoil the whole backup description.
     if (!isSnapshot(snapshot))
       throw new OrdinalError('ORD_RESTIC', `restic has reported no snapshot of PVC ${key}`);
     this.#lastPasses.set(key, snapshot);
@@ -289,8 +304,9 @@ export class ResticWriter implements VolumeWriter {
 }
 
 /**
- * restic refuses to store nothing. If the volume is empty, this prints a directory to store
- * instead, whose only entry a restore leaves out.
+ * restic refuses to back up an empty directory. For an empty volume, this script prints a
+ * substitute directory to back up. That directory contains only `lost+found`, which a restore
+ * skips.
  */
 const standInScript = (path: string, excluded: readonly string[]) =>
   `cd ${path} && entries=$(find . -mindepth 1 -maxdepth 1 ${pruning(excluded)} -print) || exit

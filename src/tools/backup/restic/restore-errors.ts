@@ -4,13 +4,19 @@ import { CHOWN_REFUSALS } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { messageOf } from './outcome.ts';
 
 const OF_OWNER = `"message":"[Ll]chown.*: ${CHOWN_REFUSALS}"`;
-/** restic deletes surplus files last, and cannot change a file of another user or another type. */
+/**
+ * Matches the errors that old files in the volume can cause. restic deletes surplus files last, and
+ * cannot overwrite a file of another user or another type.
+ */
 const OF_OLD_FILES =
   '"message_type":"error".*: (no space left on device|disk quota exceeded|permission denied|operation not permitted|directory not empty|file exists|is a directory|not a directory)"';
-/** A consequence of another error: a file that was not created cannot get its attributes. */
+/**
+ * Matches a follow-up error: restic cannot set the attributes of a file that it has failed to
+ * create.
+ */
 const OF_MISSING_FILE = '"message_type":"error".*: no such file or directory"';
 
-/** Operations that would be refused in an empty volume too. */
+/** Matches the operations that the storage would refuse even in an empty volume. */
 const OF_STORAGE = '"message":"([Mm]knod|[Mm]kfifo|xattr|symlink|link).*not (permitted|supported)"';
 
 export const EXPECTED_ERRORS = [OF_OWNER, OF_STORAGE, OF_OLD_FILES, OF_MISSING_FILE];

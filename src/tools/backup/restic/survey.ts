@@ -10,19 +10,26 @@ import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
  * through `mmap` changes the file's times. tmpfs never does, and a network file system caches them.
  */
 const RELIABLE_FILE_SYSTEMS = ['ef53', '58465342', '9123683e'];
-/** restic compares each file with each pattern, so reading everything is soon faster. */
+/**
+ * With more doubtful files than this, all files are read instead. That is faster, because restic
+ * compares each file with each pattern.
+ */
 const DOUBTFUL_MAX = 2000;
 
 export interface Survey extends Pick<ResticSnapshot, 'root' | 'user' | 'diskBytes'> {
   readonly databases: readonly number[] | undefined;
   /**
-   * Patterns for the files that may have changed although their times have not. Undefined: that
-   * goes for all files.
+   * Patterns for the files that may have changed although their timestamps have not. Undefined if
+   * any file may have changed in this way.
    */
   readonly doubtful: readonly string[] | undefined;
 }
 
-/** `doubt` has the change times that prove nothing. A line that lacks `//` ends at a line break. */
+/**
+ * A script that summarizes the files of a volume. `doubt` is the ctime range in which a file may
+ * have changed unnoticed. Names end with `//`, so a line without it has a name that was cut at a
+ * newline.
+ */
 export function surveyScript(path: string, excluded: readonly string[], doubt?: Seconds): string {
   const [from, to] = doubt ?? [1, 0];
   return `export LC_ALL=C; cd ${path} || exit

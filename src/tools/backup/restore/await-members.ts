@@ -21,7 +21,10 @@ import { awaitWorking, type Expected } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 
-/** For sets and Deployments that nobody changes meanwhile. */
+/**
+ * Waits until the pods of these sets and Deployments work. It assumes that nobody changes the
+ * workloads meanwhile.
+ */
 export async function awaitWorkloads(
   cluster: OpenCluster,
   { subject, workloads }: { subject: SetName; workloads: readonly KubernetesObject[] },
@@ -39,7 +42,10 @@ export async function awaitWorkloads(
   return await awaitWorking(cluster, { subject, find }, work);
 }
 
-/** By name, because the selectors of two workloads may overlap. */
+/**
+ * True if the pod belongs to the workload. Names are compared, because the selectors of two
+ * workloads may overlap.
+ */
 export function belongsTo(workload: KubernetesObject, pod: Pod): boolean {
   if (isSet(workload)) return memberNames(workload).includes(nameOf(pod));
   return (
@@ -50,7 +56,10 @@ export function belongsTo(workload: KubernetesObject, pod: Pod): boolean {
 const memberNames = (set: AnySet) =>
   activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
 
-/** The workloads are read again each time, because their owner or an autoscaler may change them. */
+/**
+ * Waits until the restored application works. Each poll reads the workloads again, because their
+ * owner or an autoscaler may change them.
+ */
 export async function awaitApplication(
   cluster: OpenCluster,
   { subject, members }: { readonly subject: SetName; readonly members: readonly RestoredMember[] },

@@ -20,7 +20,7 @@ import {
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
 
-/** An ordinary start takes less, and then prints nothing. */
+/** How often the wait reports its obstacles. A normal start is faster, and so prints nothing. */
 const REPORT_INTERVAL_MS = 10_000;
 
 /** A pod that has to work, or a clause that says what is missing. */
@@ -56,7 +56,7 @@ export async function awaitWorking(
     if (state === 'ready' && sinceMs === nowMs)
       work.warn(`the pods are ready; checking that they stay so for ${humanDuration(minReadyMs)}`);
     if (obstacles) report(obstacles, nowMs);
-    // A period that has begun in time may end after the deadline.
+    // Pods that became ready before the deadline may finish their `minReadyMs` after it.
     return {
       state,
       pods,
@@ -73,7 +73,10 @@ export async function awaitWorking(
   throw new OrdinalError('ORD_TIMEOUT', `${what}: ${last.obstacles || 'they did not stay ready'}`);
 }
 
-/** Undefined if each container that has the data is probed. */
+/**
+ * Returns a caveat if a container with restored data has no readiness or startup probe, and
+ * otherwise undefined.
+ */
 export function weakProofOf(pods: readonly Pod[]): string | undefined {
   const names = pods
     .filter((pod) => {

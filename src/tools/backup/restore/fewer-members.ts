@@ -1,5 +1,5 @@
-// The data of a backup belongs to all its members: it may list them as voters, or be sharded over
-// them. A restore does not scale a set, so it says which members will not run.
+// Warns when a set now has fewer members than its backup. The data may need all of them, as voters
+// or as shards, and a restore does not scale the set.
 import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
 import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
@@ -35,7 +35,8 @@ export async function warnOfFewerMembers(
     const live = await liveSet(client, stored);
     const [before, now] = [stored.spec?.replicas ?? 1, live?.spec?.replicas ?? 1];
     if (!live || now >= before || !stored.spec?.volumeClaimTemplates?.length) continue;
-    // The set's operator starts the members of the backup before it scales down again.
+    // No warning is needed for this set, because its operator starts all members of the backup
+    // before it scales down again.
     if (dataRecordsOf(live)) continue;
     const [namespace, set] = [namespaceOf(live), `${live.kind.toLowerCase()}/${nameOf(live)}`];
     const absent = ordinalsOf(stored)

@@ -33,7 +33,7 @@ import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
 
 export interface BackupSource extends Partial<Work>, DecryptionOptions {
-  /** A target of `backup`, for its latest backup, or one backup in it. */
+  /** A backup location, which selects its latest backup, or the path of one backup in it. */
   readonly from: string;
   /** `sts/web`, or nothing for all that the backup contains. */
   readonly set?: string | undefined;
@@ -50,7 +50,8 @@ export interface OpenBackup {
   readonly backup: ReadBackup;
   readonly set: SetName | undefined;
   /**
-   * The namespaces of a cluster may come from several backups. This divides `backup` into those.
+   * Splits `backup` into the backups to restore from, because the namespaces of a cluster may come
+   * from different backups.
    */
   readonly split?: (backup: ReadBackup) => ReadBackup[];
   /** The namespaces of a cluster for which no backup could be chosen. */
@@ -96,7 +97,10 @@ export async function openBackup(
   return { backup, set, place: open.place };
 }
 
-/** The backup of an unfinished restore of this subject, even if a newer one exists by now. */
+/**
+ * Returns the backup that an unfinished restore of this subject was using, even if a newer backup
+ * exists by now.
+ */
 async function begunBackup(
   { client }: OpenCluster,
   { place, backup }: OpenPlace,
@@ -109,7 +113,8 @@ async function begunBackup(
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;
     if (scopeOf(name) === scope) return name;
-    // A wider backup counts if that restore has begun with a PVC of this subject.
+    // The backup of a cluster, a namespace or a release counts too, if the unfinished restore
+    // includes a PVC of this subject.
     const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
     const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
     const isBegun = ({ claim, scopes }: VolumeRecord) =>
@@ -145,7 +150,10 @@ async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }:
   );
 }
 
-/** The set `shop` or `shop-rack1` may be in the backup of an operator's object `shop`. */
+/**
+ * Returns the scope whose backups contain the set. A set named `shop` or `shop-rack1` may be in the
+ * backup of an operator's custom resource `shop`.
+ */
 async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<string> {
   const own = scopeName(setKeyOf(set));
   if (backup !== undefined || !isSetName(set)) return own;
@@ -159,8 +167,9 @@ async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<stri
 }
 
 /**
- * The clusters of a divided set may share a target. After a disaster they have new UIDs, so their
- * backups are told apart by the names that the links give them.
+ * Selects this cluster's backups of a set that spans several clusters, which may share a backup
+ * location. Rebuilt clusters have new UIDs, so their backups are told apart by the cluster names in
+ * the links.
  */
 async function backupsForThisCluster(
   cluster: OpenCluster,

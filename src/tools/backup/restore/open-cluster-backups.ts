@@ -68,7 +68,10 @@ function refusalOf(namespace: string, cause: OrdinalError): OrdinalError {
   });
 }
 
-/** Any tenant can create a pod that records a restore, so such a pod must not choose the backup. */
+/**
+ * Throws if an unfinished restore used another backup than the chosen one. The unfinished restore
+ * must not determine the backup, because any tenant can create a pod that records a restore.
+ */
 async function checkUnfinished(
   all: readonly DescribedBackup[],
   choiceFor: (namespace: string) => string | OrdinalError,

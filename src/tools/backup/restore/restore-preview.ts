@@ -169,7 +169,10 @@ async function verdictOn(
   }
 }
 
-/** Only a pod can see whether a volume is empty, and a dry run binds none. */
+/**
+ * Predicts where a PVC's data would be restored. A dry run cannot tell whether a volume is empty,
+ * because that takes a bound volume and a pod.
+ */
 async function verdictOnData(
   client: Client,
   claim: PersistentVolumeClaim,
@@ -201,7 +204,10 @@ function withHeldBack(planned: readonly PlannedObject[]): PlannedObject[] {
   });
 }
 
-/** A restore also creates the namespaces that are not in the backup. */
+/**
+ * Returns the namespaces that the restore would create although the backup has no Namespace object
+ * for them.
+ */
 async function newNamespaces(cluster: OpenCluster, planned: readonly PlannedObject[]) {
   const objects = planned.map(({ object }) => object);
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);

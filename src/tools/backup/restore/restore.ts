@@ -71,7 +71,10 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
   return result;
 }
 
-/** With the live PVCs on which the result rests, whether they were written or kept. */
+/**
+ * A result before its final check. `claims` has the live PVCs to check, whether they were written
+ * or kept.
+ */
 type Unchecked = RestoreResult & { readonly claims: readonly PersistentVolumeClaim[] };
 
 async function restoreAsAsked(
@@ -115,7 +118,8 @@ async function restoreAsAsked(
       );
     } catch (error) {
       if (work.signal.aborted || !(error instanceof OrdinalError)) throw error;
-      // Existing PVCs suggest the wrong cluster, so nothing more is created.
+      // If the PVCs already exist, the user may have chosen the wrong cluster, so nothing more is
+      // created.
       if (error.code === 'ORD_RESTORE_EXISTS') throw error;
       if (failures.push(error) > 1) work.warn(error.message);
     }
@@ -202,7 +206,7 @@ async function restoreMissing(
     await warnOfMissingRelease(cluster.client, { backup, restored: objects }, work);
   }
   const [volumes, hasWritten] = [counts.volumes + filled, counts.hasWritten || members.length > 0];
-  // An earlier sign of health still holds if no data was written.
+  // If no data was written, a healthy status from before the restore is still valid.
   const operated = { objects, before: volumes > 0 ? before : undefined };
   if (hasWritten) await awaitOperators(cluster.client, operated, work);
   const [namespace] = backup.info.set?.split('/') ?? [];
@@ -254,7 +258,10 @@ function refuseMemberElsewhere(options: RestoreOptions): void {
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }
 
-/** For an operator's object, the one of its sets that has this ordinal. */
+/**
+ * Returns the set that has the member with this ordinal. For an operator's object, it searches that
+ * object's sets.
+ */
 export function setOfMember(backup: ReadBackup, named: SetName, ordinal: number): SetName {
   if (!named.custom) return named;
   const objects = namedObjects(backup.objects, named);

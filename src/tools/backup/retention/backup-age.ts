@@ -12,15 +12,18 @@ export interface AgeLimit {
   readonly scopes: readonly string[];
   /** Only a backup that has passed its verification counts. */
   readonly verified?: boolean | undefined;
-  /** All backups of the location. A break may hold one of another scope. */
+  /**
+   * All backups in the location, because a break in one scope's history may hold a backup of
+   * another scope.
+   */
   readonly all?: readonly DescribedBackup[];
 }
 
 const DAY_MS = 24 * 3600 * 1000;
 
 /**
- * The scopes that the check of a cluster judges. A backup by somebody who could not list everything
- * does not remove a namespace from them.
+ * The scopes that the age check of a cluster covers. They include the namespaces of the last
+ * complete backup, so that a later backup by a user with fewer permissions does not hide any.
  */
 export function clusterScopes(
   backups: readonly DescribedBackup[],
@@ -41,7 +44,7 @@ export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimi
     const lost = breaks.find(({ state }) => state === 'total');
     if (lost)
       return `the last backup of ${subject} does not continue the earlier data: ${breakText(lost, all)}`;
-    // The sentence about the cluster is not repeated for each namespace.
+    // A namespace whose last backup is the cluster's is covered by the message about the cluster.
     if (scope !== 'all' && scopes.includes('all') && last?.name === ofCluster?.name) return [];
     if (!last) return `${subject} has no good backup`;
     const ageMs = nowMs - timeOfName(last.name);
@@ -52,8 +55,9 @@ export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimi
 }
 
 /**
- * A sentence for each scope whose last verified backup is too old or missing. The namespaces of a
- * cluster take turns, so they get one more day for each namespace that has data.
+ * Returns a message for each scope whose last verified backup is too old or missing. The namespaces
+ * of a cluster are verified in turn, so their limit grows by one day for each namespace that has
+ * data.
  */
 export function unverifiedBackups(
   backups: readonly DescribedBackup[],
@@ -65,7 +69,8 @@ export function unverifiedBackups(
     const views = viewsWith(backups, scope);
     const takesTurns = inTurn !== undefined && scope !== 'all';
     const limitMs = maxAgeMs + (takesTurns ? inTurn.length * DAY_MS : 0);
-    // Earlier versions did not keep the last verified backup of each namespace.
+    // A namespace is checked only once a backup of a newer version is older than the limit, because
+    // earlier versions did not keep each namespace's last verified backup.
     const hasHadTurn = views.some((one) => one.info?.contains && ageOf(one) > limitMs);
     if (takesTurns && !(hasHadTurn && inTurn.includes(namespaceIn(scope)))) return [];
     const last = views.findLast(isVerified);

@@ -25,8 +25,8 @@ export interface History {
   /** The backups in the location, the oldest first. */
   readonly earlier: readonly DescribedBackup[];
   /**
-   * The volumes of the backups that record none, by backup and PVC, as far as their files show
-   * them.
+   * For the backups whose descriptions list no volumes: the volume sizes derived from their files,
+   * by backup and PVC.
    */
   readonly unrecorded: ReadonlyMap<string, ReadonlyMap<string, VolumeMeasure>>;
 }
@@ -68,7 +68,10 @@ export function findBreaks(history: History): Break[] {
   });
 }
 
-/** The backups that record no volumes, and that no later backup was compared with. */
+/**
+ * Returns the backups whose descriptions list no volumes, unless a later backup has already been
+ * compared with them.
+ */
 export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earlier'>): string[] {
   const all = comparable(history);
   const isSuperseded = ({ name }: Recorded) =>
@@ -84,7 +87,10 @@ export function unrecordedBackups(history: Pick<History, 'name' | 'info' | 'earl
   return all.filter((one) => !one.info.volumes && !isSuperseded(one)).map(({ name }) => name);
 }
 
-/** The other clusters of a divided set have other members. */
+/**
+ * The earlier backups that the new one can be compared with. Replaced data is excluded, and so are
+ * the other clusters of a divided set, which have different members.
+ */
 function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): Recorded[] {
   const part = own.divided?.[0]?.cluster;
   return earlier.flatMap(({ name, info }) => {
@@ -94,9 +100,9 @@ function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): 
 }
 
 /**
- * The backups to compare a group with, the newest first: the last one, and earlier ones for the
- * PVCs that it may lack. A cluster without backups of its own may have been rebuilt, so then those
- * of other clusters count.
+ * Returns the backups to compare a group of PVCs with, the newest first: the last backup, and
+ * earlier ones for any PVCs that the last one may lack. If this cluster has no backups yet, it may
+ * have been rebuilt, so the backups of other clusters are used.
  */
 function baselinesAmong(backups: readonly Recorded[], group: string, own: BackupInfo): Recorded[] {
   const originOfOne = ({ info }: Recorded) => originOf(info, recordedIdentity(own));
@@ -141,7 +147,10 @@ function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRec
   );
 }
 
-/** A break is settled when somebody has chosen a side, or when the earlier data is back. */
+/**
+ * Carries over the group's breaks from the baseline. A break becomes settled once a user has
+ * restored the volumes, or once the earlier data is back.
+ */
 function inheritedFrom(baseline: Recorded, group: string, history: History): Break[] {
   const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
   const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
@@ -175,7 +184,8 @@ function compare(
   if (pairs.length === 0) return whenGone(found, baseline, info);
   const losses = pairs.flatMap(({ loss }) => loss ?? []);
   if (losses.length === 0) return [];
-  // A member that was lost earlier counts again once it has caught up with the others.
+  // A member that lost its data earlier counts as a survivor again once it has caught up with the
+  // others.
   const isStillLost = ({ claim, measure }: VolumeRecord) =>
     inherited
       .flatMap((one) => (one.state === 'settled' ? [] : one.losses))
@@ -197,7 +207,10 @@ function lossOf(old: VolumeRecord, now: VolumeRecord, history: History): Loss | 
   return cause && { claim, cause, measure };
 }
 
-/** What a restore has written may have been lost again before this backup. */
+/**
+ * Compares a restored volume with the backup that it was restored from, because its data may have
+ * been lost again since.
+ */
 function lossSinceRestore(now: VolumeRecord, history: History): Loss | undefined {
   const source = recordsOf(infoOf(now.restore?.backup, history), now.group);
   const measure = source.find(({ claim }) => claim === now.claim)?.measure;
@@ -220,7 +233,10 @@ function sinceRestore(group: string, baselines: readonly Recorded[], history: Hi
   });
 }
 
-/** PVCs that existed when another cluster took its backup have not replaced that cluster's. */
+/**
+ * True if the baseline is from another cluster that runs alongside this one. If our PVCs already
+ * existed when that cluster took its backup, they are not replacements for its PVCs.
+ */
 function isOfNeighbour(
   { name, info }: Recorded,
   pairs: readonly { old: VolumeRecord; now: VolumeRecord }[],
@@ -233,10 +249,16 @@ function isOfNeighbour(
   return times.some((createdMs) => existedAt(createdMs, name));
 }
 
-/** A creation time has whole seconds, so one in the second of the backup proves nothing. */
+/**
+ * Whether an object certainly existed when the backup began. Creation timestamps have whole
+ * seconds, so a timestamp in the same second as the backup is inconclusive.
+ */
 const existedAt = (createdMs: number, backup: string) => createdMs + 1000 <= timeOfName(backup);
 
-/** No PVC of the group is left. It was replaced if its workload has a new one of another name. */
+/**
+ * Returns the break for a group of which no PVC is left. The break is total if the group's workload
+ * now has a new PVC under another name.
+ */
 function whenGone(
   found: Pick<Break, 'before' | 'after' | 'group'>,
   baseline: Recorded,
@@ -258,7 +280,10 @@ function whenGone(
   ];
 }
 
-/** A backup without records is of the same data only if the PVC is older than it. */
+/**
+ * Finds breaks against older backups that have no volume records. Such a backup is known to have
+ * the same data only if the PVC was created before it.
+ */
 function withUnrecorded(group: string, history: History): Break[] {
   const records = recordsOf(history.info, group);
   const breaks = [...history.unrecorded].flatMap(([before, measures]): Break[] => {
@@ -282,12 +307,15 @@ function withUnrecorded(group: string, history: History): Break[] {
       { before, after: history.name, group, scopes, losses, state: isTotal ? 'total' : 'partial' },
     ];
   });
-  // A restore asks about the last of them only.
+  // Only the last total break stays total, so that a restore asks the user about that one alone.
   const last = breaks.findLast(({ state }) => state === 'total');
   return breaks.map((one) => (one === last ? one : { ...one, state: 'partial' }));
 }
 
-/** One break for each backup. When the last member is lost, the earlier losses count too. */
+/**
+ * Merges inherited and new breaks into one break for each earlier backup. If a new break is total,
+ * because the last member has lost its data, earlier partial breaks become total too.
+ */
 function merged(inherited: readonly Break[], found: readonly Break[]): Break[] {
   const isTotal = found.some(({ state }) => state === 'total');
   const breaks = new Map<string, Break>();

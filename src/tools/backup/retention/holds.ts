@@ -1,5 +1,5 @@
-// Evaluates the breaks that backups record: which backups are held, and when a restore has to ask
-// which side is meant. Pure.
+// Evaluates the breaks that backups record: which backups retention has to keep, and when a restore
+// has to ask whether the user wants the data from before or after a break. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isGood, type DescribedBackup } from '../format/backup-description.ts';
@@ -33,7 +33,10 @@ export function restoreAdvice(backup: string, { group, losses }: Break): string 
   return `restore ${part}SOURCE/${backup}${isGone ? '' : ' with --in-place'}`;
 }
 
-/** True if no break in this group of PVCs may hold the backup any longer. */
+/**
+ * True if a user has released the backup for this group of PVCs, so that the group's breaks no
+ * longer protect it from retention.
+ */
 export const isReleasedFor = ({ isReleased, releasedNamespaces }: DescribedBackup, group: string) =>
   isReleased === true || releasedNamespaces?.includes(namespaceIn(group)) === true;
 
@@ -61,7 +64,10 @@ export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break[
   return held;
 }
 
-/** The last backup before the break and, if that is partial or has failed, the last good one. */
+/**
+ * Returns the backups that retention keeps because of a break: the last backup before it, and also
+ * the last good backup if the last one is partial or has failed verification.
+ */
 function heldFor({ before, group, scopes }: Break, all: readonly DescribedBackup[]): string[] {
   const last = all.find(({ name }) => name === before);
   if (!last || isReleasedFor(last, group)) return [];
@@ -81,7 +87,8 @@ export function openBreaks(
   all: readonly DescribedBackup[],
   scope: string | undefined,
 ): Break[] {
-  // An earlier version does not repeat the breaks.
+  // A backup written by an earlier version records no breaks, so they are taken from the last
+  // backup before it that has volume records.
   const isSource = ({ name, info }: DescribedBackup) =>
     name < backup.name &&
     scopeOf(name) === scopeOf(backup.name) &&
@@ -105,8 +112,8 @@ export function breakText(one: Break, all: readonly DescribedBackup[]): string {
 }
 
 /**
- * Returns the warnings for a restore that has chosen `backup` by itself. Throws OrdinalError
- * `ORD_BACKUP_BREAK` if no member in it has the data of an earlier backup.
+ * Returns the warnings for a restore that has selected `backup` automatically. Throws OrdinalError
+ * `ORD_BACKUP_BREAK` if every member in `backup` has lost data that an earlier backup contains.
  */
 export function checkBreaks(
   backup: DescribedBackup,

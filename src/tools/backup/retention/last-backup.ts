@@ -28,16 +28,19 @@ export interface Preferences {
   readonly scope?: string | undefined;
   /** Take the newest backup even if it has failed its verification. */
   readonly allowFailed?: boolean | undefined;
-  /** Nothing is restored for good, so this cluster's last backup is right in case of doubt. */
+  /**
+   * The restore is only a trial. If the origin of a newer backup is unknown, this cluster's last
+   * backup is used instead of throwing.
+   */
   readonly isRehearsal?: boolean | undefined;
 }
 
 const NAME_ONE = 'add the name of the backup that you want to the source';
 
 /**
- * `all` are the candidates, the oldest first. Throws OrdinalError `ORD_BACKUP_AMBIGUOUS` or
- * `ORD_BACKUP_FAILED`. It also throws if the last one cannot be read, because falling back would
- * lose recent data.
+ * Chooses the backup to restore from the candidates `all`, which are sorted oldest first. Throws
+ * OrdinalError `ORD_BACKUP_AMBIGUOUS` or `ORD_BACKUP_FAILED`. It also throws if the last backup
+ * cannot be read, because falling back would lose recent data.
  */
 export function lastBackup(
   all: readonly DescribedBackup[],
@@ -114,7 +117,10 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
   return new OrdinalError(code, message, { action });
 }
 
-/** A cluster whose last backup was restored into another one has been succeeded by it. */
+/**
+ * Throws if the backups are from several clusters. A cluster does not count if its last backup was
+ * restored into another cluster, which is then its successor.
+ */
 function refuseSeveralClusters(backups: readonly DescribedBackup[]): void {
   const clusters: { names: string[]; infos: BackupInfo[]; last: string | undefined }[] = [];
   for (const backup of backups.toReversed()) {

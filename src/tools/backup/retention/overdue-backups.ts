@@ -8,8 +8,8 @@ import { planRemoval } from './plan-removal.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 
 /**
- * Returns the backups that had already expired `maxAgeMs` ago. A later backup does not count,
- * because it may have been taken by hand, or its Job may still be running.
+ * Returns the backups that had already expired `maxAgeMs` ago. Backups newer than that are ignored,
+ * because they may have been taken by hand, or their Job may not have applied retention yet.
  */
 export async function overdueBackups(
   backups: readonly DescribedBackup[],
@@ -30,10 +30,11 @@ export async function overdueBackups(
     if (!name || !info) continue;
     const { removable } = await planRemoval(
       { name, info, here: recordedIdentity(info), policy },
-      // An hourly check must not read volumes.
+      // Integrity is left unknown, because this check runs hourly and must not read volume data.
       { related: all, nowMs, isIntact: async () => undefined },
     );
-    // Replaced data expires by the clock, and so between two runs.
+    // Replaced data is not reported. It expires by age, and so may expire between two retention
+    // runs.
     overdue.push(...removable.filter((one) => !one.info?.previous).map((one) => one.name));
   }
   return overdue;

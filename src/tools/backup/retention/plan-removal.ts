@@ -20,7 +20,10 @@ import {
 } from './retention.ts';
 
 export interface Retention {
-  /** The backup that was just written or verified, each part of which was stored or checked. */
+  /**
+   * The name of the backup that was just written or verified. All its parts are therefore known to
+   * be intact.
+   */
   readonly name: string;
   readonly info: BackupInfo;
   readonly here: ClusterIdentity;
@@ -31,7 +34,10 @@ interface Location {
   /** The backups that may share volumes with the newest one, the oldest first. */
   readonly related: readonly DescribedBackup[];
   readonly nowMs: number;
-  /** Reads the data that a backup has of one scope. Undefined if that cannot be done now. */
+  /**
+   * Reads one scope's data in a backup, and returns whether it is intact. Undefined if it cannot be
+   * read now.
+   */
   readonly isIntact: (backup: string, scope: string) => Promise<boolean | undefined>;
 }
 
@@ -41,7 +47,10 @@ export const isOfSameLine = (
   here: ClusterIdentity,
 ) => originOf(info, here) === 'own' && info?.set === own.set && info?.setKind === own.setKind;
 
-/** `remarks` say why the backups stay that the policy alone would delete. */
+/**
+ * Returns the backups to delete, and `remarks` that explain each backup that is kept although the
+ * policy would delete it.
+ */
 export async function planRemoval(
   { name: newest, info: own, here, policy }: Retention,
   { related, nowMs, isIntact }: Location,
@@ -87,8 +96,9 @@ export async function planRemoval(
 }
 
 /**
- * The views of the backups for their own scope, and for each namespace since it first appeared. The
- * history of a deleted namespace goes on, so that it expires except for its hold.
+ * Returns the backup history of the scope `own`, and of each namespace since it first appeared. The
+ * history of a deleted namespace continues through later backups, so that its backups expire unless
+ * a break holds them.
  */
 function historiesOf(backups: readonly DescribedBackup[], own: string) {
   const histories = new Map([[own, backups.map((one) => viewOf(one, own))]]);

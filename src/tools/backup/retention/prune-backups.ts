@@ -36,7 +36,8 @@ export async function pruneBackups(
   const good = described.filter((one) => isGood(viewOf(one, scopeOf(one.name))));
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
-    // No backup was just written, so nothing else shows that the one that stays can be read.
+    // The backup that will be kept is read first, because no backup was just written that is known
+    // to be intact.
     if (!(await isIntact(place, { backup: name }, work.signal))) {
       work.warn(`the backup ${name} is damaged, so it does not count`);
       continue;
@@ -58,14 +59,16 @@ export async function pruneBackups(
 function selectedNames(all: readonly string[], options: PruneOptions): string[] {
   const { set, namespace } = options;
   const isListed = scopeFilter(set, namespace);
-  // A listing of `sts/db` may show `mongodb/db` too, but a deletion has to be exact.
+  // The filter for listings is loose (`sts/db` may match `mongodb/db` too), but a deletion needs an
+  // exact match.
   const other = set && otherSubject(set, '');
   const exact = other
     ? setKeyOf(other).split('/')[1]
     : set?.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '').replace('/', '.');
   const isWanted = (scope: string) =>
     isListed(scope) && (!exact || scope.slice(scope.indexOf('.') + 1) === exact);
-  // Without a rule, only the repository of the namespace is maintained, which a cluster uses too.
+  // Without a retention rule, the command only maintains the namespace's repository. Whole-cluster
+  // backups use that repository too, so they count as a match.
   const takesClusters = set === undefined && !hasRules(options);
   const names = all.filter(
     (name) => isWanted(scopeOf(name)) || (takesClusters && scopeOf(name) === 'all'),

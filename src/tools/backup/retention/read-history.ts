@@ -20,7 +20,10 @@ export async function describeRelated(
   );
 }
 
-/** The sizes of the volumes in backups that record none, by backup and PVC. */
+/**
+ * Measures the volumes of backups whose descriptions list no volumes. The result is keyed by backup
+ * and PVC.
+ */
 export async function measureUnrecorded(place: BackupPlace, names: readonly string[]) {
   const all = new Map<string, Map<string, VolumeMeasure>>();
   for (const name of names) {

@@ -18,7 +18,8 @@ interface Release {
 }
 
 /**
- * Ends the holds of one namespace, or all. Deletes nothing. Throws OrdinalError unless it is held.
+ * Releases the retention holds on a backup, for one namespace or for all. It deletes nothing.
+ * Throws OrdinalError if the backup is not held.
  */
 export async function releaseHold(
   { place, backup }: OpenPlace,

@@ -15,7 +15,10 @@ import { planRemoval, type Retention } from './plan-removal.ts';
 import { describeRelated } from './read-history.ts';
 import { hasRules, PREVIOUS_DAYS } from './retention.ts';
 
-/** `refused` are the backups that a bucket protects for longer than the policy keeps them. */
+/**
+ * Deletes the expired backups. `refused` in the result lists those that the bucket still protects
+ * from deletion.
+ */
 export async function removeOld(
   place: BackupPlace,
   retention: Retention & { readonly isDryRun?: boolean | undefined },

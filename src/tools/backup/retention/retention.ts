@@ -51,7 +51,8 @@ export function expiredBackups(
   const kept = new Set([...newestFirst.slice(0, count), ...working.slice(0, count)]);
   const sinceMs = timeOfName(newestFirst[0]?.name ?? '') - (policy.keepWithin ?? -1);
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
-  // A lasting gap must not cost the rest of the data its history.
+  // The periodic rules also apply to partial backups. Otherwise one volume that keeps failing would
+  // leave all other data without a history.
   for (const candidates of [newestFirst.filter(isGood), working.filter(({ info }) => info)])
     for (const backup of lastOfPeriods(candidates, policy)) kept.add(backup);
   return backups.filter((backup) => !kept.has(backup));
@@ -69,7 +70,8 @@ function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: Retentio
 }
 
 /**
- * For each PVC that the newest backup may lack, the last backups with some and with all its data.
+ * For each PVC that the newest backup may lack, finds the last backup with any of its data and the
+ * last backup with all of it.
  */
 export function lastWithData(backups: readonly DescribedBackup[]): Map<DescribedBackup, string> {
   const newest = backups.at(-1)?.info;
@@ -87,7 +89,7 @@ export function lastWithData(backups: readonly DescribedBackup[]): Map<Described
   return lastCopies;
 }
 
-/** A wrong restore may be noticed only after a week. */
+/** How many days replaced data is kept. A mistaken restore may go unnoticed for a week. */
 export const PREVIOUS_DAYS = 7;
 
 interface Moment {
@@ -98,7 +100,10 @@ interface Moment {
   readonly nowMs: number;
 }
 
-/** The data that restores have replaced, if it is old enough and a good backup has followed it. */
+/**
+ * Returns the backups of replaced data that may be deleted, because they are old enough and a good
+ * backup has followed them.
+ */
 export function expiredPrevious(
   all: readonly DescribedBackup[],
   { newest, here, policy, nowMs }: Moment,

@@ -14,8 +14,9 @@ interface Question {
 }
 
 /**
- * A question that names nothing is about the cluster if the location has a backup of it. Backups of
- * single applications then count neither for nor against it.
+ * Selects the backups to list and the scopes to check. If the user names no application or
+ * namespace and the location has whole-cluster backups, the age check covers the cluster and
+ * ignores backups of single applications.
  */
 export function selectListed<Backup extends DescribedBackup>(
   all: readonly Backup[],
@@ -36,7 +37,8 @@ export function selectListed<Backup extends DescribedBackup>(
   const found = scopesAskedFor(all, set, namespace).filter(
     (scope) => !excludeNamespace.includes(namespaceIn(scope)),
   );
-  // Earlier versions did not record all applications in the backup of a cluster.
+  // If no scope matches, fall back to `all`, because earlier versions did not list every
+  // application in the backup of a cluster.
   const scopes =
     found.length === 0 && ofCluster.some(({ info }) => !info?.contains) ? ['all'] : found;
   const isOfSet = scopeFilter(set, namespace);

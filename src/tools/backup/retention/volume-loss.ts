@@ -2,9 +2,15 @@
 import { timeOfName } from '../format/backup-format.ts';
 import type { Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 
-/** Data has shrunk sharply if less than this is left. Compactions seldom free so much. */
+/**
+ * A volume counts as shrunk if less than this share of its data is left. Compactions seldom free so
+ * much.
+ */
 const SHARE_LEFT = 1 / 3;
-/** Below these sizes, a ratio says nothing. Compressed sizes include the headers of the archive. */
+/**
+ * The smallest sizes for which shrinking is meaningful. The limit for compressed sizes is higher,
+ * because they include the archive's headers.
+ */
 const FILE_BYTES_MIN = 1024;
 const STORED_BYTES_MIN = 64 * 1024;
 
@@ -19,7 +25,8 @@ export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
   const { fileBytes: after = Infinity } = now;
   if (before > 0 && after === 0) return true;
   if (before >= FILE_BYTES_MIN && after < before * SHARE_LEFT) return true;
-  // Files that are allocated in advance keep their size, and a raw volume has no files.
+  // The compressed size is compared too, because preallocated files keep their size when emptied,
+  // and a raw volume has no files.
   return (
     old.compression === now.compression &&
     old.storedBytes >= STORED_BYTES_MIN &&
@@ -27,7 +34,10 @@ export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
   );
 }
 
-/** Compares the contents only. Undefined if nothing shows a loss, or if one was not read. */
+/**
+ * Detects a loss from two measurements of a volume's contents. Undefined if they show no loss, or
+ * if either is missing.
+ */
 export function lossOfContents(
   old: VolumeMeasure | undefined,
   now: VolumeMeasure | undefined,

@@ -13,7 +13,10 @@ export interface BackupPlace {
   read(backup: string, file: string): Promise<Buffer | undefined>;
   /** The size of each file of a backup. */
   sizes(backup: string): Promise<ReadonlyMap<string, number>>;
-  /** Whether data of the backup has to be retrieved first. Only buckets have archives. */
+  /**
+   * True if the backup's data is in an archive storage class and has to be retrieved first. Only
+   * buckets implement this.
+   */
   isArchived?(backup: string): Promise<boolean>;
   /** Does the check of `reuse` in advance. Only places that are cheap to read offer this. */
   checkAhead?(stored: StoredFile): Promise<unknown>;
@@ -21,7 +24,9 @@ export interface BackupPlace {
   create(backup: string, warn?: (message: string) => void): Promise<BackupDraft>;
   /** Adds or replaces a file of a finished backup that SHA256SUMS does not list. */
   amend(backup: string, file: string, content: Buffer): Promise<void>;
-  /** If this is interrupted, what is left does not count as a backup. */
+  /**
+   * Deletes a backup. If the deletion is interrupted, the remaining files do not count as a backup.
+   */
   remove(backup: string): Promise<void>;
   /** Absent: volumes are stored as archives among the files of a backup. */
   readonly engine?: VolumeEngine;
@@ -41,7 +46,10 @@ export interface BackupDraft {
   reuse(file: string, from: StoredFile): Promise<boolean>;
   /** Takes back a file, so that its name can be used again. */
   discard(file: string): Promise<void>;
-  /** Keeps a backup that this one would replace. Only a file replaces its backup. */
+  /**
+   * Preserves an existing backup that the new one would overwrite. Only a single-file location
+   * overwrites its backup.
+   */
   spare?(backup: string): Promise<void>;
   /** Writes SHA256SUMS and makes the backup durable. */
   finish(sums: Buffer): Promise<void>;

@@ -8,7 +8,7 @@ export async function openRegularFile(
 ): Promise<{ handle: FileHandle; size: number } | undefined> {
   const stats = await stat(path);
   if (!stats.isFile()) return undefined;
-  // The flag matters only if the file is replaced with a FIFO at this moment.
+  // O_NONBLOCK matters only if the file is replaced with a FIFO between `stat` and `open`.
   return { handle: await open(path, constants.O_RDONLY | constants.O_NONBLOCK), size: stats.size };
 }
 
@@ -49,7 +49,10 @@ export async function digestOfFile(path: string, bytesMax: number): Promise<stri
   }
 }
 
-/** New memory for each file costs half as much time as its digest. */
+/**
+ * Buffers for reuse. Allocating a new one for each file would take half as long as computing the
+ * file's digest.
+ */
 const spareBuffers: Buffer[] = [];
 
 /** Returns undefined, and closes the stream, as soon as it has more than `bytesMax`. */

@@ -1,18 +1,24 @@
-// Spares a backup in a folder from reading every part that it reuses. Each backup notes the inode,
-// size and times of its parts. A part is trusted while they are the same, because no program can
-// write to a file and keep its change time. A disk can, so each backup also reads some parts again.
+// Lets a backup in a folder reuse parts without reading them all. Each backup records the inode,
+// size and times of its parts. A part is trusted while these are unchanged, because no program can
+// write to a file and keep its ctime. Disk corruption can, so each backup also rereads some parts.
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesMaxOf } from '../format/backup-format.ts';
 import type { StoredFile } from './backup-place.ts';
 import { digestOfFile } from './bounded-read.ts';
 
-/** In the folder of a backup. SHA256SUMS does not list it, and without it all parts are read. */
+/**
+ * The file in a backup's folder that records which parts were checked. SHA256SUMS does not list it.
+ * If it is missing, the next backup reads all parts.
+ */
 export const CHECKS_FILE = 'checked.json';
 
 /** Every part is read at least once in so many backups. */
 const BACKUPS_PER_ROUND = 30;
-/** This takes a few hundredths of a second, so a small backup is always read as a whole. */
+/**
+ * The minimum that each backup rereads. It takes a few hundredths of a second, so a small backup is
+ * always read completely.
+ */
 const READ_BYTES_MIN = 32 * 2 ** 20;
 const STATS_AT_ONCE = 64;
 
@@ -25,7 +31,7 @@ export interface Check {
   readonly readMs: number;
 }
 
-/** By file. */
+/** The check of each file, by file name. */
 export type Checks = ReadonlyMap<string, Check>;
 
 /** Undefined unless it is a regular file. A new or removed hard link changes the stamp, too. */
@@ -54,7 +60,10 @@ export function parseChecks(content: Buffer | undefined): Checks {
   }
 }
 
-/** Undefined if the next backup would read all these parts anyway. */
+/**
+ * Serializes the checks. Undefined if the parts are so small that the next backup would read them
+ * all anyway.
+ */
 export const formatChecks = (checks: Checks) =>
   bytesOf(checks) > READ_BYTES_MIN ? Buffer.from(JSON.stringify([...checks])) : undefined;
 
@@ -94,7 +103,9 @@ export function partChecker(
   };
 }
 
-/** The checks whose files in `folder` pass the test, with their present stamps. */
+/**
+ * Returns the checks for which `isValid` accepts the file's current stamp, updated with that stamp.
+ */
 export async function restamped(
   folder: string,
   checks: Checks,

@@ -24,7 +24,7 @@ interface Part {
   readonly size: number;
 }
 
-/** The names are kept in memory. This is as much as SHA256SUMS can list. */
+/** The size limit of the in-memory index of file names. It equals the size limit of SHA256SUMS. */
 const INDEX_BYTES_MAX = bytesMaxOf(SUMS_FILE);
 /** The overhead of an index entry, besides its name. */
 const ENTRY_BYTES = 64;
@@ -95,7 +95,7 @@ async function createDraft(
   const handle = await open(draft, 'wx', 0o600);
   const endWatch = removeAtTheEnd(draft);
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime };
-  // Several may be written at once.
+  // Writes to the archive are queued, because callers may write several files at once.
   let last = Promise.resolve();
   const write = (file: string, content: Buffer) => {
     const name = `${backup}/${file}`;

@@ -18,9 +18,15 @@ import {
 import { restamped, stampOf, type Check } from './checked-parts.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
 
-/** `.NAME.part`, or `.web.tar.NAME.part` of a file: being written, or being removed. */
+/**
+ * Matches a backup that is being written or removed: `.NAME.part` for a folder, or
+ * `.web.tar.NAME.part` for a single file.
+ */
 const DRAFT = /^\.(?:.+\.)?(\d{8}T\d{6}.+)\.part$/;
-/** No part takes this long to write, so the command that began the draft has ended. */
+/**
+ * A draft that is unchanged for this long counts as abandoned, because no part takes so long to
+ * write.
+ */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
 /** A draft's folder is touched regularly, to show that it is in use. */
 const TOUCH_EVERY_MS = 60_000;
@@ -30,7 +36,10 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
   const checksOf = async (backup: string) =>
     parseChecks(await readFileOf(root, backup, CHECKS_FILE).catch(() => undefined));
   const check = partChecker(root, { checksOf, nowMs });
-  /** Removing a hard link changes the stamps of the parts that the last backup shares. */
+  /**
+   * Runs `remove`, and then updates the stamps that the last backup has recorded. Removing a hard
+   * link changes the ctime of the parts that both backups share.
+   */
   const keepingStamps = async (removed: string, remove: () => Promise<void>) => {
     const last = (await place.list()).findLast((name) => scopeOf(name) === scopeOf(removed));
     if (last === undefined) return await remove();
@@ -38,7 +47,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
     const valid = await restamped(folder, await checksOf(last), (old, now) => old === now);
     await remove();
     const content = formatChecks(await restamped(folder, valid, isSameFile));
-    // Without this file, the next backup only takes longer.
+    // A failed write is harmless: without this file, the next backup only takes longer.
     if (content) await replaceFile(join(folder, CHECKS_FILE), content).catch(() => {});
   };
   const place: BackupPlace = {
@@ -124,7 +133,8 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
         checks.set(file, checked);
         return true;
       } catch {
-        // The file system has no hard links, or the file has too many.
+        // Copy the file instead: the file system has no hard links, or the file has reached its
+        // link limit.
         const content = await readIntact(place, from);
         if (content) await write(file, content);
         return content !== undefined;
@@ -164,7 +174,10 @@ export async function readFileOf(
   }
 }
 
-/** Follows no links to directories, and goes no deeper than `volumes/NAMESPACE`. */
+/**
+ * Returns the sizes of a backup's files. It follows no links to directories, and goes no deeper
+ * than `volumes/NAMESPACE`.
+ */
 async function sizesIn(folder: string, prefix = ''): Promise<Map<string, number>> {
   const sizes = new Map<string, number>();
   for (const entry of await readdir(join(folder, prefix), { withFileTypes: true })) {
@@ -188,7 +201,7 @@ export async function removeLeftDrafts(root: string, nowMs: number): Promise<voi
   }
 }
 
-/** Only the owner may read it, because backups contain Secrets. */
+/** Writes and syncs a new file. Only its owner may read it, because backups contain Secrets. */
 async function writeDurably(path: string, content: Buffer): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {

@@ -1,7 +1,10 @@
 // Explains a backup that has failed because its target is full.
 import { errorMessage, isDiskFull, OrdinalError } from '../../../core/base/errors.ts';
 
-/** MinIO has XMinioStorageFull and XMinioAdminBucketQuotaExceeded, and Ceph has QuotaExceeded. */
+/**
+ * Matches the error codes of a full bucket. MinIO returns XMinioStorageFull or
+ * XMinioAdminBucketQuotaExceeded, and Ceph returns QuotaExceeded.
+ */
 const FULL_BUCKET = /StorageFull|QuotaExceeded|InsufficientStorage/;
 
 /** Returns the error to report. */

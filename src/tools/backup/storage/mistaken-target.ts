@@ -5,11 +5,17 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { looksLikeObject } from '../plan/backup-arguments.ts';
 import { isRemote } from './open-place.ts';
 
-/** `gs://bucket`, `nas:/backups`, `user@host:backups`, and a URL that lacks its colon. */
+/**
+ * Matches remote locations such as `gs://bucket`, `nas:/backups` and `user@host:backups`, and URLs
+ * that lack their colon.
+ */
 const REMOTE = /^([^/\\]+:|(s3|gs|https?)\/\/)/i;
-/** A drive of Windows, or a name with a time of day. */
+/** Matches local paths that contain a colon: a Windows drive, or a name with a time of day. */
 const LOCAL = /^([a-z]:[/\\]|[^:]*(?<![.\d])\d\d:[0-5]\d(?!\d|\/.))/i;
-/** What users of kubectl, Velero and restic type after a command. */
+/**
+ * Verbs and kinds that users of kubectl, Velero and restic may type out of habit. They are unlikely
+ * to be meant as folder names.
+ */
 const OTHER_WORDS =
   /^(ls|get|show|status|describe|create|delete|rm|forget|check|restore|help|sts|statefulset|oset|ordinalset|deploy|deployment|ns|namespace|pvc)$/;
 
@@ -31,7 +37,10 @@ export function refuseRemoteTarget(target: string, warn: (message: string) => vo
   );
 }
 
-/** `isCustomKind` is asked only if the target has the form of an object. */
+/**
+ * Throws if the target looks like a subcommand or a Kubernetes object rather than a path.
+ * `isCustomKind` is called only if the target has the form `kind/name`.
+ */
 export async function refuseObjectAsTarget(
   { target, set }: { readonly target: string; readonly set: string | undefined },
   isCustomKind: (type: string) => Promise<boolean>,
@@ -39,7 +48,8 @@ export async function refuseObjectAsTarget(
   if (existsSync(target)) return;
   if (OTHER_WORDS.test(target))
     throw refusal(target, 'a command or a kind', 'see `ordinal backup --help`');
-  // A script may write to release/DATE.
+  // If a set was named too and the parent folder exists, the target is a path. A script may write
+  // to `release/DATE`, for example.
   if (set !== undefined && existsSync(dirname(target))) return;
   const type = /^([a-z][a-z0-9.-]*)\/[a-z0-9][a-z0-9.-]*$/.exec(target)?.[1];
   // Many operators have a kind Backup, but backups/prod is a folder.

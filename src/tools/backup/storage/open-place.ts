@@ -58,7 +58,8 @@ async function openBucket(
   environment: Environment,
   patience?: Patience,
 ): Promise<OpenPlace> {
-  // Google allows `_` in a name, Backblaze capitals, and Ceph has `tenant:bucket`.
+  // Bucket names are matched loosely: Google allows `_`, Backblaze allows capitals, and Ceph uses
+  // `tenant:bucket`.
   const match = /^s3:\/\/([A-Za-z0-9][\w.:-]+)(?:\/+(.*?))?\/*$/.exec(words);
   if (!match) {
     const action = 'use the form s3://bucket/prefix';

@@ -1,5 +1,6 @@
-// A file holds one backup, which the next one replaces. A backup that a break holds is moved to a
-// file beside it instead, `web.tar.NAME.tar`, and still belongs to the location.
+// A backup file holds one backup, which the next backup replaces. If retention must keep the old
+// backup because of a break in the data's history, it is moved to a file beside the original,
+// `web.tar.NAME.tar`, and still belongs to the location.
 import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';

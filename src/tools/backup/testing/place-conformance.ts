@@ -75,7 +75,7 @@ export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace)
     await place.remove(FIRST);
     expect(await place.list()).toEqual([SECOND]);
     expect(String(await place.read(SECOND, PART))).toBe('data of a volume');
-    // What is gone has to be written again.
+    // A part cannot be reused from a backup that does not exist, so it has to be written again.
     expect(await write(place, FIRST, '20200101T000000Z-all')).toBe(false);
   });
 }

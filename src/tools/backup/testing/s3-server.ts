@@ -1,5 +1,5 @@
-// A server that speaks as much S3 as backups need, and checks every signature and checksum from
-// what has arrived.
+// A test server that implements the part of S3 that backups need. It verifies every signature and
+// checksum against the request as received.
 import { createHash, createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -16,11 +16,11 @@ export interface S3Server {
   readonly objects: Map<string, StoredObject>;
   /** Changes a page of a listing. */
   rewriteListing?: (xml: string) => string;
-  /** Bodies of objects that came over the wire. */
+  /** The keys of the objects that were uploaded, as opposed to copied on the server. */
   readonly uploads: string[];
-  /** Answers so many requests with an error of its own. */
+  /** The number of upcoming requests that fail with a server error. */
   failures: number;
-  /** Says so many times that the request came too slowly. */
+  /** The number of upcoming requests that fail with a request timeout. */
   timeouts: number;
   /** Whether it reports the checksum of a copy. Not every server does. */
   hasChecksums: boolean;
@@ -161,7 +161,7 @@ function listing(objects: S3Server['objects'], query: URLSearchParams): string {
   return `<ListBucketResult>${parts.join('')}</ListBucketResult>`;
 }
 
-/** As the service's documentation has it, in the order of its steps. */
+/** Verifies the request's signature, following the steps in the AWS documentation. */
 function isSigned(request: IncomingMessage, body: Buffer): boolean {
   const { headers, method, url = '' } = request;
   const pattern = /^AWS4-HMAC-SHA256 Credential=me\/(.+), SignedHeaders=(.+), Signature=(.+)$/;

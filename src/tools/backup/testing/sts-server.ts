@@ -7,7 +7,7 @@ import type { S3Server } from './s3-server.ts';
 
 export type StsServer = Awaited<ReturnType<typeof startStsServer>>;
 
-/** It refuses the token `expired`. */
+/** Starts the server. It accepts every web identity token except `expired`. */
 export async function startStsServer(s3: S3Server) {
   const state = { requests: [] as URLSearchParams[], lifetimeMs: 3_600_000 };
   const server = createServer((request, response) => {
@@ -28,7 +28,10 @@ export async function startStsServer(s3: S3Server) {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return Object.assign(state, {
-    /** It leads a client to both servers, and has no keys. */
+    /**
+     * Environment variables that point a client to the STS and S3 test servers. They contain no
+     * keys.
+     */
     environment: {
       AWS_EC2_METADATA_DISABLED: 'true',
       AWS_ENDPOINT_URL_STS: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,

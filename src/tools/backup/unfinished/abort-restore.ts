@@ -35,7 +35,10 @@ import { releaseMember } from '../restore/in-place/held-member.ts';
 import { HELD_BY } from '../restore/plan/blocker-pod.ts';
 import { purposeOf, readUnfinished } from './read-unfinished.ts';
 
-/** Returns the restores that it has found. Only those with `untouched` data were called off. */
+/**
+ * Returns the unfinished restores that it has found. It aborts only those whose data is
+ * `untouched`.
+ */
 export async function abortRestores(
   cluster: OpenCluster,
   set: string | undefined,
@@ -60,7 +63,10 @@ export async function abortRestores(
   return restores;
 }
 
-/** A command that is alive keeps extending the deadline of its Job. */
+/**
+ * Waits until the Jobs of the restores have expired. Throws if a Job's deadline is extended,
+ * because its restore command is then still running.
+ */
 async function onceEnded(client: Client, read: () => Promise<UnfinishedRestore[]>, work: Work) {
   const deadlines = new Map<string, number | undefined>();
   const look = async () => {
@@ -140,7 +146,10 @@ async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
   });
 }
 
-/** Unpacked files take up space, and some databases take any directory for a schema. */
+/**
+ * Removes the staging directories. They take up space, and some databases treat every directory in
+ * their data directory as a schema.
+ */
 async function removeUnpacked(cluster: OpenCluster, { member, claims }: ClaimUser, work: Work) {
   const withFiles = claims.filter((claim) => dataKindOf(claim) === 'tar');
   if (!withFiles[0]) return;

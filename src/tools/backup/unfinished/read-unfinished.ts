@@ -9,7 +9,10 @@ import { listWorkloads, claimWorkloads } from '../restore/blockers/claim-workloa
 import { ownersOf } from '../restore/blockers/unblocked-workloads.ts';
 import type { NamespaceView } from '../restore/claims/claim-facts.ts';
 
-/** It sends requests only if there is such a restore. */
+/**
+ * Returns the unfinished restores that these pods and PVCs show. It sends API requests only if
+ * there is one.
+ */
 export async function readUnfinished(
   client: Client,
   { pods, claims }: NamespaceView,
@@ -18,7 +21,7 @@ export async function readUnfinished(
   for (const restore of findUnfinished({ pods, claims })) {
     const live = await listWorkloads(client, restore.namespace);
     const workloads = claimWorkloads(restore.claimNames, { live, stored: [], pods: [] });
-    // An operator that creates pods itself can be found only through its PVCs by now.
+    // An operator that creates pods directly can now be found only through the owners of its PVCs.
     const ofClaims =
       restore.claims.length > 0 ? (await findOwners(client, restore.claims)).owners : [];
     const owners = new Map(
@@ -35,7 +38,7 @@ export async function readUnfinished(
 export const purposeOf = ({ namespace, claimNames: claims }: UnfinishedRestore) =>
   ({ command: 'restore', namespace, claims }) as const;
 
-/** The unfinished restores that keep pods down, without their PVCs and owners. */
+/** Returns the unfinished restores that keep pods down. Their PVCs and owners are not read. */
 export async function unfinishedIn(
   client: Client,
   namespace: string,

@@ -1,5 +1,5 @@
-// Keeps the copy of a verification away from hand-written volumes. It would use up an empty one at
-// each run, and its pods would write to one that is not empty.
+// Keeps a verification's copy from binding to statically provisioned volumes. Each run would use up
+// an empty volume, and the copy's pods would write to a volume that is not empty.
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { classOf, findMatchingVolume } from '../../../core/api/storage/match-volume.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -15,7 +15,9 @@ import {
 } from '../restore/claims/restore-class.ts';
 import type { Wanted } from '../restore/objects/restore-selection.ts';
 
-/** Gives the copy classes that provision. */
+/**
+ * Gives the copy the default storage class in place of each class that does not provision volumes.
+ */
 export async function onFreshVolumes(
   client: Client,
   all: readonly Wanted[],
@@ -46,7 +48,10 @@ export async function onFreshVolumes(
   });
 }
 
-/** Kubernetes prefers an Available volume to a new one, also in a class that provisions. */
+/**
+ * Throws if a PVC of the copy would bind to an existing volume. Kubernetes prefers an Available
+ * volume to a new one, even in a class with dynamic provisioning.
+ */
 export async function refuseExistingVolumes(client: Client, all: readonly Wanted[]): Promise<void> {
   const volumes = await listVolumes(client);
   for (const claim of all.map(({ object }) => object).filter(isClaim)) {

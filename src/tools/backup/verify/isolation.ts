@@ -20,10 +20,16 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
-/** The ports differ, because pods without a network of their own share the ports of their node. */
+/**
+ * The ports of the two probe pods. They differ, because pods without a network of their own share
+ * the ports of their node.
+ */
 const PROBE_PORTS = [38_471, 38_472] as const;
 const CONNECT_MS_MAX = 1000;
-/** Network plugins apply a policy within a few seconds. */
+/**
+ * How long to wait for a NetworkPolicy to take effect. Network plugins apply one within a few
+ * seconds.
+ */
 const POLICY_MS_MAX = 15_000;
 
 const dnsPorts = (port: number) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port }));
@@ -50,7 +56,10 @@ export interface Isolation {
   readonly fetchers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Creates the policy. Pods may reach each other and DNS, and nothing may reach them. */
+/**
+ * Creates the NetworkPolicy. The pods may reach each other and DNS, and nothing outside the
+ * namespace may reach them.
+ */
 export async function isolate(
   client: Client,
   { scratch, apiUsers, fetchers }: Isolation,
@@ -105,7 +114,8 @@ async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]
     const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
     return addresses.map((address) => rule(address, slice.ports?.[0]?.port ?? 443));
   }
-  // Every user may read this, but it names only the server that answers.
+  // The fallback is `/api`, which every user may read. It lists only the API server that handles
+  // the request.
   const versions = await client.transport.request({ method: 'GET', path: '/api' });
   type Versions = { serverAddressByClientCIDRs?: { serverAddress: string }[] };
   return ((versions as Versions).serverAddressByClientCIDRs ?? []).flatMap(({ serverAddress }) => {

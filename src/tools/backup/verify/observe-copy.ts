@@ -20,7 +20,10 @@ import type { MemberResult, Observation } from './plan/verdict.ts';
 import type { TrialParts } from './trial-parts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
-/** A kubelet takes a few seconds to report a server that the command has crashed. */
+/**
+ * How long to wait for pod statuses after the user's command. If the command has crashed a server,
+ * the kubelet takes a few seconds to report that.
+ */
 const STATUS_DELAY_MS = 5000;
 /** The cause of a crash may precede a long stack trace. */
 const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
@@ -121,7 +124,10 @@ function settingsOf(pod: Pod, objects: readonly KubernetesObject[]): string[] {
   return [...valuesOf('ConfigMap', configMaps), ...decoded];
 }
 
-/** Of a container that has exited, this is the log of that run. */
+/**
+ * Reads the end of each container's log. For a container that has exited, it reads the log of the
+ * run that exited.
+ */
 async function logsOf(client: Client, pod: Pod): Promise<Record<string, string>> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
   const read = async (container: string, previous: boolean) => {

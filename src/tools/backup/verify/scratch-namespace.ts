@@ -55,20 +55,29 @@ import { titleOf } from '../objects/stored-objects.ts';
 
 const TRIAL_COPY = { is: 'own-copy', of: 'the verification' } as const;
 const TEMPORARY = 'temporary';
-/** One verification at a time uses a namespace. This Job ends a minute after a killed command. */
+/**
+ * The name of the Job that locks a namespace for one verification at a time. If the command is
+ * killed, the Job ends a minute later.
+ */
 const LOCK = `${BACKUP_MANAGER}-verify`;
 /** A namespace that is older than this and has no lock was left by a killed command. */
 const ABANDONED_MS = 60_000;
 const CLEANUP_MS_MAX = 180_000;
 const NAMESPACE_DELETION_MS_MAX = 30_000;
-/** Keeps a third-party operator from exposing the copy or scheduling work for it. */
+/**
+ * The ResourceQuota limits that keep a third-party operator from exposing the copy or scheduling
+ * work for it.
+ */
 const NO_SIDE_EFFECTS = {
   'services.loadbalancers': '0',
   'services.nodeports': '0',
   'count/ingresses.networking.k8s.io': '0',
   'count/cronjobs.batch': '0',
 };
-/** A user who may not list these has created none. Kubernetes also forbids kinds that it lacks. */
+/**
+ * Kinds that are skipped if listing them is forbidden, because such a user cannot have created any.
+ * Kubernetes also returns Forbidden for kinds that the cluster lacks.
+ */
 const OPTIONAL_KINDS: readonly ResourceDefinition[] = [
   ordinalSets,
   deployments,
@@ -77,7 +86,10 @@ const OPTIONAL_KINDS: readonly ResourceDefinition[] = [
   cronJobs,
   jobs,
 ];
-/** Addons such as Istio keep some of these in every namespace, so each is deleted only once. */
+/**
+ * The kinds that addons such as Istio recreate in every namespace. Each such object is therefore
+ * deleted only once.
+ */
 const RETURNING_KINDS: readonly ResourceDefinition[] = [configMaps, secrets, networkPolicies];
 
 export interface ScratchRequest {
@@ -86,7 +98,10 @@ export interface ScratchRequest {
   readonly original: string;
   /** The kind of the operator's object. */
   readonly custom: ResourceDefinition | undefined;
-  /** Removes a PVC whose volume may have somebody's files. Returns false if it has to stay. */
+  /**
+   * Removes a PVC whose volume may contain files that are not from this verification. Returns false
+   * if the PVC has to stay.
+   */
   readonly dispose: (claim: PersistentVolumeClaim) => Promise<boolean>;
 }
 
@@ -192,7 +207,10 @@ async function deleteAbandoned(client: Client, request: ScratchRequest): Promise
   }
 }
 
-/** Returns true if all PVCs that are left hold only the copy. */
+/**
+ * Removes the PVCs whose volumes have not been examined. Returns true if all remaining PVCs hold
+ * only the copy's data.
+ */
 async function disposeOfUnexamined(
   client: Client,
   { name, dispose }: ScratchRequest,
@@ -273,7 +291,7 @@ async function removeNamespace(client: Client, name: string, { warn }: Work): Pr
   const waiting = { what: `namespace ${name} is deleted`, timeoutMs: NAMESPACE_DELETION_MS_MAX };
   try {
     await deleteNamespace(client, name, TRIAL_COPY);
-    // The wait ends with NotFound.
+    // `look` never returns a value, so the wait ends when it throws NotFound.
     await untilSeen(look, waiting);
   } catch (error) {
     if (!isNotFound(error)) warn(`the empty namespace ${name} is left: ${errorMessage(error)}`);

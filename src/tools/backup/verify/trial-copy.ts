@@ -25,7 +25,10 @@ const COPIED_KINDS = new Set([
   'rbac.authorization.k8s.io/Role',
   'rbac.authorization.k8s.io/RoleBinding',
 ]);
-/** Volumes of these types belong to one pod or one namespace. */
+/**
+ * The volume types that the copy cannot share with the original, because they are private to one
+ * pod or one namespace.
+ */
 const PRIVATE_VOLUMES = new Set([
   'configMap',
   'downwardAPI',
@@ -37,10 +40,16 @@ const PRIVATE_VOLUMES = new Set([
   'secret',
 ]);
 
-/** With these, a controller would mirror the object to other namespaces, or prune it. */
+/**
+ * Matches the annotations that would make a controller mirror the object to other namespaces, or
+ * prune it.
+ */
 const ACTIVE_ANNOTATION = /^[^/]*(reflector|replicator|kubed\.|argoproj\.io|fluxcd\.io)/;
 
-/** A Deployment has the fields of a set that matter here. */
+/**
+ * True for a set or a Deployment. A Deployment is typed as a set, because it has all the fields
+ * that are used here.
+ */
 export const isWorkload = (object: KubernetesObject): object is AnySet =>
   isSet(object) || groupKindOf(object) === 'apps/Deployment';
 
@@ -80,7 +89,8 @@ function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesO
     labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
     // A DNS controller would publish the copy under the names of the original.
     annotations: object.kind === 'Service' ? {} : Object.fromEntries(others),
-    // A PVC that a Job owns counts as being filled.
+    // PVCs do not get the Job as an owner, because a restore would take that to mean that they are
+    // still being filled.
     ownerReferences: [
       ...ownerReferences,
       ...(object.kind === 'PersistentVolumeClaim' ? [] : [owner]),
@@ -126,7 +136,10 @@ function withLocalMembers(set: AnySet, claims: readonly string[], cluster?: stri
   return { ...set, spec: { ...spec, hooks, ordinals: { ...spec.ordinals, offline } } };
 }
 
-/** The copy takes no host ports and preempts no pods. Fencing would need the API server. */
+/**
+ * Removes the host ports and the priority, so that the copy takes no ports and preempts no pods.
+ * Also removes fencing, which would need the API server.
+ */
 function confinedSet(set: AnySet): AnySet {
   if (!set.spec?.template.spec) return set;
   const { fencing: _fencing, template, ...spec } = set.spec;

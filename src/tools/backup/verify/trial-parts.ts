@@ -18,7 +18,10 @@ export interface TrialParts {
   readonly checked: readonly KubernetesObject[];
   /** These pods have Roles, so they use the API server. */
   readonly apiUsers: readonly LabelSelector[];
-  /** `CronJob report`: what would run or act in a real restore. */
+  /**
+   * The objects that a real restore would run but the verification does not start, such as `CronJob
+   * report`.
+   */
   readonly notStarted: readonly string[];
   /** The PVCs with data that none of the workloads uses. */
   readonly unused: readonly Wanted[];
@@ -38,7 +41,8 @@ export function trialParts(all: readonly Wanted[], subject: SetName, runIn?: str
   const candidates = all
     .filter(({ object }) => (isOfSets ? isSet(object) : isWorkload(object)) && hasPods(object))
     .map((one) => withNeeds(one, all));
-  // Without data, a workload that uses the API server or its node is a controller or an agent.
+  // A workload without data that uses the API server or its node is not started, because it is a
+  // controller or an agent.
   const started = candidates.filter(
     ({ hasData, needs }) => isOfSets || hasData || !(needs.some(isBinding) || leakOf(needs)),
   );

@@ -44,7 +44,8 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
   const placed = provisionsAll
     ? await onFreshVolumes(client, attempt.wanted, work)
     : attempt.wanted;
-  // Nothing looks at the volume of a PVC that gets no data.
+  // PVCs that get no data are always checked here, because the restore does not examine their
+  // volumes.
   await refuseExistingVolumes(
     client,
     placed.filter(({ volume }) => provisionsAll || !volume),
@@ -72,7 +73,8 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
     }
     const { reader } = backup;
-    // The pods of the copy may have any label that their owner can foresee.
+    // The helpers' label has an unpredictable value, because the application's owner could put any
+    // predictable label on the pods of the copy.
     const fetchers = reader.isFetchedByHelper ? { [FETCHES_FOR]: scratch.owner.uid } : undefined;
     const helper = { ...reader.helper, labels: { ...reader.helper.labels, ...fetchers } };
     const source = fetchers ? { ...backup, reader: { ...reader, helper } } : backup;
@@ -89,7 +91,9 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
   });
 }
 
-/** For the PVCs that a failed or killed verification has left unexamined. */
+/**
+ * Returns a function that removes a PVC that a failed or killed verification has left unexamined.
+ */
 function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Work) {
   const [member = { name: 'the copy', template: {} }] = workloads.flatMap(membersOf);
   const findUser = async () =>
@@ -117,7 +121,10 @@ async function cutOff(
   if (doubt) throw notIsolated(doubt);
 }
 
-/** The data of the copy must not outlive it, whatever its storage class retains. */
+/**
+ * Makes sure that the copy's volumes are deleted with it, even if their storage class retains
+ * volumes.
+ */
 async function dropVolumesAfterwards(
   { client }: OpenCluster,
   { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
@@ -129,7 +136,7 @@ async function dropVolumesAfterwards(
     .catch(() => {});
   const live = list?.items ?? [];
   const volumes = live.flatMap(({ spec }) => spec?.volumeName ?? []);
-  // A PVC that could not be filled is already gone.
+  // The planned PVCs are included, because a PVC that could not be filled has already been deleted.
   const claims = [...live, ...wanted.map(({ object }) => object).filter(isClaim)];
   const isTemporary = ({ metadata, spec }: PersistentVolume) =>
     !metadata.annotations?.[REFUSED] &&

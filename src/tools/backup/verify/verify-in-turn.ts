@@ -12,8 +12,9 @@ import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
 
 /**
- * An inconclusive result is not stored, so that namespace would be next for ever. The following
- * ones are therefore tried until one has a result. Throws unless all that were tried have passed.
+ * Verifies the next namespace. An inconclusive result is not stored, so the same namespace would
+ * stay next for ever. The following namespaces are therefore tried until one gives a result. Throws
+ * unless all namespaces that were tried have passed.
  */
 export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions): Promise<void> {
   const work = workOf(options);
@@ -31,7 +32,8 @@ export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions)
       break;
     } catch (error) {
       work.signal.throwIfAborted();
-      // No other namespace could be isolated either.
+      // If NetworkPolicies are not enforced, the loop ends too, because no other namespace could be
+      // isolated either.
       if (result !== 'inconclusive' || errorMessage(error).endsWith(NOT_ENFORCED)) throw error;
       work.warn(errorMessage(error));
       inconclusive.push(namespace);

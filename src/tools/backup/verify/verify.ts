@@ -36,9 +36,12 @@ export interface VerifyOptions extends BackupSource, RetentionPolicy {
   readonly runIn?: string | undefined;
   /** A scratch namespace to use instead of a temporary one. */
   readonly newNamespace?: string | undefined;
-  /** The class of the copy's PVCs. With it, the copy may use up empty hand-written volumes. */
+  /**
+   * The storage class of the copy's PVCs. If it is given, the copy may use up empty, statically
+   * provisioned volumes.
+   */
   readonly storageClass?: string | undefined;
-  /** The namespaces that `--all-namespaces` gives no turn. */
+  /** The namespaces that `--all-namespaces` skips. */
   readonly excludeNamespace?: readonly string[] | undefined;
   /** Start the copy even if it might reach the original. */
   readonly withoutIsolation?: boolean | undefined;
@@ -183,7 +186,8 @@ async function examine(
     report.result = result;
     const failing = seen.pods.filter(({ pod }) => culprits.includes(nameOf(pod)));
     const claims = failing.flatMap(({ pod }) => claimNames(pod));
-    // A command in a pod without data does not show whose data is wrong.
+    // If the command failed in a pod without PVCs, it is unknown whose data is wrong, so all PVCs
+    // count as failed.
     findings.failedClaims = claims.length > 0 ? claims : seen.claims;
     options.onLogs?.(failing.length > 0 ? failing : seen.pods);
     throw errorOf(report);
@@ -203,7 +207,10 @@ function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
   return new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
 }
 
-/** Nothing can be restored from a backup whose objects are damaged. */
+/**
+ * Records a failed verification for the whole backup, because nothing can be restored if its
+ * objects are damaged.
+ */
 async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
   const { backup } = error;
   const { place } = await openPlace(options.from, options.environment ?? {}, workOf(options));

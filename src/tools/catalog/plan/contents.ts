@@ -22,7 +22,10 @@ export function contentOf(container: { readonly image?: string | undefined }): C
   return database && contentOfDatabase(database);
 }
 
-/** An object store writes each file once, so its files can be copied while it runs. */
+/**
+ * Whether the database overwrites its files, so that they cannot be copied while it runs. An object
+ * store, for example, writes each file only once.
+ */
 export const changesFilesInPlace = ({ name, mayBeCache }: Database) =>
   !mayBeCache && name !== 'MinIO' && name !== 'RustFS';
 

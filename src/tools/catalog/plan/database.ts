@@ -20,11 +20,17 @@ export interface Database {
   readonly members?: Members;
   /** Why the server may outlast its grace period, and what helps. */
   readonly shutdown?: string;
-  /** Matches what it logs when it waits for its clients after SIGTERM. SIGINT ends that wait. */
+  /**
+   * Matches the log line of a server that waits for its clients after SIGTERM. SIGINT ends that
+   * wait.
+   */
   readonly awaitsClients?: RegExp;
-  /** Matches what it logs at a start after it was not shut down. */
+  /** Matches the log line of a server that starts after an unclean shutdown. */
   readonly crashRecovery?: RegExp;
-  /** Matches the log of a member that has copied the files of a running peer, and recovers them. */
+  /**
+   * Matches the log of a member that runs recovery on files which it has copied from a running
+   * peer.
+   */
   readonly copiedFiles?: RegExp;
   /** How `ordinal check` writes to it. */
   readonly protocol?: Protocol;
@@ -37,20 +43,29 @@ export interface Database {
   readonly forgetsPassword?: true;
   /** The database is often a cache, whose files need not last. */
   readonly mayBeCache?: true;
-  /** The ways in which it writes its data to files. With all of them off, it stores nothing. */
+  /**
+   * The ways in which the database writes its data to files. If all of them are turned off, it
+   * stores nothing.
+   */
   readonly persistence?: { readonly ways: readonly WayToPersist[]; readonly advice: string };
   /** An application that migrates its data when it starts, on a PVC or in another database. */
   readonly application?: 'with-pvc' | 'with-database';
 }
 
 export interface Versions {
-  /** The first that matches `NAME:TAG` captures the version. Absent: the start of the tag. */
+  /**
+   * Patterns that capture the version from `NAME:TAG`. The first match is used. By default, the
+   * version is at the start of the tag.
+   */
   readonly patterns?: readonly RegExp[];
-  /** How many numbers of a version name a series, within which the files are compatible. */
+  /**
+   * How many leading numbers of a version identify its release series. The data files are
+   * compatible within a series.
+   */
   readonly digits: 1 | 2;
-  /** Below this major version, a series has one more number. */
+  /** Below this major version, a release series is identified by one more number than `digits`. */
   readonly longerBefore?: number;
-  /** From this version on, a series has one more number. */
+  /** From this version on, a release series is identified by one more number than `digits`. */
   readonly longerFrom?: string;
   /**
    * Which later release series can open a series' data files: `none`, only the next one after a
@@ -63,7 +78,7 @@ export interface Versions {
    * unknown series may lie in between.
    */
   readonly series?: readonly string[];
-  /** By major version, the oldest version whose files it opens. */
+  /** Maps a major version to the oldest version whose files it can open. */
   readonly oldestOpened?: Readonly<Record<number, string>>;
   /** The versions within a series that have changed the format of the files. */
   readonly formats?: readonly string[];
@@ -78,11 +93,11 @@ export interface Versions {
   readonly latest?: string;
   /** Like `latest`, for other tags that follow the releases, such as `lts`. */
   readonly floating?: Readonly<Record<string, string>>;
-  /** By the name of another database, the newest version whose files this one opens. */
+  /** Maps the name of another database to its newest version whose files this database can open. */
   readonly opensFilesOf?: Readonly<Record<string, string>>;
   /** Matches a command, an image or a variable that converts the files before the server starts. */
   readonly converter?: RegExp;
-  /** The converter refuses the files of earlier versions. */
+  /** The oldest version whose files the converter accepts. */
   readonly oldestConverted?: string;
   readonly advice: string;
 }
@@ -93,19 +108,27 @@ export type Family = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 
 export interface Files {
   /** Where the images keep the files unless a setting moves them. */
   readonly directories?: Partial<Record<Family, string | ((major: number) => string)>>;
-  /** The volume that the official image declares for them. */
+  /** The volume that the official image declares for the data files. */
   readonly volume?: string | ((major: number) => string);
   /** The variable that moves them. */
   readonly variable?: string;
-  /** Matches the name of the option that moves them, on a command line or in a file. */
+  /**
+   * Matches the name of the option that sets the data directory, on a command line or in a
+   * configuration file.
+   */
   readonly option?: RegExp;
   /** Essential files that a variable or an option can move out of the data directory. */
   readonly further?: readonly { readonly content: string; readonly setting: RegExp }[];
-  /** Matches the settings of members that keep nothing, such as those that only route requests. */
+  /**
+   * Matches the settings of members that store no data, such as members that only route requests.
+   */
   readonly noneIf?: RegExp;
   /** The user that owns the files of Docker's official image, and of its Alpine variant. */
   readonly owner?: { readonly user: number; readonly onAlpine?: number };
-  /** The database refuses files of another user, and a directory that its group can write. */
+  /**
+   * The database refuses to start if another user owns its files, or if its data directory is
+   * group-writable.
+   */
   readonly mustOwn?: true;
   /**
    * By image family: why other families cannot use its files, and the setting with which they can.
@@ -113,11 +136,14 @@ export interface Files {
   readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;
   /** What happens to the files when the C library changes between glibc and Alpine's musl. */
   readonly onOtherLibc?: string;
-  /** The setting with which it refuses a truncated file instead of dropping its end. */
+  /**
+   * The setting that makes the database refuse a truncated file instead of dropping the incomplete
+   * end.
+   */
   readonly strictLoading?: string;
 }
 
-/** The ways in which a server can store its data, none of which reads that of another. */
+/** The storage backends of a server. No backend can read the data of another. */
 export interface Backends {
   /** Captures the name of the backend in the configuration. It has the flag `g`. */
   readonly setting: RegExp;
@@ -166,9 +192,14 @@ export interface Protocol {
   readonly dataPath?: RegExp;
   /** Matches the name of a variable or an option that sets the port for clients. */
   readonly portSetting?: RegExp;
-  /** The users to try with a password that names none. The empty name means no user. */
+  /**
+   * The user names to try when a password comes without one. The empty name means logging in
+   * without a user.
+   */
   readonly users: readonly string[];
-  /** Matches the name of a setting that has the password without being named like one. */
+  /**
+   * Matches the name of a setting that holds the password, although the name does not suggest that.
+   */
   readonly passwordSetting?: RegExp;
   /**
    * The server always requires a password for writes, and only a setting that matches
@@ -183,7 +214,10 @@ export interface Protocol {
   readonly syncSettings?: string;
   /** Advice for a server that has no such settings. */
   readonly neverSyncs?: string;
-  /** The members of a cluster replicate only some tables, and not that of the check. */
+  /**
+   * The members of a cluster replicate only some tables, and the table that `ordinal check` writes
+   * is not among them.
+   */
   readonly hasLocalTables?: true;
   readonly http?: HttpWorkload;
 }

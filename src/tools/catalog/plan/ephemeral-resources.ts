@@ -8,8 +8,8 @@ export interface EphemeralResource {
   readonly kinds: readonly string[];
   readonly name: string;
   /**
-   * The resource has no PVC if a field has a value, a section has only an `emptyDir`, or no field
-   * is set.
+   * When the resource has no PVC: if a condition holds, if the section `emptyDirIn` has only an
+   * `emptyDir`, or if none of the fields in `none` is set.
    */
   readonly when:
     | Condition
@@ -57,7 +57,8 @@ export const EPHEMERAL_RESOURCES: readonly EphemeralResource[] = [
   {
     kinds: ['Prometheus.monitoring.coreos.com'],
     name: 'Prometheus',
-    // With the last three fields, the samples are also stored elsewhere.
+    // If one of the last three fields is set, the samples are also stored elsewhere, so no PVC is
+    // needed.
     when: {
       none: [
         'spec.storage.volumeClaimTemplate',

@@ -3,7 +3,10 @@ import type { Database, Family } from './database.ts';
 import { parseImage } from './image.ts';
 import { versionOf } from './versions.ts';
 
-/** Each matches `OWNER/NAME:TAG`. A mirror has another owner, but keeps Bitnami's form of tags. */
+/**
+ * The pattern of each image family, which is matched against `OWNER/NAME:TAG`. A mirror of a
+ * Bitnami image has another owner, so it is recognized by the form of its tag.
+ */
 const FAMILIES: readonly (readonly [Family, RegExp])[] = [
   ['Bitnami', /^bitnami\w*\/|-(debian|photon|ol)-\d+(-r\d+)?$/],
   ['Red Hat', /^(sclorg|rhscl|rhel\d+|centos\d*|fedora)\//],
@@ -55,7 +58,7 @@ export function ownerOfFiles(
 ): number | undefined {
   if (!database || (runAsUser !== undefined && runAsUser !== 0)) return runAsUser;
   if (familyOf(image, database) === 'Bitnami') return runAsUser ?? BITNAMI_USER;
-  // The official images change from root to a user of their own.
+  // The official images start as root, and then switch to a user of their own.
   const owner = isDockerOfficial(image) ? database.files?.owner : undefined;
   return (isAlpine(image) ? owner?.onAlpine : undefined) ?? owner?.user ?? runAsUser;
 }

@@ -10,9 +10,12 @@ import {
 import { isSecretPath, mentionsSecret } from './secret-names.ts';
 
 const HIDDEN = '***';
-/** Hiding every "x" or "12" would make a report unreadable, and would reveal the password. */
+/**
+ * The minimum length of a secret that is hidden. Hiding every "x" or "12" would make a report
+ * unreadable, and would reveal the password.
+ */
 const LENGTH_MIN = 3;
-/** A value of a Secret that is as long as this is hidden whatever its key is. */
+/** A Secret's value of at least this length is hidden, whatever its key is called. */
 const ALWAYS_HIDDEN_LENGTH = 16;
 /** The maximum length of a secret. A report never shows a longer text in one piece. */
 const LENGTH_MAX = 4096;
@@ -125,7 +128,7 @@ export function isInSecretOf(objects: readonly KubernetesObject[]): (value: stri
   const known = new Set([...texts, ...secretsInSecrets(secrets)]);
   return (value) => {
     if (SWITCH.test(value)) return false;
-    // Templates encode a value for a URL, or twice for a Secret.
+    // A template may have URL-encoded the value, or base64-encoded it a second time for a Secret.
     const forms = [
       value,
       encodeURIComponent(value.toWellFormed()),
@@ -138,7 +141,10 @@ export function isInSecretOf(objects: readonly KubernetesObject[]): (value: stri
   };
 }
 
-/** Whether a changed field is a variable that is called a password, or a text with one. */
+/**
+ * Whether a changed field would reveal a secret: it is an environment variable with a secret's
+ * name, or its text contains a password.
+ */
 export function showsSecret({ field, from, to }: FieldChange): boolean {
   const variable = /\.env\[([^\]]+)\]\.value$/.exec(field)?.[1];
   const values = [from ?? null, to ?? null];

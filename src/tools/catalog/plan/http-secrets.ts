@@ -4,10 +4,16 @@ import type { HttpWorkload } from './http-workload.ts';
 import { mentionsSecret } from './secret-names.ts';
 
 const VARIABLE = /\$\{?(ID|USER|PASSWORD)\b/;
-/** The values of cookies and parameters. Shorter ones are settings, such as a language. */
+/**
+ * Matches the values of cookies and parameters that have at least six characters. Shorter values
+ * are settings, such as a language.
+ */
 const PARAMETER = /(?<==)"?([^\s";,]{6,})/g;
 
-/** A server may echo the whole value, or only the part that it has looked at. */
+/**
+ * Returns the secrets in a header, both whole and in parts, because a server may echo either the
+ * whole value or only a part of it.
+ */
 function secretsInHeader([name, value]: readonly [string, string]): string[] {
   if (!mentionsSecret(name) && !/session|signature|jwt/i.test(name)) return [];
   const [, scheme = '', token = ''] = /^(\w+) +(.+)$/.exec(value.trim()) ?? [];

@@ -18,14 +18,20 @@ export interface HttpWorkload {
   readonly write: HttpStep;
   /** A request that makes recent writes visible before each read. Its status is ignored. */
   readonly refresh?: HttpStep;
-  /** The status 404 means that there are no IDs. A `Link` to a next page is followed. */
+  /**
+   * The request that lists the stored IDs. The status 404 means that there are none. A `Link`
+   * header to a next page is followed.
+   */
   readonly read: HttpStep;
   /** A regular expression that finds the IDs in the answer, in its first group if it has one. */
   readonly ids?: string;
-  /** For every request. Unless something mentions `$PASSWORD`, basic authentication is used. */
+  /**
+   * Headers for every request. Unless the workload uses `$PASSWORD` somewhere, basic authentication
+   * is used.
+   */
   readonly headers?: Readonly<Record<string, string>>;
   /** Matches an answer that rejects the login with a status other than 401 or 403. */
   readonly denied?: string;
-  /** Each server has data of its own, and never that of another. */
+  /** The servers do not replicate: each has only its own data. */
   readonly isStandalone?: true;
 }

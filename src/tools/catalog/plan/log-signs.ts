@@ -19,7 +19,10 @@ function usualAdvice({ cause }: LogSign, { versions, members }: Database): strin
   }
 }
 
-/** The signs are distinctive, so they also work for an image that the catalog does not know. */
+/**
+ * The log patterns of all databases. They are distinctive, so they also work for an image that the
+ * catalog does not know.
+ */
 export const LOGGED_CAUSES: readonly LoggedCause[] = CATALOG.flatMap((database) =>
   (database.logSigns ?? []).map((sign) => ({
     ...sign,

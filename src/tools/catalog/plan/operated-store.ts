@@ -67,7 +67,7 @@ export function deletesClaims({ deletesClaims: rule }: Operator, object: Kuberne
   return 'if' in rule ? holds(rule.if, object) : !holds(rule.unless, object);
 }
 
-/** Where most of the operators that the catalog does not describe have the version. */
+/** The fields in which to look for the version if the catalog does not describe the operator. */
 const USUAL_VERSION_FIELDS = [
   'spec.version',
   'spec.general.version',

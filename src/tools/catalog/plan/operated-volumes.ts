@@ -22,7 +22,10 @@ export interface OperatedKind {
   readonly resource: string;
   /** The label of a PVC or a StatefulSet that has the name of the custom resource. */
   readonly nameLabel: string;
-  /** If other programs use that label too, one of these must be present as well. */
+  /**
+   * Labels of which one must be present as well. They are needed if other programs use `nameLabel`
+   * too.
+   */
   readonly anyOf?: Readonly<Record<string, string>>;
   readonly backups?: BackupKind;
   /** How to get backups, as a whole sentence. */

@@ -18,7 +18,10 @@ export interface FieldRule extends Reaction {
   readonly fields: readonly FieldPath[];
   /** `shrinks` is for sizes, and `loses-majority` for numbers of members. */
   readonly when: 'shrinks' | 'changes' | 'is-removed' | 'loses-majority' | 'falls';
-  /** Reports an error if no item of the list stays, as when the only one is renamed. */
+  /**
+   * Reports an error if none of the list's old items remains, for example when the only item is
+   * renamed.
+   */
   readonly needsOne?: true;
 }
 
@@ -44,7 +47,7 @@ export interface Operator {
   readonly onDowngrade?: Reaction;
   /** The operator rejects a change that the database would not survive. */
   readonly guardsVersion?: true;
-  /** The kind of the object that makes it convert the files. */
+  /** The kind of the object that makes the operator convert the data files. */
   readonly upgradeKind?: string;
   /** Under this condition, the operator prepares the files for the next release series. */
   readonly prepares?: Condition;

@@ -24,7 +24,10 @@ export interface Store {
   readonly kind: string;
   /** `Ready` is the condition of that type. */
   readonly health?: Match | 'Ready';
-  /** The user has stopped it, so it will not become healthy. */
+  /**
+   * The conditions under which the user has stopped the database, so that it will not become
+   * healthy.
+   */
   readonly stopped?: readonly Match[];
   /** The fields below `status` that the operator cannot work out again. */
   readonly status?: readonly Path[];
@@ -32,20 +35,26 @@ export interface Store {
   readonly conditions?: readonly string[];
   /** The field of `status` that must match the volumes, and where users can find its value. */
   readonly identity?: { readonly name: string; readonly source: string };
-  /** Fields that ask for a one-time action, which runs again unless the status comes back. */
+  /**
+   * Fields that request a one-time action. The operator repeats the action unless the status is
+   * restored too.
+   */
   readonly requests?: readonly Path[];
   /**
    * The kind to restore before the store, because the operator reads its status as soon as it sees
    * the store.
    */
   readonly after?: string;
-  /** Until this holds, the operator recognizes restored PVCs by their lack of an owner. */
+  /**
+   * Until this condition holds, the operator adopts restored PVCs. It recognizes them by their lack
+   * of an owner reference.
+   */
   readonly adoptsClaimsUntil?: Match;
 }
 
 /** The commands with which users stop an operator's pods when a restore cannot stop them itself. */
 export interface ManualStop {
-  /** The label of the pods whose value replaces NAME in the commands. */
+  /** A pod label whose value replaces NAME in the commands. */
   readonly label: string;
   /** The pods come back even while their operator is paused. */
   readonly isAlwaysNeeded?: true;

@@ -20,7 +20,10 @@ export const secretKindOf = (name: string): SecretKind | undefined =>
 
 const PASSWORD_WORD = new RegExp(`(${PASSWORD})($|[-_.])`, 'i');
 
-/** Also takes `password-admin` and `passwd.txt`, as the keys of Secrets are often called. */
+/**
+ * Whether a name mentions a password anywhere, as in `password-admin` and `passwd.txt`. The keys of
+ * Secrets often have such names.
+ */
 export const mentionsPassword = (name: string) => PASSWORD_WORD.test(name);
 
 /** Whether the name suggests a client's credential. */
@@ -37,7 +40,7 @@ export const mentionsSecret = (name: string) => ANY_WORD.test(name);
 
 /** Matches the names of values that only refer to a Secret, to one of its keys, or to a label. */
 const REFERENCE = /existing|pullsecret|secretkeys|(password|topology|label|public)keys?$/;
-/** Generic keys, for which the parent key decides. */
+/** Matches generic keys. Whether their value is secret depends on the parent key. */
 const NEUTRAL = /^(value|data|plain|text|\d*)$/;
 /**
  * Matches parent keys whose children are all secret, except for a child that holds the name of a

@@ -171,7 +171,10 @@ interface Side {
 /** A verdict, with a clause such as "MySQL changes from 5.7 to 8.4". */
 export type ImageVerdict = Verdict & { readonly change: string };
 
-/** Whether a new image opens the files of an old one. Undefined if they need no attention. */
+/**
+ * Judges whether a new image can open the data files of an old one. Undefined if there is nothing
+ * to report.
+ */
 export function judgeImages(old: Side, next: Side): ImageVerdict | undefined {
   if (old.database !== next.database) return judgeOtherDatabase(old, next);
   const { name, versions } = next.database;

@@ -27,8 +27,8 @@ async function main([driver, podIp = '']: readonly string[]): Promise<void> {
   // Pods that run as plain processes share one network, in which each has a loopback address.
   const host = podIp.startsWith('127.') ? podIp : '127.0.0.1';
   createServer((socket) => serve(calls, socket)).listen(AGENT_PORT, host, () => {
-    // Libraries throw from their own callbacks when a server dies. The write's time limit covers
-    // that.
+    // Client libraries throw from their own callbacks when a server dies. Such errors are only
+    // logged, because the affected write times out anyway.
     process.on('uncaughtException', (error) => process.stderr.write(`${describe(error)}\n`));
   });
 }

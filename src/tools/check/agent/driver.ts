@@ -57,7 +57,10 @@ export class Failure extends Error {
 /** Writes per second: safely above 100, but low enough not to starve the members of CPU. */
 export const USUAL_RATE = 125;
 
-/** The name of the table, key, topic or bucket. Where `-` needs quotes, it has `_` instead. */
+/**
+ * The name of the table, key, topic or bucket. Drivers use `ordinal_check` where a `-` would need
+ * quoting.
+ */
 export const DATA_NAME = 'ordinal-check';
 
 export function onClose({ signal }: Target, close: () => unknown): void {

@@ -108,7 +108,10 @@ function mostTelling(driver: Driver, errors: readonly unknown[]): unknown {
   return errors.toSorted((left, right) => rank(left) - rank(right))[0];
 }
 
-/** Returns nothing if all Sentinels deny the login, because then they are not meant for clients. */
+/**
+ * Asks the Sentinels for the primary's address. Returns undefined if all of them deny the login,
+ * because then they are not meant for clients.
+ */
 async function askSentinels(
   driver: Driver,
   sentinels: readonly Address[],

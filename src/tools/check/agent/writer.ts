@@ -9,7 +9,10 @@ import { describe, kindOf, openForWriting, within, type OpenSession } from './se
 /** After this long the outcome counts as unknown, and the next write gets a new connection. */
 const WRITE_MS_MAX = 3000;
 const RETRY_MS = 100;
-/** Waking up for each write would cost more CPU than the writes do. */
+/**
+ * Writes are sent in batches at this interval, because waking up for each write would cost more CPU
+ * than the writes do.
+ */
 const TICK_MS = 20;
 /** Writes that are overdue by more than this are skipped. */
 const BACKLOG_MS_MAX = 250;
@@ -24,7 +27,10 @@ const clock = foregroundClock;
 export class Writer {
   readonly #driver: Driver;
   #runs: WriteRun[] = [];
-  /** The runs that were sent to the check. They are kept until it confirms them. */
+  /**
+   * The runs of writes that were reported to `ordinal check`. They are kept until it confirms their
+   * receipt.
+   */
   #sent: WriteRun[] = [];
   #confirmed = 0;
   #nextId = 0;

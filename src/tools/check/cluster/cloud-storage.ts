@@ -10,7 +10,10 @@ const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class';
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 const DEFAULT_CLASS = 'standard';
 
-/** The default class of GKE and kind is called `standard`, so many manifests name it. */
+/**
+ * Creates a default StorageClass that behaves like a cloud disk. It is called `standard`, as on GKE
+ * and kind, because many manifests use that name.
+ */
 export async function useCloudDisks(client: Client): Promise<void> {
   const api = client.resource(storageClasses);
   for (const existing of (await api.list()).items) {

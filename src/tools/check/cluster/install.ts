@@ -40,7 +40,7 @@ export async function withStorage<T>(
     while (!done.signal.aborted) {
       await sleep(systemClock, POLL_MS, done.signal);
       onPoll();
-      // A PVC that stays pending shows the cause better than this error would.
+      // The error is ignored, because the PVC that stays pending shows the cause better.
       await cluster.provideStorage?.().catch(() => {});
     }
   };

@@ -49,7 +49,10 @@ export interface Prepared extends Traffic {
   readonly installer: Installer;
 }
 
-/** Holds the cluster of one run, so that it can be kept or stopped however its start has ended. */
+/**
+ * Holds the cluster of one run, so that the cluster can be kept or stopped even if its start has
+ * failed.
+ */
 export interface Slot {
   cluster?: CheckedCluster | undefined;
 }
@@ -71,7 +74,10 @@ export class Preparer {
   #checkpoint: { start: () => Promise<CheckedCluster>; original: Application } | undefined;
   #wantsCheckpoint: boolean;
   #hasGivenUp = false;
-  /** How many workloads could not run on the first installation. A copy must not have more. */
+  /**
+   * How many workloads could not run on the first installation. On a copy of the checkpoint, that
+   * number must not be higher.
+   */
   #refusals = 0;
 
   constructor(
@@ -248,7 +254,10 @@ export class Preparer {
   }
 }
 
-/** With OrderedReady, only the first member runs until a command has made it ready. */
+/**
+ * Describes the groups whose existing pods are not all running. Missing members are tolerated,
+ * because with OrderedReady only the first member runs until a command makes it ready.
+ */
 function notRunning(state: ApplicationState): string[] {
   const groups = targetsOf(state);
   if (groups.length === 0) return usualWaits(state);
@@ -260,7 +269,10 @@ function notRunning(state: ApplicationState): string[] {
     .map(({ object }) => `the pods of ${object} are not running`);
 }
 
-/** Plain processes have no images, and would run whatever this machine has under the same name. */
+/**
+ * Throws if the application needs an image but pods run as plain processes. They would run whatever
+ * program of the same name this machine has.
+ */
 async function refuseHostPrograms(application: Application, options: CheckOptions): Promise<void> {
   if (options.allowsHostPrograms || application.cluster.namespace !== undefined) return;
   if (!(await runsPlainProcesses(application.client))) return;

@@ -26,7 +26,7 @@ export interface Traffic {
   readonly layout: Layout;
   /** What the members of each database had before the first fault. */
   readonly firstReads: ReadonlyMap<Workload, { members: readonly MemberRead[]; awaited: Ids }>;
-  /** The databases whose members did not agree even then. */
+  /** The databases whose members disagreed even before the first fault. */
   readonly lagging: ReadonlySet<Workload>;
 }
 
@@ -67,8 +67,8 @@ export async function startTraffic(
       const message = `--max-downtime needs a workload that writes, but ${cause}`;
       throw new OrdinalError('ORD_CHECK_WORKLOAD', message, { action });
     }
-    // Writes older than the accepted loss window make a total loss distinguishable from an accepted
-    // one.
+    // The warm-up outlasts `--max-loss`, so that some writes are too old to be lost. Otherwise a
+    // total loss would look like an accepted one.
     const warmUpMs = WARM_UP_MS + (limits.maxLossMs ? limits.maxLossMs + WARM_UP_MS : 0);
     if (workloads.length > 0) await sleep(systemClock, warmUpMs, signal);
     const synced = await Promise.all(workloads.map((one) => firstSync(one, options, timeoutMs)));
@@ -116,7 +116,8 @@ async function firstSync(workload: Workload, { signal }: CheckOptions, limitMs: 
       action: '--workload files checks it without writes',
     });
   }
-  // A request that lists nothing useful would make every write look lost.
+  // Reject a `read` request that finds no IDs now, because it would later make every write look
+  // lost.
   if (workload.database.workload === 'http' && readable.every(({ ids }) => ids.length === 0)) {
     const message = `before any fault, http.read did not list the acknowledged ID ${acknowledged[0]?.[0]} (${workload.lastAnswer})`;
     const remedy =

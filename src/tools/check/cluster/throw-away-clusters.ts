@@ -87,7 +87,10 @@ async function startCluster(options: readonly string[]): Promise<CheckedCluster>
 
 const ZONE_LETTERS = 'abcdefghijklmnopqrstuvwxyz';
 
-/** Charts spread their members over zones, and a node without a zone would not count. */
+/**
+ * Gives each node a zone label and cordons the clients' node. Charts spread their members over
+ * zones, and would ignore a node without a zone.
+ */
 async function prepareNodes({ client, clientNode }: CheckedCluster): Promise<void> {
   const api = client.resource(nodes);
   const names = (await api.list()).items.map(nameOf).filter((name) => name !== clientNode);
@@ -96,6 +99,6 @@ async function prepareNodes({ client, clientNode }: CheckedCluster): Promise<voi
     await api.patch({ name }, { type: 'merge', body: { metadata: { labels } } });
   }
   if (clientNode === undefined) return;
-  // The clients name their node, so the cordon keeps only the application away.
+  // The client pods set `nodeName`, so the cordon keeps only the application off this node.
   await api.patch({ name: clientNode }, { type: 'merge', body: { spec: { unschedulable: true } } });
 }

@@ -57,12 +57,14 @@ async function evict(run: Run, pod: Pod, node: string): Promise<void> {
       spec?.selector &&
       matchesSelector(spec.selector, pod.metadata.labels),
   );
-  // An operator may hand over leadership first, and change its budget then.
+  // Wait longer if an operator owns the PodDisruptionBudget, because it may hand over leadership
+  // first and only then relax the budget.
   const isManaged = budgets.some((budget) => controllerOf(budget));
   const patienceMs = isManaged ? run.setting.timeoutMs : BLOCKED_MS_MAX;
   let refusal = await tryEviction(run, pod);
   if (refusal === undefined) return;
-  // The budget rightly waits for a pod that was evicted before this one.
+  // The PodDisruptionBudget may rightly be waiting for a pod that was evicted earlier, so let the
+  // application recover and try again.
   await uncordon(run, node);
   await recover(run);
   await cordon(run, node, true);

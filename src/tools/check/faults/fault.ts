@@ -19,7 +19,10 @@ export interface ResolvedTarget {
   readonly nodes: readonly string[];
   /** The members' names, for messages. */
   readonly names: string;
-  /** Records the beginning of the fault. `after` is a clause that can follow "after". */
+  /**
+   * Records the beginning of the fault. `after` describes it in words that complete "after …", such
+   * as "all members were stopped".
+   */
   readonly begin: (text: string, after: string, members?: readonly Member[]) => void;
 }
 

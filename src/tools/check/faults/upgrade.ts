@@ -92,7 +92,8 @@ async function comparePasswords(run: Run, before: readonly Secret[], members: Po
 
 /** Restarts all members in turn, so that they pick up whatever an upgrade has changed. */
 export const rollingRestart: Fault = async (run, { groups, step, begin }) => {
-  // While other faults overlap, the controller decides when to continue.
+  // If the step overlaps with other faults, we do not wait for recovery, and the controller decides
+  // when to continue.
   const waits = step.atMs === undefined;
   for (const group of groups) {
     const { object, controller } = group;

@@ -111,7 +111,8 @@ export const damage =
       claim,
       file: file.key.slice(claim.length + 1),
     };
-    // A server repairs recent data from its journal, so the damage is put where the file is older.
+    // Damage the part of the file that already existed in the earlier listing, because a server
+    // would repair recent data from its journal.
     const withinBytes = earlier?.files?.find(({ path }) => path === file.path)?.size || undefined;
     await damageFile(run.client, { ...place, how, withinBytes, labels: CLIENT_LABELS });
     run.record({ kind: 'damaged', member: member.name });

@@ -144,7 +144,10 @@ export class Application {
     return { groups, objects: [...objects, ...owners, ...others] };
   }
 
-  /** From now on, a group of an operator's pods that has fewer members is not ready. */
+  /**
+   * Remembers the size of each group of operator-managed pods. From now on, such a group counts as
+   * not ready if it has fewer members.
+   */
   expectMembers({ groups }: Subject): void {
     this.expected.clear();
     for (const group of groups) if (!group.controller) this.expected.set(group.object, group);

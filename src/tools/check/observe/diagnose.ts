@@ -39,7 +39,10 @@ async function explain(application: Application): Promise<string> {
   return [text, ...(text.includes('Multi-Attach') ? [] : new Set(warnings))].join('\n');
 }
 
-/** The logs are those of members that are not ready, or else of the `suspects`. */
+/**
+ * Returns the output of `ordinal why`, and the logs of the unready members. If all members are
+ * ready, it returns the logs of the `suspects`.
+ */
 export async function diagnose(application: Application, suspects: readonly string[]) {
   const members = allMembers(await application.read());
   const unready = members.filter(({ pod }) => !isUp(pod));
@@ -62,7 +65,7 @@ export async function logOf({ client }: Application, pod: Pod): Promise<string[]
   if (!status) return [];
   const read = (previous: boolean) =>
     readLog(client, { pod, container: status.name, previous }, SEARCHED_LOG_LINES);
-  // A container in a crash loop may have only just started again.
+  // Also read the previous log, because a container in a crash loop may have only just restarted.
   const isRunningAgain = status.state?.running && status.restartCount > 0 && !isUp(pod);
   const logs = [isRunningAgain ? await read(true) : '', await read(false)];
   return logs.flatMap(logEvidence).map((line) => line.slice(0, LINE_LENGTH_MAX));

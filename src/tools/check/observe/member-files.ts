@@ -30,7 +30,10 @@ export async function listFilesAtRest(application: Application, signal: AbortSig
   return { ...second, members: second.members.map((one) => withStillTables(one, first.members)) };
 }
 
-/** Also flushes the files on PVCs, so that a power failure cannot legitimately lose them. */
+/**
+ * Lists the files of the members, and the PVCs. It also flushes the files on PVCs, so that a power
+ * failure cannot legitimately lose them.
+ */
 export async function listStoredFiles(application: Application) {
   const claims = await application.client
     .resource(persistentVolumeClaims)

@@ -1,4 +1,5 @@
-// Stands in for a missing readiness probe: a member has recovered when it listens again.
+// Substitutes for a missing readiness probe: a member has recovered when it listens on its ports
+// again.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { matchesSelector } from '../../../core/api/meta/match-selector.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';

@@ -40,7 +40,7 @@ export async function sqliteState(
       if (parts[suffix] !== undefined) writeFileSync(`${file}${suffix}`, parts[suffix], 'base64');
     }
     database = new Sqlite(file);
-    // This build has no shared memory, without which only an exclusive lock can read a WAL.
+    // This SQLite build has no shared memory, so it can read a WAL only in exclusive locking mode.
     database.exec('PRAGMA locking_mode = EXCLUSIVE');
     return reportOf(database);
   } catch (error) {

@@ -25,7 +25,9 @@ const POLL_MS = 100;
 const POLL_MS_MAX = 500;
 /** The longest grace period that is waited for. */
 export const GRACE_MS_MAX = 300_000;
-/** How long all starting pods may fail again and again, unless `--timeout` is given. */
+/**
+ * How long to keep waiting while all starting pods fail repeatedly, unless `--timeout` is given.
+ */
 const STUCK_MS_MAX = 20_000;
 /** A registry gets this long to answer a second pull. */
 const PULL_RETRY_MS = 15_000;
@@ -42,7 +44,10 @@ export interface ReadyWait {
    * pods end the wait early even with `--timeout`.
    */
   readonly isFirstStart?: boolean;
-  /** What is not ready. Default: see `whatIsNotReady`, and there must be members. */
+  /**
+   * Returns what is not ready yet. By default, that is the result of `whatIsNotReady`, and an
+   * application without members is not ready either.
+   */
   readonly waitsOf?: (state: ApplicationState) => string[];
   /** `--after-restart` does not run in this wait. */
   readonly isBeforeSetup?: boolean;

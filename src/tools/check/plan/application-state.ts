@@ -115,7 +115,7 @@ const CRASH_LOOP_RESTARTS = 5;
 
 const PODS_REPORTED = 3;
 
-/** What the first pods that are not ready are doing. */
+/** Describes the state of the first few pods that are not ready. */
 export function podWaits(pods: readonly Pod[]): string[] {
   return pods
     .filter((pod) => !isUp(pod) && !isTerminal(pod))
@@ -156,7 +156,10 @@ export function missingImages(pods: readonly Pod[]): string[] {
   return [...new Map(lines).values()];
 }
 
-/** The ready pod on another node that uses a PVC of this pod, if this one has not started. */
+/**
+ * For a pod that has not started, returns the ready pod on another node that uses one of the same
+ * PVCs.
+ */
 export function volumeHolderOf(pod: Pod, pods: readonly Pod[]): Pod | undefined {
   if (
     pod.status?.phase !== 'Pending' ||
@@ -201,7 +204,10 @@ export function declaredStartMs({ pods }: ApplicationState): number {
   return 1000 * Math.max(0, ...seconds);
 }
 
-/** Whether a change of the template restarts every member. An operator would undo that change. */
+/**
+ * Whether changing the pod template restarts every member. False if an operator owns the workload,
+ * because it would undo the change.
+ */
 export function restartsByTemplate(controller: AnySet | Deployment): boolean {
   const strategy = isSet(controller) ? (controller as AnySet).spec?.updateStrategy : undefined;
   const rollsAllMembers = strategy?.type !== 'OnDelete' && !strategy?.rollingUpdate?.partition;

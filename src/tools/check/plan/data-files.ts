@@ -1,5 +1,5 @@
-// Decides which of the files that a pod has written are data that is not on a PVC. Of most
-// applications it knows nothing, so it reports a file only on good evidence.
+// Finds the data files that a pod has written outside its PVCs. Most applications are unknown to
+// the check, so a file is reported only on good evidence.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import { DATABASE_FILE, WRITE_AHEAD_LOG } from '../../catalog/plan/file-names.ts';
 import { isBelow } from '../../lint/plan/data-paths.ts';
@@ -83,9 +83,11 @@ export function storedFiles(
 
 export function dataOutsideClaims(pod: PodFiles): WrittenFile[] {
   const onClaims = pod.files.filter(({ storage, size }) => storage === 'claim' && size > 0);
-  // An application that is told to use a PVC may simply have written nothing yet.
+  // A PVC that the application's settings name counts as used, because the application may simply
+  // have written nothing yet.
   const usesClaims = onClaims.length > 0 || pod.namesMount;
-  // A .log file on a PVC may be a journal, but not if the database's files are outside the PVC.
+  // A .log file on a PVC may be a database journal. But if the database's files are outside the
+  // PVC, it is just a log.
   const hasOnlyLogsOnClaims = onClaims.every(
     ({ path }) =>
       [DISPOSABLE, NOT_DATA_FILE, HIDDEN_FILE].some((pattern) => pattern.test(path)) &&

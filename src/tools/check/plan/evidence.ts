@@ -10,7 +10,10 @@ export const countIn = (compared: readonly Compared[], store: string, what: Comp
     0,
   );
 
-/** Why the user accepts that the data of the store is not verified, if that is so. */
+/**
+ * Returns the user's reason for accepting that the store's data is not verified. Undefined if the
+ * user has not accepted that.
+ */
 export function excuseFor({ comparesFiles, limits }: History, store: string): string | undefined {
   if (!comparesFiles) return '--workload none';
   return acceptanceOf(limits, 'nothing-verified', store)?.reason;
@@ -29,7 +32,8 @@ export function evidenceOf(history: History, compared: readonly Compared[]): Sto
   return storesOf(history.layout).map(({ object: store }): StoreEvidence => {
     const kinds = ['writes', 'files'] as const;
     const verified = kinds.find((what) => countIn(compared, store, what) > 0);
-    // An emptyDir outlasts a crash, so without any PVC, writes that have survived prove nothing.
+    // If the application has no PVC, surviving writes prove nothing, because an emptyDir also
+    // survives a crash.
     const isCompared = verified !== undefined && hasAnyPvc(history.layout);
     const lacksWrites = isCompared && verified === 'files' && needsWrites(history);
     if (isCompared && !lacksWrites) return { store, verified };

@@ -13,7 +13,10 @@ export interface StoredFile extends WrittenFile {
 
 export interface FileChange {
   readonly before: MemberFiles;
-  /** The members that have one of its PVCs now, or else the member of the same name. */
+  /**
+   * The members that now mount one of the original member's PVCs, or else the member with the same
+   * name.
+   */
   readonly after: readonly MemberFiles[];
   readonly stored: readonly StoredFile[];
   /** All files that those members have on PVCs. */
@@ -43,7 +46,10 @@ export function fileChanges(history: History): readonly FileChange[] {
   return changes;
 }
 
-/** Includes the unchanged files that the history only counts. */
+/**
+ * The number of stored files, including the unchanged ones, which the history counts but does not
+ * list.
+ */
 export const storedCountOf = ({ before, stored }: FileChange): number =>
   stored.length + (before.unchanged?.count ?? 0);
 
@@ -80,8 +86,9 @@ function pairFiles(history: History): FileChange[] {
 }
 
 /**
- * The data files of a member: the one that has grown most, and then the others by size. Those that
- * the workload has written to come first.
+ * Orders a member's data files as candidates for damage. The file that has grown most is first.
+ * Then come the other changed files and finally the unchanged ones, each group with the largest
+ * first.
  */
 export function filesToDamage(earlier: MemberFiles | undefined, now: MemberFiles): StoredFile[] {
   const known = new Map(earlier?.files?.map((file) => [file.path, file]));

@@ -8,7 +8,10 @@ import { filesAt, type History, type HistoryEvent, type MemberFiles } from './hi
  * all files were replaced.
  */
 const LISTED_UNCHANGED_MAX = 2000;
-/** A restore may keep the time of a file only to the second. */
+/**
+ * The tolerance for comparing modification times, because a restore may keep them only to the
+ * second.
+ */
 const SAME_TIME_MS = 1000;
 
 export function foldUnchangedFiles(history: History): History {

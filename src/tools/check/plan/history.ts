@@ -61,7 +61,10 @@ export interface MemberFiles {
   readonly group: string;
   /** When its first container started. */
   readonly startedMs: number;
-  /** The commands, arguments and variables of its containers name one of its mounts. */
+  /**
+   * Whether a command, argument or environment variable of the member's containers mentions one of
+   * its mount paths.
+   */
   readonly namesMount: boolean;
   readonly mounts: readonly ClaimMount[];
   /** Absent: the cluster cannot list files. */
@@ -75,8 +78,8 @@ export interface MemberFiles {
 
 interface Events {
   /**
-   * Something that the check has done. With `fault`, it is the beginning of that fault, and `after`
-   * names it in a clause that can follow "after".
+   * An action of the check. If `fault` is set, the step begins that fault, and `after` describes it
+   * in words that complete "after …", such as "all members were stopped".
    */
   step: { text: string; fault?: FaultName; members?: readonly string[]; after?: string };
   member: { name: string; state: MemberState };
@@ -95,7 +98,10 @@ interface Events {
   };
   /** The last errors in the log of a pod that was deleted. */
   'logged-errors': { member: string; group: string; lines: readonly string[] };
-  /** The successor of a deleted pod is ready. The `lines` of its log show a crash recovery. */
+  /**
+   * The replacement for a deleted pod is ready. `lines` are the lines of its log that show a crash
+   * recovery.
+   */
   started: { member: string; group: string; wasLeader: boolean; lines: readonly string[] };
   /** Snapshots were taken. `byClaim` maps each PVC's name to the name of its snapshot. */
   snapshots: { byClaim: Readonly<Record<string, string>> };
@@ -103,7 +109,7 @@ interface Events {
   damaged: { member: string };
   /** The workloads do not write until the data is compared. */
   'writes-stopped': { cause: string };
-  /** No write has succeeded within the whole time of a recovery. */
+  /** No write has succeeded within the time limit for a recovery. */
   'writes-overdue': { database: string };
   /** A wait for readiness has ended. `waits` is what was still not ready. */
   recovery: { after: string; waitedMs: number; waits: readonly string[] };
@@ -120,14 +126,20 @@ interface Events {
   files: { moment: 'before' | 'after'; members: readonly MemberFiles[]; claims: readonly string[] };
   /** The cluster has refused an operation that must be possible. */
   refusal: { reason: FailureReason; message: string; evidence: readonly string[] };
-  /** An upgrade has changed the user of a group's server. Without `from`, the image chose it. */
+  /**
+   * An upgrade has changed the user that a group's server runs as. `from` is absent if the image
+   * used to determine the user.
+   */
   user: { group: string; from?: number | undefined; to?: number | undefined };
   passwords: { changed: readonly string[] };
   /** A member with a damaged volume has not started, and is left out from now on. */
   excused: { member: string };
   diagnosis: { why: string; logs: readonly { member: string; lines: readonly string[] }[] };
   note: { text: string };
-  /** The run has ended early. `isError`: the cause is no known limit of the machine. */
+  /**
+   * The run has ended early. `isError` is true unless the cause is a known limitation of the
+   * machine.
+   */
   skip: { cause: string; isError: boolean; isInterrupted?: boolean };
 }
 

@@ -12,7 +12,7 @@ import type { Database } from './workloads/find-databases.ts';
 export interface GroupLayout {
   readonly object: string;
   readonly isStore: boolean;
-  /** The group has no PVC, but an emptyDir that is named as a volume for data. */
+  /** The group has no PVC, but has an emptyDir whose name suggests that it holds data. */
   readonly hasDataOnEmptyDir?: boolean;
   /** The data and log directories of a known database that are deleted with its pod. */
   readonly transientDirectories?: readonly string[];
@@ -80,7 +80,10 @@ function transientDirectoriesOf({ members: [member] }: PodGroup, application: Ap
 
 export const hasAnyPvc = ({ groups }: Layout): boolean => groups.some(({ isStore }) => isStore);
 
-/** The groups whose data must be verified. If nothing suggests data, these are all targets. */
+/**
+ * The groups whose data must be verified. If no group appears to hold data, all groups that faults
+ * are aimed at are returned.
+ */
 export function storesOf({ groups, databases, refused }: Layout): GroupLayout[] {
   const all = [...databases, ...refused.map(({ database }) => database)];
   const served = new Set(all.flatMap((database) => database.groups));

@@ -17,7 +17,10 @@ interface Line {
   readonly isError: boolean;
 }
 
-/** The fields of MongoDB, etcd and most programs in Go. CloudNativePG wraps those of PostgreSQL. */
+/**
+ * An entry in a JSON log, with the fields that MongoDB, etcd and most Go programs use.
+ * CloudNativePG puts PostgreSQL's fields in `record`.
+ */
 interface Entry {
   readonly ts?: unknown;
   readonly t?: { readonly $date?: unknown };
@@ -65,7 +68,10 @@ function lastDistinct(errors: readonly Line[]): string[] {
   return [...distinct.values()].slice(-ERROR_LINES);
 }
 
-/** The last lines, and the last errors before them: a server logs much while it shuts down. */
+/**
+ * Returns the last lines of the log, preceded by the last errors before them. A server logs a lot
+ * while it shuts down, so the errors may be further up.
+ */
 export function logEvidence(log: string): string[] {
   const lines = linesOf(log);
   const errors = lines.slice(0, -LAST_LINES).filter(({ isError }) => isError);

@@ -143,7 +143,10 @@ export type Verified = (typeof EVIDENCE)[number];
 
 interface OfStore {
   readonly store: string;
-  /** The store's files were compared, but only writes could have been lost in this scenario. */
+  /**
+   * Only the store's files were compared. That proves nothing, because this scenario can lose
+   * writes but not files.
+   */
   readonly lacksWrites?: true;
 }
 
@@ -209,7 +212,10 @@ export interface CheckedStore extends StoreSummary, Advised {
   readonly detail: string;
   /** Why the user accepts that nothing was verified. */
   readonly accepted?: string;
-  /** What would let the check verify its data, or more than its files. */
+  /**
+   * What the user can do so that the check verifies the store's data, or verifies writes and not
+   * only files.
+   */
   readonly nextStep?: string;
   /** The members that no scenario could read, so that nothing is known of their data. */
   readonly unreadMembers?: readonly string[];
@@ -225,7 +231,7 @@ export interface Exploration {
     /** The length of the schedule before it was shrunk to `steps`. */
     readonly foundSteps: number;
     readonly steps: Schedule;
-    /** In how many of the repetitions of `steps` it failed for the same reason. */
+    /** How many of the repetitions of `steps` failed for the same reason. */
     readonly reproduced: number;
     readonly repetitions: number;
   };

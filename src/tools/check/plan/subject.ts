@@ -125,7 +125,8 @@ function controlledGroup(controller: AnySet | Deployment, pods: readonly Pod[]):
 function operatorGroup(pods: readonly Pod[]): PodGroup[] {
   const [first] = pods;
   const owner = first && controllerOf(first);
-  // A pod can outlast its set or Deployment for a moment.
+  // Pods of a set or a ReplicaSet form no group here. They can outlive their set or Deployment for
+  // a moment.
   if (!first?.spec || !owner || isSet(owner) || owner.kind === 'ReplicaSet') return [];
   const object = groupOf(first);
   const group = {

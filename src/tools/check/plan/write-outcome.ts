@@ -13,7 +13,10 @@ export interface MemberIds {
 export interface Comparison {
   readonly readable: readonly MemberIds[];
   readonly unreadable: readonly { readonly member: string; readonly error: string }[];
-  /** What the database has: the IDs on all leaders, or without a leader those on any member. */
+  /**
+   * The IDs that the database has stored: those that all leaders have or, if there is no leader,
+   * those that any member has.
+   */
   readonly stored: Ids;
   readonly lost: Ids;
   /** The members whose IDs are not the stored ones. */
@@ -56,7 +59,10 @@ export function writeOutcomes(history: History): WriteOutcome[] {
   });
 }
 
-/** The parts of the runs that have these IDs. The writes of a run are taken to be evenly spaced. */
+/**
+ * Cuts the runs of writes down to the given IDs. To estimate the times, the writes of a run are
+ * assumed to be evenly spaced.
+ */
 export function runsWith(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
   return runs.flatMap((run) => {
     const stepMs = (run.endMs - run.startMs) / countOf([run.ids]);
@@ -73,7 +79,10 @@ const INJECTION_MS = 2000;
 /** The longest pause between two writes that does not count as an outage. */
 const UNBROKEN_MS = 300;
 
-/** Joins the runs that follow each other, so that overlapping faults do not divide one loss. */
+/**
+ * Merges runs of writes that follow each other, so that overlapping faults do not split one loss
+ * into several.
+ */
 function joinedRuns(runs: readonly WriteRun[]): WriteRun[] {
   const joined: WriteRun[] = [];
   for (const run of runs.toSorted((left, right) => left.startMs - right.startMs)) {

@@ -156,7 +156,7 @@ export function failureText({ message, evidence, why, fix }: Failure, before?: F
 
 /** The failures and the notes. */
 export function detailsText({ scenarios, notes }: CheckReport): string {
-  // What was wrong before any fault fails every scenario, and is explained once.
+  // A problem that existed before any fault fails every scenario, so it is explained only once.
   const firstLike = ({ message }: Failure) =>
     scenarios.flatMap(({ failures }) => failures).find((one) => one.message === message);
   const failed = scenarios

@@ -20,7 +20,10 @@ const WRITABLE_MS = 2000;
  */
 const LEADER_TIMEOUT_MS = 2000;
 const SHORT_TIMEOUT_MS = 10_000;
-/** The limit for other members, once the run has failed regardless of their progress. */
+/**
+ * How long to wait for lagging members when the run has already failed, whether or not they catch
+ * up.
+ */
 const FAILED_TIMEOUT_MS = 20_000;
 const REREAD_MS = 200;
 

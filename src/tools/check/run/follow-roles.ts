@@ -23,7 +23,8 @@ export async function readRoles(run: Run, workload: Workload): Promise<void> {
 
 /** Polls soon after a step, a change of a member, or the start or end of a downtime. */
 export async function followRoles(run: Run, workload: Workload, signal: AbortSignal) {
-  // Overlapping faults choose their members at any moment, and not only after a recovery.
+  // With overlapping faults, the roles must always be current, because such faults choose their
+  // members at any moment and not only after a recovery.
   const isAlwaysNeeded = run.setting.schedule.some((step) => 'atMs' in step);
   const situation = () => {
     const last = run.events.findLastIndex(({ kind }) => kind === 'step' || kind === 'member');

@@ -23,7 +23,7 @@ export async function readStartLogs(run: Run): Promise<void> {
   const { groups } = await run.application.read();
   const group = groups.find(({ members }) => members.some((one) => one.name === name));
   if (!group?.isStore) return;
-  // The pods of a Deployment may have exchanged their numbers.
+  // For a Deployment, take the newest pod, because its pods may have swapped their member numbers.
   const [successor] = group.members
     .filter((one) => one.name === name || !isSet(group))
     .sort((left, right) => createdAt(right).localeCompare(createdAt(left)));
@@ -38,7 +38,10 @@ export async function readStartLogs(run: Run): Promise<void> {
   });
 }
 
-/** A container that has crashed since the pod started rightly recovers, so it is left out. */
+/**
+ * Returns the beginning of each container's log. Containers that have restarted are skipped,
+ * because a crash recovery is expected for them.
+ */
 async function firstLogsOf({ client }: Run, pod: Pod): Promise<string[]> {
   const path = `/api/v1/namespaces/${namespaceOf(pod)}/pods/${nameOf(pod)}/log`;
   const statuses = (pod.status?.containerStatuses ?? []).filter((one) => one.restartCount === 0);

@@ -9,7 +9,7 @@ import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-stat
 import { Stopped, type Run } from './run.ts';
 
 const STEP_SETTLE_MS = 400;
-/** A client whose writes fail for this long after a recovery starts again. */
+/** A client reconnects if its writes keep failing for this long after a recovery. */
 const RECONNECT_MS = 3000;
 /**
  * How long to wait for a member with a damaged file. If it can rejoin at all, it has usually done

@@ -27,9 +27,12 @@ import { hiding, Run, Skipped, Stopped, type RunSetting } from './run.ts';
 
 /** How long the application must stay ready at the end. */
 const SETTLE_MS = 1000;
-/** A member without a readiness probe is ready at once, and may need this long to fail. */
+/**
+ * How long a member without a readiness probe must stay ready. Such a member is ready at once, and
+ * may take this long to fail.
+ */
 const UNPROBED_SETTLE_MS = 4000;
-/** How long a member stays away if the others do not take over its writes. */
+/** How long a member is kept down if the other members do not take over its writes. */
 const FAILOVER_MS_MAX = 20_000;
 /**
  * Writes in this period after a member went down do not prove a failover, because they may already
@@ -130,7 +133,10 @@ class Execution {
   readonly #run: Run;
   readonly #startMs: number;
   readonly #lasting = new Map<ActiveFault, number>();
-  /** The faults that run beside the other steps. They return their errors. */
+  /**
+   * The faults that run in parallel with the other steps. Each promise resolves with the fault's
+   * error, if any.
+   */
   readonly #beside: Promise<{ error: unknown } | undefined>[] = [];
   readonly #omitted: string[] = [];
   #isRecovered = true;
@@ -233,7 +239,8 @@ class Execution {
         await run.pause(leftOf(options.outageMs));
         continue;
       }
-      // An outage that is shorter than the allowed downtime could not show that it is exceeded.
+      // The outage must last longer than the allowed downtime, or it could never show that the
+      // limit is exceeded.
       const limitMs = Math.max(FAILOVER_MS_MAX, (options.limits.maxDowntimeMs ?? 0) + IN_FLIGHT_MS);
       for (const workload of workloads) {
         const { groups, member } = workload.database;

@@ -29,7 +29,10 @@ export interface RunSetting extends Prepared {
   readonly options: CheckOptions;
   /** The limit of each recovery. */
   readonly timeoutMs: number;
-  /** The groups of which no container reacts to SIGTERM. Later runs do not wait for them. */
+  /**
+   * The groups in which no container reacts to SIGTERM. Later runs do not wait for their pods to
+   * stop.
+   */
   readonly deafGroups: Set<string>;
 }
 

@@ -29,7 +29,7 @@ export class Runner {
   layout: Layout | undefined;
   readonly #preparer: Preparer;
   readonly #deafGroups = new Set<string>();
-  /** The stores of which the user was told that they cannot be verified. */
+  /** The stores that have already been reported to the user as unverifiable. */
   readonly #announced = new Set<string>();
   #isConfined = false;
   #kept: string | undefined;

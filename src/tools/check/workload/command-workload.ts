@@ -58,7 +58,9 @@ export class CommandWorkload implements Workload {
     return this.#current?.pod.spec?.nodeName;
   }
 
-  /** Only a new pod reads the variables from Secrets again. */
+  /**
+   * Replaces the client pod, because only a new pod rereads the variables that come from Secrets.
+   */
   async reconnect(node = this.node ?? this.#setting.node): Promise<void> {
     const old = this.#current;
     this.#current = await this.#start(node);

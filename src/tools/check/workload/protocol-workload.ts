@@ -46,7 +46,10 @@ export class ProtocolWorkload implements Workload {
   lastAnswer: string | undefined;
   readonly #setting: AgentSetting;
   readonly #share: number;
-  /** Independent servers get different IDs, which shows whether they exchange their data. */
+  /**
+   * Gives each independent server its own IDs, so that a read reveals whether the servers share
+   * their data.
+   */
   readonly #idOffset: number;
   /** The agents that run, and whether each is on a node that is cut off. */
   readonly #agents = new Map<AgentClient, boolean>();
@@ -132,7 +135,7 @@ export class ProtocolWorkload implements Workload {
     this.lastAnswer = reads.find(({ answer }) => answer !== undefined)?.answer;
     const unplaced = membersOf(this.#site).filter(({ pod }) => !pod.status?.podIP);
     return [
-      // The application's data does not belong in the history.
+      // Drop `answer`, because the application's data must not end up in the history.
       ...reads.map(({ answer: _answer, ...read }) => this.#withoutForeignNumbers(read)),
       ...unplaced.map(({ name }) => ({ member: name, error: 'its pod has no IP address' })),
     ];
@@ -232,7 +235,8 @@ export class ProtocolWorkload implements Workload {
     };
     let reroutedMs = 0;
     while (!agent.isClosed) {
-      // The agent keeps its writes until they are collected, and `pause` reports a lasting failure.
+      // Errors are ignored here: the agent keeps its writes until they are collected, and `pause`
+      // reports a persistent failure.
       await step().catch(() => sleep(systemClock, REROUTE_MS));
       await sleep(systemClock, COLLECT_MS);
     }

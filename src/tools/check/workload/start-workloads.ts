@@ -84,7 +84,7 @@ async function startCommands(
   await workload.reconnect();
   const outcome = await untilWritten(setting, workload);
   if ('reason' in outcome) return [outcome];
-  // A read command that prints nothing useful would make every write look lost.
+  // Test the read command now. If it prints no IDs, every write would later look lost.
   const [id = 0] = workload.writes.find((run) => run.outcome === 'acknowledged')?.ids ?? [];
   const look = async () => {
     const [read] = await workload.read();
@@ -148,8 +148,8 @@ async function logIn(setting: AgentSetting, first: Site, agent: AgentClient) {
   const look = async () => {
     const site = siteIn(await setting.readSubject(), first, setting.choice);
     const credentials = findCredentials(site.subject, site.servers, setting.choice);
-    // Sentinel is skipped here: it may name its leader by a DNS name, and needs a moment to learn
-    // of it.
+    // Sentinel is skipped here, because it may return the leader's DNS name, and it takes a moment
+    // to discover the leader.
     const route = { ...routeByAddress(site), sentinels: [] };
     return { site, credentials, answer: await agent.call('logIn', { ...credentials, route }) };
   };

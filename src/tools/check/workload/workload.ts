@@ -28,16 +28,21 @@ export interface Workload {
   /** The node of the client that writes. */
   readonly node: string | undefined;
   /**
-   * Writes through new connections from now on, with the credentials and the Services of this
-   * moment, as an application does after its restart. With `node`, the client moves there. It also
-   * ends a pause, and replaces a client that is gone. Returns when the writing has begun.
+   * Makes the client write through new connections, with the current credentials and Services, as
+   * an application does after a restart. If `node` is given, the client moves to that node. It also
+   * ends a pause, and replaces a client that is gone. Resolves when writing has begun.
    */
   reconnect(node?: string): Promise<void>;
   /** Stops writing. When it returns, `writes` is complete. */
   pause(): Promise<void>;
-  /** Starts a second client on a node that is about to be cut off, and returns how to stop it. */
+  /**
+   * Starts a second client on a node that is about to be partitioned, and returns a function that
+   * stops the client.
+   */
   startOnCutNode(node: string): Promise<() => Promise<void>>;
-  /** Asks each member that should have the data once. It also works during a pause. */
+  /**
+   * Reads once from each member that should have the data. It also works while writing is paused.
+   */
   read(): Promise<MemberRead[]>;
   /** The roles by the name of the member. Members that do not answer are left out. */
   roles(): Promise<Record<string, Role>>;

@@ -254,7 +254,8 @@ export function editedFields(
 ): JsonObject {
   const [before, after] = [parseYaml(texts.before).value, parseYaml(texts.after).value];
   demand(isJsonObject(before) && isJsonObject(after), 'The text is not a YAML object.');
-  // A merge patch replaces whole lists, which would undo concurrent changes to them.
+  // Refuse the edit if the object has changed meanwhile. A merge patch replaces whole lists, which
+  // would undo concurrent changes to them.
   const { generation, uid } = (before as unknown as AnySet).metadata;
   const isSame = generation === object.metadata.generation && uid === object.metadata.uid;
   demand(isSame, 'The object has changed in the meantime. Reload it.');

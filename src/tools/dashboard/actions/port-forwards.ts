@@ -52,7 +52,10 @@ export class PortForwards {
     for (const [forward, { stopping }] of this.#open) if (forward.url === url) stopping.abort();
   }
 
-  /** kubectl would notice that its pod is gone only when the next connection fails. */
+  /**
+   * Stops the port-forwards whose last pod was this deleted pod. kubectl itself would notice only
+   * when the next connection fails.
+   */
   forgetPod(uid: string): void {
     for (const { stopping, pods } of this.#open.values())
       if (pods.delete(uid) && pods.size === 0) stopping.abort();

@@ -17,7 +17,10 @@ import {
 } from './workloads.ts';
 
 const SENTENCES_MAX = 100;
-/** Bounds the memory, because new Jobs keep appearing. */
+/**
+ * The maximum number of workloads with a history. It bounds the memory, because new Jobs keep
+ * appearing.
+ */
 const WORKLOADS_MAX = 2000;
 /**
  * The largest set for which ordering waits are recorded. They need a run of the planner at each

@@ -9,7 +9,10 @@ import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-stat
 import type { Phase, Ref, Scene } from '../protocol.ts';
 
 const SCENES_MAX = 200;
-/** The timeline of a deleted set is kept in case it is recreated, but not forever. */
+/**
+ * The maximum number of timelines. It is needed because a deleted set's timeline is kept, in case
+ * the set is recreated.
+ */
 const SETS_MAX = 20_000;
 
 export class FilmRecorder {

@@ -17,7 +17,10 @@ import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;
 const SAMPLES_MAX = 120;
-/** Larger clusters use the metrics API instead, which has no volume usage. */
+/**
+ * Up to this many nodes, the kubelets are asked directly. Larger clusters use the metrics API,
+ * which has no volume usage.
+ */
 const NODES_MAX = 100;
 const NODES_AT_ONCE = 10;
 

@@ -151,7 +151,8 @@ export function factsIn(
 }
 
 /**
- * Longer lists are narrowed to each workload's own objects, so that not every workload scans them.
+ * A list with more objects than this is narrowed to each workload's own objects, so that not every
+ * workload scans the whole list.
  */
 const WHOLE_LIST_MAX = 500;
 

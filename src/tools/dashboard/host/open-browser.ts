@@ -10,7 +10,8 @@ import { isInPath } from '../../../core/shell/is-in-path.ts';
 export function openBrowser(link: string): void {
   const [opener, ...args] = browserOpener();
   if (opener === undefined) return;
-  // On Windows, users cannot read each other's command lines.
+  // On Windows, the link can be passed as an argument, because users cannot read each other's
+  // command lines.
   const target = process.platform === 'win32' ? link : redirectTo(link);
   spawn(opener, [...args, target], { detached: true, stdio: 'ignore' })
     .on('error', () =>
@@ -33,7 +34,8 @@ function browserOpener(): readonly string[] {
 }
 
 /**
- * Every user of the machine can read a program's arguments, so the token goes into a private file.
+ * Writes a private HTML file that redirects to the link, and returns its URL. As a program
+ * argument, the link's token would be visible to every user of the machine.
  */
 function redirectTo(link: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-ui-'));

@@ -7,7 +7,10 @@ import { PROGRAM } from '../../../core/shell/printed-commands.ts';
 
 const LISTENING_MS = 1000;
 
-/** Checked before the link is printed, so that a cluster that is down produces only an error. */
+/**
+ * Whether the API server or its proxy accepts connections. This is checked first, so that no link
+ * is printed for a cluster that is down.
+ */
 export function isListening({ server, proxyUrl }: HttpConnection): Promise<boolean> {
   const { hostname, port, protocol } = new URL(proxyUrl ?? server);
   const host = hostname.replace(/^\[|\]$/g, '');

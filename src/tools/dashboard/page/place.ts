@@ -10,7 +10,10 @@ function read(): readonly string[] {
   }
 }
 
-/** `['volumes']`, `['StatefulSet', 'shop', 'pg', 'logs']`. */
+/**
+ * The segments of the current route, such as `['volumes']` or `['StatefulSet', 'shop', 'pg',
+ * 'logs']`.
+ */
 export const place = signal(read());
 addEventListener('hashchange', () => (place.value = read()));
 

@@ -7,8 +7,9 @@ const COOKIE = 'ordinal-ui';
 
 export class Login {
   /**
-   * Browsers send a cookie to every port of a host, also to a forwarded one of some pod. So the
-   * page lives below an unguessable path, and the cookie is for that path alone.
+   * The unguessable path below which the page is served. The cookie is limited to this path,
+   * because browsers send cookies to every port of a host, including ports that are forwarded to
+   * pods.
    */
   readonly path: string;
   readonly #random: Random;

@@ -1,4 +1,5 @@
-// One WebSocket for each page carries all its topics, told apart by numbers that the page gives.
+// Each page has one WebSocket for all its topics. The page gives each subscription a number to tell
+// them apart.
 import { setMaxListeners } from 'node:events';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { errorMessage } from '../../../core/base/errors.ts';

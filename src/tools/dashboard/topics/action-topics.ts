@@ -174,7 +174,8 @@ async function checkEdit(action: Action, tools: ActionTools): Promise<Forecast[]
 function manifestOf(object: KubernetesObject): object {
   const { apiVersion, kind, metadata, spec } = object as KubernetesObject & { spec?: JsonObject };
   const { name, namespace, labels } = metadata;
-  // Applying removes the annotations that the last manifest had and this one lacks.
+  // Keep the annotations that the last applied manifest had, because applying a manifest without
+  // them would remove them.
   const applied = lastApplied(object) as Partial<KubernetesObject> | undefined;
   const kept = Object.entries(metadata.annotations ?? {}).filter(([key]) =>
     Object.hasOwn(applied?.metadata?.annotations ?? {}, key),

@@ -1,4 +1,5 @@
-// One audit of the cluster, as `ordinal audit` shows it. The page opens it again to repeat it.
+// The topic that runs one audit of the cluster, as `ordinal audit` does. The page reopens the topic
+// to repeat the audit.
 import { auditCluster } from '../../audit/audit-cluster.ts';
 import { viewOf } from '../../audit/report/view.ts';
 import type { Clock } from '../../../core/base/clock.ts';

@@ -60,7 +60,8 @@ export class Overview {
       // or remove such rows.
       if (object.kind !== 'Pod' && (isGone || !before)) this.#isDisturbed = true;
       touch(object);
-      // The object's previous version may have had another owner.
+      // Also refresh the row of the previous version, because the object may have changed its
+      // owner.
       if (before) touch(before);
     };
     for (const kind of [pods, revisions, replicaSets]) kind.listen(onChange);

@@ -1,4 +1,5 @@
-// A topic is something that a page opens: a view that is kept fresh, a stream, or one answer.
+// A topic is a subscription that a page opens on the backend: a live view, a stream, or a single
+// response.
 import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { TopicName, Topics } from '../protocol.ts';
 
@@ -29,7 +30,10 @@ const PAUSE_MS = 40;
  * example when a back-off ends or a controller's reaction becomes overdue.
  */
 const QUIET_MS = 3000;
-/** Limits each view to a fifth of the process's time. */
+/**
+ * After computing a view, pause for this multiple of the time that it took. Each view thus uses at
+ * most a fifth of the process's time.
+ */
 const PAUSE_FACTOR = 4;
 
 /**
@@ -56,7 +60,7 @@ export async function repeat(
   }
 }
 
-/** Sends a view whenever it differs from the last; nothing while it is undefined. */
+/** Sends the view whenever it has changed. Nothing is sent while the view is undefined. */
 export function keepFresh<Data>(
   changes: Changes,
   channel: Pick<Channel<Data>, 'send' | 'signal'>,

@@ -29,7 +29,7 @@ export const TONE_OF_SEVERITY = {
 } as const;
 
 export interface Finding {
-  /** `web-2`, `web-3…9`; empty for the workload itself. */
+  /** The waiting members, such as `web-2` or `web-3…9`. Empty for the workload itself. */
   readonly who: string;
   readonly reason: Reason;
 }
@@ -150,8 +150,8 @@ const RUNNABLE = [
 ];
 
 /**
- * The allowed options. Any other argument with a leading dash may come from a spec, and could
- * select another server.
+ * The options that a runnable command may have. Any other argument with a leading dash may have
+ * been injected through an object's spec, and could select another server.
  */
 const OPTION =
   /^(-[Acnop]|--(all-namespaces|from|namespace|overwrite|previous|replicas|requests|show-labels|to-revision|type|wait)(=.*)?)$/;

@@ -1,4 +1,4 @@
-// Nodes with their state, and what their machines offer together.
+// The nodes with their state, and the total resources of their machines.
 import type { Node } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { Facts } from '../../explain/plan/facts.ts';
@@ -24,7 +24,10 @@ export function nodeRow(node: Node, facts: Facts, write: WriteStep): NodeRow {
   };
 }
 
-/** Nodes with the same boot ID share a machine, and cannot offer more than that machine has. */
+/**
+ * The total allocatable amount of a resource. Nodes with the same boot ID share a machine, so
+ * together they count for at most that machine's capacity.
+ */
 export function allocatableOf(nodes: readonly Node[], resource: 'cpu' | 'memory'): number {
   const machines = new Map<string, { offered: number; capacity: number }>();
   for (const node of nodes) {

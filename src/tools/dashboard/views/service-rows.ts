@@ -15,7 +15,8 @@ const BEHIND_MAX = 8;
 export function serviceRow(service: Service, facts: Facts, write: WriteStep): ServiceRow {
   const { clusterIP = '', externalName, ports = [] } = service.spec ?? {};
   const pods = selectedPods(service, facts.pods);
-  // If the selector matches nothing, all pods are passed, so that a near match can be suggested.
+  // If the selector matches no pod, `explainService` gets all pods, so that it can suggest a near
+  // match.
   const {
     summary,
     severity,

@@ -112,10 +112,13 @@ function roleOf(pod: Pod, set: AnySet | undefined): string | undefined {
   return Object.entries(labels).find(([key]) => /(^|[/-]|instance)role$/i.test(key))?.[1];
 }
 
-/** Limits forecasts, which run the planner for each member. */
+/** The largest set that gets a forecast, because a forecast runs the planner for each member. */
 const FORESEEN_MEMBERS_MAX = 100;
 
-/** What the controller is still going to do, once the members that it has updated are ready. */
+/**
+ * Forecasts the rest of the rollout, assuming that the members which are already updated become
+ * ready.
+ */
 export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);

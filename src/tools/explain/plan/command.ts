@@ -18,8 +18,8 @@ export function kubectlWords(...args: readonly string[]): Command {
 }
 
 /**
- * Makes a name from a spec safe as an argument. No object has a name that starts with a dash, and
- * kubectl would take it for an option.
+ * Makes a name from a spec safe to use as an argument. A name with a leading dash is replaced with
+ * `NAME`: no object can have it, and kubectl would parse it as an option.
  */
 export const nameWord = (name: string): string => (name.startsWith('-') ? 'NAME' : name);
 

@@ -10,7 +10,10 @@ import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts'
 import { kubectl } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
-/** `ordinal move` keeps drains away with a second budget on purpose, and removes it by itself. */
+/**
+ * Whether this is the second PDB that `ordinal move` creates on purpose to block drains. The move
+ * removes it again.
+ */
 const isOfMove = (budget: PodDisruptionBudget) => nameOf(budget).endsWith('-ordinal-move');
 
 function overlapOn(pod: Pod, budgets: readonly PodDisruptionBudget[]): PodDisruptionBudget[] {

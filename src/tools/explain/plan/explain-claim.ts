@@ -152,7 +152,8 @@ function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] 
   const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
   const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
   const [deletion, apply] = [kubectl('delete', claim), applyCommand(claim)];
-  // An OrdinalSet replaces the PVC itself (OS-412), so a deletion could hit the new one.
+  // An OrdinalSet replaces the PVC itself (OS-412). Deleting the PVC is not suggested, because that
+  // could delete the replacement.
   if (kind === 'OrdinalSet') return [apply];
   if (kind !== 'StatefulSet') return [deletion, apply];
   const set = { apiVersion: 'apps/v1', kind, metadata: { ...claim.metadata, name } };

@@ -86,7 +86,10 @@ function explainWaiting(pod: Pod, status: ContainerStatus, facts: Facts): Reason
   });
 }
 
-/** The pod continues by itself once the object is there. */
+/**
+ * The reason for a pod whose ConfigMap or Secret is missing. The pod starts by itself once that
+ * object exists.
+ */
 function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string }): Reason {
   const type = kind.toLowerCase();
   const namespace = pod.metadata.namespace ?? '';
@@ -213,8 +216,8 @@ const doctor: Command = { program: 'ordinal', args: ['doctor'] };
 const CAUSED_BY_MACHINE = ['ContainerCrashes', 'ContainerRefused', 'ImageNotPulled'];
 
 /**
- * Adds the missing sandbox as a possible cause on a machine that cannot sandbox pods, because a pod
- * that fails there may work elsewhere.
+ * If the pod's node runs pods without a sandbox, suggests that as a possible cause, because the pod
+ * may work on another machine.
  */
 function suspectMachine(reason: Reason, pod: Pod, { nodes }: Facts): Reason {
   const node = nodes?.find((candidate) => nameOf(candidate) === pod.spec?.nodeName);

@@ -97,7 +97,8 @@ export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): str
 const LAST_LINES = 8;
 
 /**
- * To be spread into a reason: the end of the log, or else a termination message of several lines.
+ * Returns the `lastLines` field for a reason: the end of the log, or else a multi-line termination
+ * message.
  */
 export function lastLinesOf(
   pod: Pod,
@@ -146,7 +147,10 @@ function outputOf(pod: Pod, { name, state, lastState }: ContainerStatus, { logs 
   return `${logs?.get(logKey(pod, name)) ?? ''}\n${ended?.message ?? ''}`;
 }
 
-/** True if the program has failed by itself, and no other cause than its version is known. */
+/**
+ * Whether the container may have crashed because it cannot open its data: the program exited by
+ * itself, and nothing points to a cause other than its version.
+ */
 export function mayRefuseItsData(pod: Pod, status: ContainerStatus, facts: Facts): boolean {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (!ended || [0, KILLED].includes(ended.exitCode) || NEVER_RAN.includes(ended.reason ?? '')) {

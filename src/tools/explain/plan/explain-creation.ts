@@ -76,7 +76,7 @@ function explainCollision(set: AnySet, { kind, name }: OwnerReference): Reason {
   });
 }
 
-/** A quota that would refuse the pod or a claim as things are now. */
+/** Returns a reason if a ResourceQuota would currently reject the pod or one of its PVCs. */
 function explainQuota({ pod, claims }: Creation, facts: Facts): Reason | undefined {
   const { quotas = [], nowMs } = facts;
   const objects: [KubernetesObject, QuotaEvaluator][] = [

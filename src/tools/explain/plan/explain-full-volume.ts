@@ -84,7 +84,10 @@ export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
     .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
 }
 
-/** For an out-of-space message `said`: the PVCs that are full, or whose mount paths it names. */
+/**
+ * Returns the PVCs that the out-of-space message `said` may be about: the full ones, or else those
+ * whose mount paths it names, or else all.
+ */
 export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
   const all = claimNames(pod);
   const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));

@@ -1,5 +1,5 @@
-// Turns the planner's gates into reasons: what the members of a set wait for because of each other
-// or of the set's own fields.
+// Turns the planner's gates into reasons. A gate is a condition that makes a member wait, either
+// for another member or because of a field of the set.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';

@@ -1,4 +1,4 @@
-// Members in which `hooks.leave` has begun: why they are still there, what becomes of their data,
+// Explains members whose `hooks.leave` has begun: why they still exist, what happens to their data,
 // and how to keep them (OS-307, OS-308).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
@@ -56,7 +56,7 @@ function givingUp(set: AnySet, ordinal: number, remedy: string) {
   };
 }
 
-/** A removed member that has no running pod for its hook. */
+/** Explains a removed member that still has to run `hooks.leave`, but has no running pod for it. */
 export function tellOwedLeave(snapshot: Snapshot, ordinal: number) {
   const owed = owedLeaves(snapshot).find((one) => one.ordinal === ordinal);
   const trouble = (owed && troubleOf(owed)) ?? 'its pod has yet to start';

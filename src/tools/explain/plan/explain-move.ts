@@ -52,7 +52,8 @@ function explainSource(set: AnySet, record: MoveRecord): Reason {
     moved.length > 0 && `moved so far: ${pods(moved)}`,
     record.stopped && `stopped, and down in both clusters: ${pods(record.stopped.ordinals)}`,
   ];
-  // With `=`, whatever somebody has written into the annotation cannot become an option.
+  // The form `--to=VALUE` keeps an arbitrary value in the annotation from being parsed as an
+  // option.
   const resume: Command = {
     program: 'ordinal',
     args: ['move', ...wordsFor(set), `--to=${record.to}`],

@@ -1,4 +1,4 @@
-// Members that wait for each other's DNS names, which they get only when they are ready.
+// Explains members that wait for each other's DNS names, which a pod gets only once it is ready.
 import type { Pod, Service } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -14,8 +14,8 @@ import type { MemberReport, Reason, Step } from './reason.ts';
 const INIT_MS = 10_000;
 
 /**
- * Returns a reason if the members visibly use those DNS names. Otherwise returns a note, because
- * the names may be in a file.
+ * Returns a reason if there is evidence that the members use the DNS names of their peers.
+ * Otherwise it returns only a note, because the names may be in a file that we cannot see.
  */
 export function explainPeers(
   { set, pods }: Snapshot,

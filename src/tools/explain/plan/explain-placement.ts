@@ -93,7 +93,10 @@ function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: 
   });
 }
 
-/** Claims that must have a volume, or be there at all, before the pod is placed. */
+/**
+ * Explains the PVCs that keep the pod from being scheduled, because they are missing or have no
+ * volume.
+ */
 function explainClaims(pod: Pod, facts: Facts): Reason[] {
   if (!facts.claims) return [];
   return claimNames(pod).flatMap((name) => {
@@ -205,8 +208,8 @@ function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | und
   return {
     nodes: state.nodes(),
     avoiding: state.avoiding(),
-    // Namespace selectors are rare, so labels are not read and only the pod's own namespace can
-    // match.
+    // Namespace selectors are rare, so the labels of namespaces are not read, and only the pod's
+    // own namespace can match.
     namespaceLabels: (name) =>
       name === namespaceOf(pod) ? { 'kubernetes.io/metadata.name': name } : undefined,
     volumes: {
@@ -239,7 +242,10 @@ function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState 
 
 /** Simulates the scheduling of future pods, taking earlier placements into account. */
 export interface Placement {
-  /** Why no node fits; undefined too when that can't be known. */
+  /**
+   * Simulates scheduling the pod, and returns why no node fits. Undefined if a node fits, or if
+   * that cannot be determined.
+   */
   place(pod: Pod): Reason | undefined;
   /**
    * Why a running pod's node cannot fit its new requests. `isForGood` means that even the empty

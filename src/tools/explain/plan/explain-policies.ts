@@ -28,7 +28,10 @@ interface PolicyFindings {
   readonly stopsAll: boolean;
 }
 
-/** Policies count as enforced unless their cluster has noted on them why they are not. */
+/**
+ * Returns why the cluster does not enforce NetworkPolicies, if it has recorded that in an
+ * annotation on them. Otherwise they are assumed to be enforced.
+ */
 export function whyNotEnforced(policies: readonly NetworkPolicy[]): string | undefined {
   const reason = policies
     .map(({ metadata }) => metadata.annotations?.[NOT_ENFORCED_ANNOTATION])
@@ -115,8 +118,8 @@ function coversTarget(rule: PolicyRule, port: ServicePort, pod: Pod): boolean {
 }
 
 /**
- * Whether the peer certainly matches no client. Other namespaces and IP blocks are unknown, so they
- * may.
+ * Whether the peer certainly matches no client. A peer with a namespace selector or an IP block may
+ * match clients that we cannot see.
  */
 function isNobody(peer: NetworkPolicyPeer, pods: readonly Pod[]): boolean {
   if (peer.namespaceSelector || !peer.podSelector) return false;

@@ -64,7 +64,10 @@ export function explainRollback(
   return [...reasons.map((reason) => (isCrash(reason) ? onlyLogs(reason) : reason)), rollback];
 }
 
-/** The revision that the set had before the pod's, if that is of a later version. */
+/**
+ * Returns the revision that preceded the pod's revision, if it has a later version of the program,
+ * which means that the set was rolled back.
+ */
 function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot) {
   const { update, known = [] } = revisions;
   if (revisionOf(pod) !== nameOf(update)) return undefined;
@@ -75,7 +78,8 @@ function newerVersion(pod: Pod, container: string, { set, revisions }: Snapshot)
     return [...containers, ...initContainers].find(({ name }) => name === container)?.image;
   };
   const [own, other] = [imageAt(update), imageAt(revision)];
-  // A rollback gives an old ControllerRevision a new number, but it keeps its creation time.
+  // If the tags do not decide, compare creation times: a rollback gives an old ControllerRevision a
+  // new number, but not a new creation time.
   const order = compareTags(other, own) || createdMs(revision) - createdMs(update);
   if (!(order > 0)) return undefined;
   const name = other === undefined || other === own ? `revision ${revision.revision}` : other;

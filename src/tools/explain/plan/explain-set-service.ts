@@ -63,7 +63,8 @@ function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
   const change = isFixed
     ? [kubectl('delete', set, '--cascade=orphan'), applyCommand(set)]
     : [patchCommand(set, { spec: { serviceName } })];
-  // A StatefulSet would wait for these pods to become ready, which may require their DNS names.
+  // The unready pods are deleted by hand. A StatefulSet would wait for them to become ready, which
+  // they may do only once they have their DNS names.
   const unready = isFixed ? membersOf(set, pods).filter((pod) => !isUp(pod)) : [];
   const how = isFixed
     ? 'correct serviceName in the manifest. That field is immutable, so recreate the set without its pods'

@@ -173,7 +173,10 @@ function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
   );
 }
 
-/** What the controller makes pods wait for, besides their own state. */
+/**
+ * Maps each ordinal to the reasons why the controller makes that pod wait, apart from the pod's own
+ * state.
+ */
 function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const wait of waits) {

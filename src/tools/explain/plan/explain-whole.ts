@@ -76,8 +76,8 @@ function explainFailedSync(set: AnySet, { message, lastTransitionTime }: AnySetC
 }
 
 /**
- * OS-305: after an automatic rollback the set stays idle, although its members differ from its
- * template.
+ * OS-305: explains a set whose update was rolled back automatically. The set then stays idle,
+ * although its members differ from its template.
  */
 function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySetCondition): Reason {
   const cause = /hooks\.verify.*/s.exec(message)?.[0];

@@ -19,7 +19,7 @@ function newestFailure(pod: Pod, probe: ProbeName, facts: Facts) {
   );
 }
 
-/** The output of its last failure, on one line. Undefined: no event reports a failure. */
+/** The output of the probe's last failure, on one line. Undefined if no event reports a failure. */
 export function probeFailure(pod: Pod, probe: ProbeName, facts: Facts): string | undefined {
   const event = newestFailure(pod, probe, facts);
   const output = event && (event.message ?? '').replace(/^\w+ probe (failed|errored)[^:]*: ?/, '');
@@ -37,7 +37,10 @@ export function probeFailure(pod: Pod, probe: ProbeName, facts: Facts): string |
  */
 const STOP_SECONDS = 3;
 
-/** Whether a run ended just when this probe would stop it, if it failed from the start. */
+/**
+ * Whether the container's run time matches the time after which this probe would kill it if the
+ * probe had failed from the start.
+ */
 function fitsProbe(probe: Probe, runSeconds: number): boolean {
   const { initialDelaySeconds = 0, periodSeconds = 10, timeoutSeconds = 1 } = probe;
   const { failureThreshold = 3 } = probe;
@@ -62,7 +65,8 @@ export function killingProbe(
     const failure = newestFailure(pod, probe, facts);
     if (!settings || !failure) continue;
     const isOfLastRun = (parseTime(eventTime(failure)) ?? 0) >= (parseTime(startedAt) ?? 0);
-    // Nodes limit the rate of events, so the last run may have none of its own.
+    // Look at events from any run of the container. Nodes rate-limit events, so the last run may
+    // have none.
     const killing = newestEvent(facts, pod, ({ message = '' }) =>
       message.includes(`${name} failed ${probe} probe`),
     );
@@ -111,7 +115,10 @@ export function probeCause(said: string, port: OtherPort | undefined): string {
   return said === '' ? port.text : `${port.text}; ${said}`;
 }
 
-/** ` (GET /ready on port 8080)`; empty for a probe that runs a command. */
+/**
+ * Describes what the probe connects to, such as ` (GET /ready on port 8080)`. Empty for a probe
+ * that runs a command.
+ */
 export function probeTarget(pod: Pod, name: string, probe: ProbeName): string {
   const { httpGet, tcpSocket, grpc } = containerOf(pod, name)?.[`${probe}Probe`] ?? {};
   if (httpGet) return ` (GET ${httpGet.path ?? '/'} on port ${httpGet.port})`;

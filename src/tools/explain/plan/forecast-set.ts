@@ -149,7 +149,10 @@ function obstacleOf(set: AnySet): string | undefined {
   return `there is no forecast for a set of more than ${FORESEEN_MEMBERS_MAX} members`;
 }
 
-/** The rollout of a set that is refused for its size (OS-107) or its name, or is too large. */
+/**
+ * Returns an empty rollout for a set that cannot be simulated: its size (OS-107) or its name is
+ * refused, or it is too large to forecast.
+ */
 function unforeseen(set: AnySet): Rollout | undefined {
   const how = obstacleOf(set);
   if (how === undefined) return undefined;
@@ -253,7 +256,10 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
   };
 }
 
-/** OS-410: restarts for volume expansion follow the pace of an update. */
+/**
+ * OS-410: the lowest number of available members while pods restart for a volume expansion. These
+ * restarts follow `maxUnavailable`, as an update does.
+ */
 function leastDuringRestarts(set: AnySet, restarts: number): number {
   const { count } = desiredOrdinals(set);
   const most = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
@@ -284,7 +290,9 @@ function homeless([podName, { message, opens }]: [string, Reason]): Step {
 
 const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 'HookRefused'];
 
-/** Members that the set's own fields keep at the old template. */
+/**
+ * Explains the members that keep the old template because the set's spec holds back their update.
+ */
 function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
   if (!wait.ordinals || !HOLDS.includes(wait.gate)) return [];
   const { first, last } = wait.ordinals;

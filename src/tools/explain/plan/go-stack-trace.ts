@@ -1,7 +1,10 @@
 // A Go program that panics prints the cause first, and then a stack trace that would hide it.
 
 const HEADER = /^goroutine \d+ .*\]:$/;
-/** The second line of a frame. The first names the function. */
+/**
+ * Matches the second line of a stack frame, which has the file and line. The first line names the
+ * function.
+ */
 const POSITION = /^\t.*\.(go|s):\d+( .*)?$/;
 
 export function withoutGoStackTraces(lines: readonly string[]): string[] {

@@ -9,7 +9,10 @@ export interface Recoveries {
   readonly commands: Command[];
 }
 
-/** Undefined unless the PVC is that of a set's member. */
+/**
+ * Returns the commands that recover a member whose volume is lost. Undefined unless the PVC belongs
+ * to a member of a set.
+ */
 export function recoveriesOf(pod: Pod, claim: PersistentVolumeClaim): Recoveries | undefined {
   const { kind = '', name = '' } = controllerOf(pod) ?? {};
   const isOfMember = nameOf(claim).endsWith(`-${nameOf(pod)}`);

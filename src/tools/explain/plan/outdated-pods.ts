@@ -35,8 +35,9 @@ function membersWith({ set, pods }: Members, test: (pod: Pod) => boolean): Pod[]
 }
 
 /**
- * The controller of a StatefulSet tries to add a missing volume to the running pod. The API server
- * refuses that, and the sync ends there, so nothing happens to any higher ordinal.
+ * Returns the pods of a StatefulSet that lack the volume of a claim template. The controller tries
+ * to add that volume to the running pod. The API server refuses, and the sync ends there, so no
+ * higher ordinal makes progress.
  */
 export function podsLackingVolumes(members: Members): Pod[] {
   const { set } = members;

@@ -1,4 +1,4 @@
-// A file system that can be expanded only while no pod has it mounted.
+// Explains a file system that can be expanded only while no pod has it mounted.
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
@@ -16,11 +16,17 @@ import { paceOf, restartsInTurn, type Restart } from './restarts.ts';
 const ONLINE_MS_MAX = 120_000;
 
 export interface PendingResize extends Restart {
-  /** The set restarts the pod, or an online expansion may still happen. */
+  /**
+   * True if no user action is needed, because the set will restart the pod or an online expansion
+   * may still happen.
+   */
   readonly byItself: boolean;
 }
 
-/** Undefined unless the file system waits for a node, and a running pod has it mounted. */
+/**
+ * Describes a pending file system expansion. Undefined unless the PVC has the condition
+ * `FileSystemResizePending` and a running pod mounts it.
+ */
 export function pendingResize(
   claim: PersistentVolumeClaim,
   facts: Facts,

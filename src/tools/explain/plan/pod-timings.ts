@@ -16,8 +16,8 @@ export interface PodTimings {
 }
 
 /**
- * Skips pods that were unready after their start, because their Ready time does not measure
- * startup.
+ * Estimates how long the pods take to start and to stop. Pods that became unready after their start
+ * are skipped, because their Ready time does not measure startup.
  */
 export function timingsOf(pods: readonly Pod[], graceSeconds: number, facts: Facts): PodTimings {
   const starts = pods.filter(isSinceItsStart(facts)).flatMap((pod) => {

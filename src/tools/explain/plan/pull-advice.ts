@@ -35,6 +35,9 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** `cause` has the reason and the message of the waiting container. Undefined if it is unknown. */
+/**
+ * Returns advice for a failed image pull, or undefined if the cause is not recognized. `cause` is
+ * the waiting container's reason and message.
+ */
 export const pullAdvice = (cause: string): string | undefined =>
   REMEDIES.find(([sign]) => sign.test(cause))?.[1];

@@ -3,7 +3,10 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Command } from './command.ts';
 
-/** `{ how: 'delete it:', commands: ['kubectl delete pod/web-2 -n shop'] }`. */
+/**
+ * One step of a remedy, such as `{ how: 'delete it:', commands: ['kubectl delete pod/web-2 -n
+ * shop'] }`.
+ */
 export interface Step<C = Command> {
   readonly how: string;
   /** Commands that perform the step or show more detail. */
@@ -103,7 +106,10 @@ export function explained(object: KubernetesObject, findings: Findings): Explain
   };
 }
 
-/** Reports a dependent object's reason for its owner. `name`: `pod api-5c7 and 2 more`. */
+/**
+ * Turns a dependent object's reason into a reason of its owner. `name` prefixes the message, such
+ * as `pod api-5c7 and 2 more`.
+ */
 export function reasonAbout(part: KubernetesObject, name: string, reason: Reason): Reason {
   const about = reason.about ?? `${part.kind}/${nameOf(part)}`;
   return { ...reason, about, message: `${name}: ${reason.message}` };

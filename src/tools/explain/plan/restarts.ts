@@ -1,4 +1,5 @@
-// Advice that restarts members. It says how many are down, and never takes down a second one.
+// Builds the advice that restarts members. It never suggests taking down a working member while
+// another one is down.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -44,7 +45,7 @@ export function restartsInTurn(
   };
 }
 
-/** `one at a time`: how the set replaces its pods in an update. */
+/** Describes how the set replaces its pods in an update, such as `one at a time`. */
 export function paceOf({ spec }: AnySet): string {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   if (type === 'Recreate') return 'all at once';

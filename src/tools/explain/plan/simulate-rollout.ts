@@ -81,7 +81,7 @@ interface Step {
 
 export interface Surroundings {
   readonly timings: PodTimings;
-  /** Names of pods that will not get ready as they are. */
+  /** The names of the pods that will never become ready unless they are changed. */
   readonly broken: ReadonlySet<string>;
   readonly placement: Placement;
   /** Whether the PVC's StorageClass allows expansion. */
@@ -313,7 +313,10 @@ class World {
     return growing.length > 0;
   }
 
-  /** The copy's duration is unknown, so no time is counted. */
+  /**
+   * Simulates a step of a PVC's migration. It takes no simulated time, because the duration of the
+   * copy is unknown.
+   */
   #migrate({ claim, step }: ClaimMigration): boolean {
     const next = nextName(nameOf(claim));
     if (step === 'reserve' || step === 'check') {

@@ -98,13 +98,15 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
   }
 }
 
-/** In an Ordinal cluster, nodes are added with an option of `ordinal up`. */
+/**
+ * Returns a hint on how to add nodes if this is an Ordinal cluster, and an empty string otherwise.
+ */
 function optionFor([first]: readonly NodeFacts[]): string {
   const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
   return isOurs ? ' (ordinal up --nodes N)' : '';
 }
 
-/** Labels that the selector asks for and the node has not, or with another value. */
+/** The labels of the pod's node selector that the node lacks or has with another value. */
 function missingLabels({ pod }: PodFacts, { node }: NodeFacts): [string, string][] {
   const has = node.metadata.labels ?? {};
   return Object.entries(pod.spec?.nodeSelector ?? {}).filter(([key, value]) => has[key] !== value);
@@ -204,7 +206,10 @@ function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart
   };
 }
 
-/** `: disk=ssd`: what is missing on any of the nodes. */
+/**
+ * Formats the pod's selector labels or affinity terms that the nodes do not satisfy, as a message
+ * suffix such as `: disk=ssd`.
+ */
 function wishesOf(pod: PodFacts, nodes: readonly NodeFacts[]): string {
   const missing = nodes.flatMap((node) => missingLabels(pod, node));
   const ofSelector = missing.map(([key, value]) => `${key}=${value}`);

@@ -63,7 +63,10 @@ function renameWarning(changes: readonly FieldChange[]): Step[] {
   return [{ how, commands: [] }];
 }
 
-/** With `whenDeleted: Delete` the set owns its PVCs, so they must be orphaned with the pods. */
+/**
+ * The commands that delete the set and its pods, but keep its PVCs. With `whenDeleted: Delete` the
+ * set owns the PVCs, so everything is orphaned first and the pods are deleted separately.
+ */
 function deletionWithPods(live: AnySet): Step['commands'] {
   const policy = live.spec?.persistentVolumeClaimRetentionPolicy;
   if (policy?.whenDeleted !== 'Delete') return [kubectl('delete', live)];
@@ -76,7 +79,10 @@ function deletionWithPods(live: AnySet): Step['commands'] {
   ];
 }
 
-/** `lacking`: the pods without the volume of a new claim template, in ascending order. */
+/**
+ * The steps that replace the pods in `lacking` one by one. These pods lack the volume of a new
+ * claim template, and must be in ascending order.
+ */
 export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
   const [first, last] = [lacking[0], lacking.at(-1)];
   if (!first || !last) return [];
@@ -128,7 +134,9 @@ export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]):
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
 
-/** A claim template affects only new PVCs, so existing ones are expanded individually. */
+/**
+ * The steps that expand each existing PVC, because a changed claim template affects only new PVCs.
+ */
 function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Facts): Step[] {
   const template = STORAGE.exec(field)?.[1];
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string') return [];

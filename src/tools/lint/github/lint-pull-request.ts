@@ -72,7 +72,10 @@ function run(args: readonly string[], env: NodeJS.ProcessEnv) {
   }
 }
 
-/** A comment that cannot be written does not change the result. */
+/**
+ * Creates or updates the pull request comment. A failure to write it does not change the lint
+ * result.
+ */
 async function comment(
   { environment, print }: Step,
   number: number,

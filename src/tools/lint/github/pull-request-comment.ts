@@ -52,7 +52,10 @@ async function request(target: CommentTarget, route: string, body?: object): Pro
   return JSON.parse(text);
 }
 
-/** Anybody can copy the marker, so the author must be a bot or the owner of the token. */
+/**
+ * Finds our earlier comment by its marker. Anybody can copy the marker, so the author must be a bot
+ * or the owner of the token.
+ */
 async function findComment(target: CommentTarget, marker: string): Promise<Comment | undefined> {
   const list = `GET /repos/${target.repository}/issues/${target.number}/comments?per_page=${PAGE_SIZE}`;
   const marked: Comment[] = [];
@@ -84,7 +87,10 @@ export async function updateComment(
   }
 }
 
-/** The last paragraph is the summary, which stays. */
+/**
+ * Truncates a text to GitHub's limit for comments, but keeps its last paragraph, which is the
+ * summary.
+ */
 function shortened(text: string): string {
   if (text.length <= BODY_LENGTH_MAX) return text;
   const start = text.slice(0, text.lastIndexOf('\n\n', BODY_LENGTH_MAX) + 1);

@@ -3,7 +3,10 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import type { Acceptance, Finding, RuleName } from './finding.ts';
 import { TRAITS } from './rule-traits.ts';
 
-/** Followed by the name of a rule. The value of the annotation is the reason. */
+/**
+ * The prefix of the annotation that accepts a finding. The name of a rule follows it, and the
+ * annotation's value is the reason.
+ */
 export const ACCEPT_ANNOTATION = 'lint.ordinal.dev/accept-';
 
 export type Target = Pick<Acceptance, 'object' | 'namespace' | 'from' | 'severity'> & {
@@ -14,7 +17,10 @@ type Found = Pick<Finding, 'object' | 'from' | 'severity'> & { readonly rule: st
 
 export interface UnexaminedAcceptance {
   readonly application: string;
-  /** Accepts one change that may delete data: the one from the version with this digest. */
+  /**
+   * The digest of the previous version. The entry accepts a change that may delete data only for
+   * the upgrade from that version.
+   */
   readonly from?: string | undefined;
   readonly reason: string;
 }
@@ -36,7 +42,8 @@ export const accepts = (entry: Target, { rule, object, from, severity }: Found) 
   (entry.severity !== 'warning' || severity === 'warning');
 
 /**
- * Whether `ordinal audit` also applies the rule, so that its entries may be meant for the cluster.
+ * Whether `ordinal audit` also applies the rule. An `accept` entry for such a rule may be meant for
+ * the audit rather than for `lint`.
  */
 export const isAudited = (rule: RuleName) =>
   TRAITS[rule].isStanding || rule === 'pvc-deleted-on-uninstall';

@@ -65,7 +65,9 @@ function indexed(rendered: readonly KubernetesObject[]): Application {
  */
 const DECODED_OBJECTS = new WeakMap<KubernetesObject, KubernetesObject>();
 
-/** As the API server reads it: without nulls and unknown fields, and with checked types. */
+/**
+ * Decodes the object as the API server does: drops nulls and unknown fields, and checks the types.
+ */
 function decoded(object: KubernetesObject): KubernetesObject {
   const result = DECODED_OBJECTS.get(object) ?? decode(object);
   DECODED_OBJECTS.set(object, result);

@@ -17,7 +17,8 @@ import type { Renders, RulesOf } from './renders.ts';
 
 export interface Change {
   /**
-   * The previous version, or empty if nothing is upgraded. Live objects replace their manifests.
+   * The previous version, which is empty if nothing is upgraded. Where a live object is known, it
+   * is used in place of its manifest.
    */
   readonly before: Application;
   /** The manifests from which `before` came. */

@@ -14,7 +14,10 @@ export interface ChangingCredential extends Credential {
   readonly installed: { readonly holder: KubernetesObject; readonly key: string };
   /** Two renders of the same chart give different values. */
   readonly isGenerated: boolean;
-  /** `helm upgrade` keeps it, although a render without a cluster does not. */
+  /**
+   * `helm upgrade` keeps the credential's value, although a render without a cluster generates a
+   * new one.
+   */
   readonly isKeptByHelm: boolean;
 }
 

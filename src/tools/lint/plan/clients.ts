@@ -12,7 +12,9 @@ import { settingsText } from './data-paths.ts';
 import { identityOf } from './object-names.ts';
 import { allContainers, type Workload } from './workload.ts';
 
-/** Makes a function for the names of the Services through which clients reach a workload. */
+/**
+ * Returns a function that lists the names of the Services through which clients reach a workload.
+ */
 export function hostFinder(application: Application): (workload: Workload) => string[] {
   const services = objectsOfKind<Service>(application, 'Service')
     .filter(({ spec }) => Object.keys(spec?.selector ?? {}).length > 0)
@@ -26,8 +28,8 @@ export function hostFinder(application: Application): (workload: Workload) => st
 }
 
 /**
- * The workloads of the previous version that stay, by each word in their settings that may be the
- * name of a Service or a Secret.
+ * Indexes the workloads that survive the upgrade. The keys are the words in their previous settings
+ * that may name a Service or a Secret.
  */
 export function remainingClients({ before, after }: Change): Map<string, Workload[]> {
   const mainImageOf = ({ pod }: Workload) => imageNameOf(pod.containers?.[0] ?? {});

@@ -55,7 +55,8 @@ export function markCommand(
 /** Deletes a workload and its pods, but never its PVCs. */
 export function stopCommands({ object, members, deletesClaims }: Workload): Command[] {
   if (!deletesClaims) return [deleteCommand(object, '--cascade=foreground')];
-  // The set owns its PVCs, so they must be orphaned, and with them the pods.
+  // The set owns its PVCs, so it is deleted with `--cascade=orphan`. That orphans the pods too, so
+  // they are deleted separately.
   return [
     deleteCommand(object, '--cascade=orphan'),
     kubectlNear(object, 'delete', 'pod', ...members, '--ignore-not-found'),
@@ -66,6 +67,7 @@ export function stopCommands({ object, members, deletesClaims }: Workload): Comm
 export function stopEither(old: Workload, next: Workload | undefined): Command[] {
   if (!next) return stopCommands(old);
   const members = [...new Set([...old.members, ...next.members])];
-  // Pods that were orphaned for the upgrade are not deleted with their set.
+  // Delete the pods by name, because pods that were orphaned for the upgrade are not deleted with
+  // their set.
   return stopCommands({ ...next, members, deletesClaims: members.length > 0 });
 }

@@ -9,7 +9,10 @@ import { identityOf } from './object-names.ts';
 import { allContainers, podsOf, type Workload } from './workload.ts';
 
 export interface Credential {
-  /** The Secret that has it, or the workload if it is written into a variable. */
+  /**
+   * The Secret that holds the credential, or the workload if the credential is a literal value of
+   * an environment variable.
+   */
   readonly holder: KubernetesObject;
   /** The key of the Secret, or the name of the variable. */
   readonly key: string;
@@ -76,7 +79,7 @@ export function credentialsOf(application: Application): Map<string, Credential>
         const place = `${identityOf(found.holder)} ${found.key}`;
         const id = `${identityOf(user.object)} ${found.name}`;
         const matters = weightOf(found, container, { user, store });
-        // For a shared password, the store's classification takes precedence over its clients'.
+        // If a store and its clients share a password, only the store's entry is kept.
         if (!matters || credentials.has(id) || (!isStore && ofStores.has(place))) continue;
         if (isStore) ofStores.add(place);
         credentials.set(id, { ...found, user, store: isRelated ? store : user, matters });
@@ -96,7 +99,8 @@ function weightOf(
   const is = (pattern: RegExp) => pattern.test(name) || pattern.test(key);
   const isA = (kind: SecretKind) => secretKindOf(name) === kind || secretKindOf(key) === kind;
   if (is(UNRELATED)) return undefined;
-  // The encrypted data may be in a database outside the application.
+  // An encryption key matters even without a PVC, because the encrypted data may be in a database
+  // outside the application.
   if (isA('encryption-key')) return 'surely';
   if (store.disks.length === 0)
     return is(MAY_ENCRYPT) && usesDatabase(container) ? 'perhaps' : undefined;

@@ -38,12 +38,14 @@ export interface Location {
   readonly volume?: string;
   /** The directory of the node, `SERVER:PATH` for NFS, or the path of the image's volume. */
   readonly source?: string;
-  /** From the root of the volume, such as `/pgdata`. */
+  /** The path relative to the root of the volume, such as `/pgdata`. */
   readonly inner?: string;
 }
 
 export interface Directory extends Location {
-  /** `files`, or a part of them such as `write-ahead log`. */
+  /**
+   * What the directory holds, for messages: `files`, or a part of them such as `write-ahead log`.
+   */
   readonly content: string;
   /** In the container. */
   readonly path: string;
@@ -73,7 +75,8 @@ export function locateVolume(volume: string, { disks, pod }: Workload): Location
 export function locate(path: string, { container, workload, application }: Running): Location {
   const database = databaseOf(container);
   const declared = database && imageVolumeOf(container.image, database);
-  // The runtime mounts the image's volume over a mount above it, but not over one at its own path.
+  // The runtime mounts the image's VOLUME on top of a mount of a parent directory. A mount at the
+  // VOLUME's own path replaces it.
   const isDeclared =
     declared !== undefined &&
     isBelow(path, declared) &&
@@ -86,7 +89,10 @@ export function locate(path: string, { container, workload, application }: Runni
   return { ...locateVolume(place.volume, workload), inner: place.path };
 }
 
-/** The data directory comes first, if it is known. A member without data has none. */
+/**
+ * Returns the server's data directories, with the main one first if it is known. Empty for a member
+ * that stores no data.
+ */
 export function directoriesOf(server: Server): Directory[] {
   const { files } = server.database;
   const settings = settingsText(server);
@@ -125,7 +131,7 @@ export function directoriesOffPvc(server: Server): Directory[] {
 export const hasPvc = ({ container, workload }: Running) =>
   containersOn(workload, workload.disks).includes(container);
 
-/** The claim templates whose PVCs no container gets. */
+/** The claim templates whose PVCs no container mounts. */
 export const unmountedTemplatesOf = (workload: Workload): Disk[] =>
   workload.disks.filter(
     (disk) =>
@@ -147,7 +153,8 @@ function dataDirectoryOf(server: Server, settings: string): Directory | undefine
   const { container, workload } = server;
   const path = backendOf(server, 'directory') ?? certainPathOf(server, settings);
   const directory = path === undefined ? likelyDirectoryOf(server) : filesAt(path, server);
-  // With a command of its own and no volume, the image may only serve as a client.
+  // A container with a custom command and no volume may be using the database image only as a
+  // client.
   const mayBeClient = container.command && workload.disks.length === 0;
   return mayBeClient && directory?.volume === undefined ? undefined : directory;
 }
@@ -173,7 +180,8 @@ function certainPathOf(server: Server, settings: string): string | undefined {
     (option && valueOfOption(option, textsOf(container, workload, application))) ??
     (variable && paths.get(variable));
   if (given !== undefined && given !== usual) return given;
-  // Other families move the directory with variables that the catalog does not have.
+  // The default directory is trusted only for official images, or if the catalog knows the option
+  // that moves it. Other image families use variables that the catalog does not know.
   const isKnown = option !== undefined || familyOf(container.image, database) === 'official';
   const isMoved = [...paths].some(([name, path]) => isAboutData(name) && path !== usual);
   return isKnown && !isMoved && !mayBeRedirected(server, settings, usual) ? usual : undefined;

@@ -14,7 +14,7 @@ export interface Running {
 
 export interface Place {
   readonly volume: string;
-  /** From the root of the volume, such as `/pgdata`. */
+  /** The path relative to the root of the volume, such as `/pgdata`. */
   readonly path: string;
 }
 
@@ -76,8 +76,8 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
 export const DATA_DIRECTORY = 'the data directory';
 
 /**
- * As `dataPathsOf`, but the directory of a database has the same name whether an option, a variable
- * or the image's default gives it. So two versions can be compared.
+ * Like `dataPathsOf`, but a database's data directory always gets the same key, whether it comes
+ * from an option, a variable or the image's default. This makes two versions comparable.
  */
 export function comparablePathsOf(
   container: Container,

@@ -1,4 +1,4 @@
-// Explains why an upgrade deletes an object, and what keeps it.
+// Explains why an upgrade deletes an object, and how to keep the object.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { SYNC_OPTIONS } from '../../owners/plan/deployers.ts';
@@ -46,13 +46,19 @@ export const severityOf = (outcome: Outcome, change: Change): Problem['severity'
     ? 'warning'
     : 'error';
 
-/** The deletion waits for a person, or depends on what the manifests do not say. */
+/**
+ * Whether the deletion may not happen, because it needs a manual action or depends on something
+ * outside the manifests.
+ */
 export function isConditional(outcome: Outcome, change: Change): boolean {
   const { cause } = originOf(outcome, change);
   return cause?.is === 'removed' && cause.condition !== undefined;
 }
 
-/** A sentence without its full stop, which ends with "deletes it" and its condition. */
+/**
+ * Describes why the object is deleted. The sentence has no full stop, and ends with "deletes it"
+ * and any condition.
+ */
 export function deletionText(outcome: Outcome, change: Change): string {
   const { object, cause, action } = outcome;
   const [noun, deleter] = [nounOf(object), change.deployer.name];
@@ -136,7 +142,8 @@ export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'ste
     const how = `No annotation keeps a hook. Change the chart or its values so that ${name} is no hook of an upgrade.`;
     return { steps: [{ how }] };
   }
-  // The deployer may also delete a dependent object by itself.
+  // If the dependent object is also removed from the manifests, it must be protected too, because
+  // the deployer would delete it directly.
   const isRemovedToo =
     object !== outcome.object &&
     change.applied.objects.has(identityOf(outcome.object)) &&

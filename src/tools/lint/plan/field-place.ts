@@ -9,7 +9,10 @@ export interface WrittenField {
   readonly path: ValuePath;
 }
 
-/** Undefined if no document that may be the object's has the field. */
+/**
+ * Returns the file and line at which the field is written. Undefined if none of the documents that
+ * may define the object has the field.
+ */
 export function fieldPlace(
   { object, path }: WrittenField,
   files: readonly SourceFile[],
@@ -56,7 +59,10 @@ function indexOfPath(lines: readonly string[], path: ValuePath): number {
 const keysIn = (line: string): string[] =>
   line.replace(/(^|\s)#.*/, '').match(/(?<![\w./-])[\w./-]+(?=["']? ?:)/g) ?? [];
 
-/** The line that follows the path furthest in the block style, and how far that is. */
+/**
+ * Follows the path through block-style YAML as far as possible. Returns the line that it reaches,
+ * and the number of path segments that matched.
+ */
 function deepestBlock(lines: readonly string[], path: ValuePath) {
   let deepest = { index: 0, depth: 0 };
   let open: { column: number; key: string | number }[] = [];

@@ -42,7 +42,10 @@ export const RULES = {
 export type RuleName = keyof typeof RULES;
 export const RULE_NAMES = Object.keys(RULES) as RuleName[];
 
-/** Stays a list of words until it is known for which shell and cluster it is printed. */
+/**
+ * A suggested command. It is kept as a list of words until the shell and the cluster for which it
+ * is printed are known.
+ */
 export interface Command {
   readonly program: 'kubectl' | 'ordinal';
   readonly args: readonly string[];
@@ -54,14 +57,14 @@ export interface Step {
   /** One or more whole sentences. */
   readonly how: string;
   readonly commands?: readonly Command[];
-  /** What takes the place of a step with commands in a GitOps repository. */
+  /** The advice that replaces this step and its commands in a GitOps repository. */
   readonly asEdit?: string;
 }
 
 export interface Solution {
   /** A values file that the upgrade needs in addition to the user's values. */
   readonly valuesFile?: string;
-  /** To be taken before a rollback, which would otherwise fail or start without the data. */
+  /** The steps to take before a rollback, which would otherwise fail or start without the data. */
   readonly undo?: readonly Step[];
 }
 
@@ -83,7 +86,9 @@ export interface Problem {
   readonly fields?: readonly FieldChange[];
   /** The field at whose line it is reported. */
   readonly path?: ValuePath;
-  /** The directory that needs a PVC, if another new PVC would not help. */
+  /**
+   * The directory that needs a PVC. It is set if mounting a new PVC anywhere else would not help.
+   */
   readonly directory?: string | undefined;
   /** To be taken before the upgrade. */
   readonly steps: readonly Step[];
@@ -114,7 +119,7 @@ export interface Acceptance {
   readonly application?: string;
   /** Absent: from any version. */
   readonly from?: string;
-  /** With `warning`, the finding counts again if it becomes an error. */
+  /** If this is `warning`, the entry stops accepting the finding once that becomes an error. */
   readonly severity?: string;
   readonly reason: string;
 }

@@ -9,7 +9,10 @@ interface Level {
   readonly prefix: string;
 }
 
-/** The number of levels from a set's spec down to its containers. */
+/**
+ * How many levels away a misplaced field is searched for. This is the distance from a set's spec to
+ * its containers.
+ */
 const DISTANCE_MAX = 3;
 /** Fields that are too common for a match to be meaningful. */
 const EVERYWHERE = /^(name|namespace|type|kind|apiVersion|status|metadata|spec)$/;

@@ -87,7 +87,8 @@ function movedSetting(name: string, old: View, next: View): MovedPath | undefine
   return {
     what: `Container ${old.name} has its files ${whereIs(from, old)}, but ${name} (${to}) will be ${whereIs(to, next)}`,
     keep: `${name} at ${from}, with the present mountPath and subPath`,
-    // Components often share their variables, and another image may not read this one.
+    // The finding may be uncertain, because components often share their variables, and a different
+    // image may not read this variable.
     isCertain: isAboutData(name) || (from === to && old.image === next.image),
   };
 }

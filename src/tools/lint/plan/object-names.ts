@@ -26,7 +26,7 @@ export const isBuiltIn = ({ apiVersion }: KubernetesObject) =>
 export const groupKindOf = ({ apiVersion, kind }: KubernetesObject) =>
   `${apiVersion.split('/').at(-2) ?? ''}/${kind}`;
 
-/** The `groupKindOf` the objects that a CRD defines. Undefined for other kinds. */
+/** For a CRD, the `group/Kind` of the objects that it defines. Undefined for any other object. */
 export function definedKindOf(object: KubernetesObject): string | undefined {
   const spec = object.kind === 'CustomResourceDefinition' && 'spec' in object && object.spec;
   if (!isJsonObject(spec) || !isJsonObject(spec['names'])) return undefined;

@@ -2,7 +2,10 @@
 import type { RuleName } from './finding.ts';
 
 interface Traits {
-  /** The rule reports a deletion or its consequence, so it names the application that deletes. */
+  /**
+   * The rule reports a deletion or its consequence, so its findings name the application that
+   * causes the deletion.
+   */
   readonly isAboutDeletion: boolean;
   /** The rule also runs when a chart has no previous version, and is upgraded to itself. */
   readonly isOfEachUpgrade: boolean;
@@ -10,7 +13,10 @@ interface Traits {
   readonly isCommon: boolean;
   /** The rule needs neither a previous version nor a Secret, so `ordinal audit` applies it too. */
   readonly isStanding: boolean;
-  /** The fields at whose changed line a finding points, unless it names its own. */
+  /**
+   * Matches the fields that the rule is about. A finding points to the line where such a field
+   * changes, unless the finding names a field itself.
+   */
   readonly fields?: RegExp;
 }
 

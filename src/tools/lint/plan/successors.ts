@@ -14,7 +14,10 @@ export interface Succession {
   readonly isGuess: boolean;
 }
 
-/** Keeps the search linear when thousands of renamed workloads have the same image. */
+/**
+ * The most candidates that are compared. The limit keeps the search linear when thousands of
+ * renamed workloads have the same image.
+ */
 const CANDIDATES_MAX = 20;
 const FOLLOWER = /slave|replica|secondary|read|standby/;
 
@@ -123,7 +126,7 @@ export function nextContainer(old: Container, next: Workload): Container | undef
 export const mountPathsOf = (workload: Workload, disk: Disk) =>
   allContainers(workload).flatMap((one) => mountsOf(one, disk).map(({ mountPath }) => mountPath));
 
-/** The disk with new PVCs that the successor has in place of an old one. */
+/** Returns the successor's disk that replaces `disk` and uses new PVCs. */
 export function replacementOf(
   { old, next }: { old: Workload; next: Workload },
   disk: Disk,

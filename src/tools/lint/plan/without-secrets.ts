@@ -28,7 +28,8 @@ export function withoutSecrets(findings: readonly Finding[], change: Change): Fi
   const containers = [...workloads, ...jobs.map(podsOf)].flatMap(allContainers);
   const texts = findings.flatMap(({ message, steps }) => [message, ...steps.map(({ how }) => how)]);
   const quoted = [...new Set(texts)].join('\n');
-  // A password such as "postgres" must not garble the names in a finding.
+  // Collect the names, so that hiding a password such as "postgres" does not garble the names in a
+  // finding.
   const names = [
     ...objects.map(nameOf),
     ...containers.flatMap(({ name, image }) => [name, image]),

@@ -50,7 +50,8 @@ export function podsOf(object: KubernetesObject): Workload {
   const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;
   const pod: Partial<PodSpec> = template?.spec ?? {};
   const replicas = spec?.replicas ?? 1;
-  // A set that is scaled to zero probably has the PVC of its first member.
+  // A set that is scaled to zero counts as having one member, because that member's PVC probably
+  // exists.
   const isSet = object.kind === 'OrdinalSet' || object.kind === 'StatefulSet';
   const length = isSet ? Math.min(Math.max(replicas, 1), MEMBERS_MAX) : 0;
   const start = spec?.ordinals?.start ?? 0;

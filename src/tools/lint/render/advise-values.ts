@@ -1,4 +1,4 @@
-// Adds to the findings of `lint` the values of the chart that follow their advice.
+// Adds to each lint finding the chart values that would implement its advice.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import {
   keyOfChange,

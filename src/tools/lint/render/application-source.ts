@@ -49,7 +49,10 @@ export function inputError(message: string, action?: string): OrdinalError {
   return new OrdinalError('ORD_CHECK_INPUT', message, action === undefined ? {} : { action });
 }
 
-/** The files are wrong, so no tool can deploy them. Other errors say only that we cannot render. */
+/**
+ * An error in the application's files, which no tool could deploy. Any other error only means that
+ * we could not render them.
+ */
 export class BuildError extends OrdinalError {}
 
 export const buildError = (message: string, action?: string) =>

@@ -86,8 +86,8 @@ function missingIn(chart: string): string[] {
 }
 
 /**
- * `helm dependency build` only uses repositories that were added. It gets a list of those that the
- * chart needs, with the user's credentials for them.
+ * Returns the arguments that give helm a repository list for this chart, with the user's
+ * credentials. `helm dependency build` uses only repositories that have been added.
  */
 async function repositoryArguments(dependencies: readonly Dependency[], build: Build) {
   const wanted = new Set(

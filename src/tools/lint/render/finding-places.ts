@@ -18,8 +18,8 @@ type Finder = (object: KubernetesObject) => Place | undefined;
 const FILE_MIB_MAX = 64;
 
 /**
- * In the order of a report, where accepted findings come last. The paths start at the root of the
- * git repository, as code scanning services expect.
+ * Returns the location of each finding in report order, in which accepted findings come last. The
+ * paths are relative to the root of the git repository, as code scanning services expect.
  */
 export function placesOf(result: LintResult, flags: ApplicationFlags): Place[] {
   const find = flags.chart === undefined ? inManifests(flags) : inChart(result, flags);
@@ -155,7 +155,10 @@ function documentsIn(file: string): (Place & { object: KubernetesObject })[] {
     });
 }
 
-/** The folder of a kustomization also has files that are no manifests. */
+/**
+ * Parses a document, or returns nothing if it is not a manifest. The folder of a kustomization also
+ * contains other files.
+ */
 function objectsIn(document: string): KubernetesObject[] {
   try {
     return objectsOf(document, '');

@@ -39,7 +39,10 @@ export async function lintApply(manifests: Objects, { cluster, accepted }: Setti
   return lintObjects({ current, previous, ...present }, accepted);
 }
 
-/** As `helm upgrade --reset-then-reuse-values` would change the installed release. */
+/**
+ * Lints the change that `helm upgrade --reset-then-reuse-values` would make to the installed
+ * release.
+ */
 export async function lintRelease(chart: ChartSource, setting: Setting, tools: ToolsWithFolder) {
   const { cluster, accepted } = setting;
   const installed = await readRelease(chart.release, cluster, tools);

@@ -61,8 +61,9 @@ const installation = ({ source, definitions }: Chart) => ({
 });
 
 /**
- * Three runs of helm: the installation of the previous version, the upgrade, and an installation of
- * the new version, which shows what is generated. Without a previous version, the chart is both.
+ * Runs helm three times: to install the previous version, to upgrade it, and to install the new
+ * version, which reveals the generated values. Without a previous version, the chart is upgraded to
+ * itself.
  */
 export async function renderCharts(
   sources: Sources & { current: ChartSource },

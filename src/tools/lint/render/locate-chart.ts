@@ -25,14 +25,20 @@ export function isLocalChart({ chart, repo }: ChartReference): boolean {
   return repo === undefined && existsSync(chart);
 }
 
-/** How helm takes a chart that is not local. Its `--repo` cannot be a registry. */
+/**
+ * The chart name and `--repo` to pass to helm for a remote chart. `--repo` cannot be an OCI
+ * registry, so a registry becomes part of the name.
+ */
 export function remoteName({ chart, repo }: ChartReference) {
   if (chart.includes('://')) return { name: chart, repo: undefined };
   if (!repo?.startsWith('oci://')) return { name: chart, repo };
   return { name: `${repo.replace(/\/$/, '')}/${chart}`, repo: undefined };
 }
 
-/** `chart` is a local folder or archive that has all its dependencies. */
+/**
+ * Finds or pulls the chart. In the result, `chart` is a local folder or archive that has all its
+ * dependencies.
+ */
 export async function locateChart(
   reference: ChartReference,
   tools: ToolsWithFolder,
@@ -44,7 +50,7 @@ export async function locateChart(
   if (isFolder && !existsSync(join(chart, 'Chart.yaml'))) {
     throw inputError(`${chart} is not a Helm chart: it has no Chart.yaml`, 'use -f for manifests');
   }
-  // helm ignores --version for a local chart, so another version than the wanted one would pass.
+  // helm ignores --version for a local chart, so we check the version ourselves.
   const found = version === undefined ? undefined : (await identityOf(chart, tools)).version;
   if (found?.replace(/^v/, '') !== version?.replace(/^v/, '')) {
     const action = 'a version can only be chosen for a chart in a repository or a registry';

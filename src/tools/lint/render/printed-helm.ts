@@ -33,7 +33,10 @@ export interface UpgradeDetails {
   readonly usesPlainHttp: boolean;
 }
 
-/** Undefined if no command can be printed that does what was examined. */
+/**
+ * Returns the command that performs the examined upgrade. Undefined if no printable command would
+ * do exactly that.
+ */
 export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): string | undefined {
   const { chart, release = 'check', namespace } = flags;
   if (chart === undefined) return applyCommand(flags);
@@ -48,7 +51,8 @@ export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): st
     ...chartWords({ ...flags, chart }, details),
     ...optionWords({ '-n': namespace }),
     ...(isHiding || flags.reusesValues ? ['--reset-then-reuse-values'] : []),
-    // Helm reuses the values of the release if the given ones are empty, as a file may be.
+    // Without `--reset-values`, Helm would reuse the release's values if the given values file is
+    // empty.
     ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
     ...optionWords({ '--values': details.valuesFiles }),
@@ -62,7 +66,8 @@ function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDet
   if (isLocalChart(flags))
     return [chart, ...(lacksDependencies(chart) ? ['--dependency-update'] : [])];
   const { name, repo } = remoteName(flags);
-  // The latest version may be another one by the time the command runs.
+  // Pin the version that was examined, because the latest version may have changed by the time the
+  // command runs.
   const isPinned = /^https?:|:[^/]*$/.test(name);
   const exact = isPinned ? version : (details.chartVersion ?? version);
   return [
@@ -94,7 +99,8 @@ export function rollbackCommand(flags: WritingFlags, revision?: number): string 
   }
   const words = [
     release,
-    // Without a revision, Helm goes to the one before the last, which may be the failed upgrade.
+    // Always name a revision. Otherwise Helm rolls back to the second-to-last one, which may be the
+    // failed upgrade.
     String(revision ?? UNKNOWN_REVISION),
     ...optionWords({ '-n': namespace }),
     ...clusterWords(flags, '--kube-context'),

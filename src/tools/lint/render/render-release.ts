@@ -33,7 +33,7 @@ interface Cluster {
   readonly revision?: number;
   /** The CRDs that tell which custom kinds have no namespace. */
   readonly definitions?: readonly KubernetesObject[];
-  /** A render that may have the same text, which then need not be read again. */
+  /** Another render that may have the same text. If it does, the text need not be parsed again. */
   readonly similar?: Promise<RenderedRelease | undefined>;
 }
 
@@ -148,7 +148,10 @@ export function crdsOf(chart: ChartFiles, prefix = ''): FolderCrd[] {
   ];
 }
 
-/** A file that is no manifest, such as a kustomization, is usually in the chart's .helmignore. */
+/**
+ * Parses a file in `crds/`. A file that is not a manifest, such as a kustomization, is skipped,
+ * because the chart's .helmignore usually excludes it.
+ */
 function manifestsIn(text: string): KubernetesObject[] {
   try {
     return objectsOf(text, 'crds');

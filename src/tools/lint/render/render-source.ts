@@ -19,7 +19,10 @@ import { servedKindsOf, serverVersionOf } from './cluster-apis.ts';
 import { chartArguments, helmProblem, runHelm } from './run-helm.ts';
 import { secretTextsOf } from './secret-texts.ts';
 
-/** With CRDs, namespaces and hooks (see `hookEventsOf`), but without the chart's tests. */
+/**
+ * Renders the application's objects, including CRDs, namespaces and hooks (see `hookEventsOf`), but
+ * not the chart's tests.
+ */
 export async function renderSource(
   source: ApplicationSource,
   tools: Tools,

@@ -1,4 +1,5 @@
-// Decides by their values which settings a report of findings hides, whatever the chart calls them.
+// Finds the `--set` values that a lint report must redact: those that end up in a Secret,
+// regardless of their key.
 import { isInSecretOf } from '../../catalog/plan/hide-secrets.ts';
 import type { Change } from '../plan/change.ts';
 import { objectsOf } from '../plan/without-secrets.ts';

@@ -69,7 +69,10 @@ interface ResolveOptions extends ToolsWithFolder {
   readonly allowsNoPods?: boolean;
 }
 
-/** The commands take no arguments, but people expect the path to be one. */
+/**
+ * Throws if there is a positional argument, and suggests the right option. The commands take none,
+ * but users often pass the path that way.
+ */
 export function refuseArguments([path]: readonly string[], hint?: string): void {
   if (path === undefined) return;
   const word = shellWord(path);

@@ -26,7 +26,10 @@ export async function runHelm(
   return outcome;
 }
 
-/** helm uses TLS for every registry by default. One on this machine needs none. */
+/**
+ * Runs helm, and retries with `--plain-http` if a registry on this machine has no TLS. By default,
+ * helm requires TLS for every registry.
+ */
 export async function runHelmWithRegistry(
   [...args]: readonly string[],
   tools: Tools,

@@ -4,7 +4,10 @@ import type { ApplicationSource } from './application-source.ts';
 import { readUserFile, readYamlMapping } from '../../../core/user-files/user-file.ts';
 import { isUrl, valuesFile } from './values-files.ts';
 
-/** Longest first, which is the order in which to replace them. */
+/**
+ * Returns the secrets among a chart's values, the longest first, which is the order in which to
+ * replace them.
+ */
 export function secretTextsOf(source: ApplicationSource): string[] {
   if (source.kind !== 'chart') return [];
   const inFiles = source.values
@@ -40,7 +43,8 @@ export function settingsIn(set: readonly string[]): { path: string[]; texts: str
     const variable = key.endsWith('.value') ? settings.get(key.replace(/value$/, 'name')) : '';
     const path = [...key.split(/[.[\]]+/), variable ?? ''];
     const items = value.startsWith('{') ? value.slice(1, -1).split(',') : [value];
-    // The escaped form appears where a command is repeated.
+    // Return both the escaped and the unescaped form. The escaped one appears wherever a report
+    // quotes the command.
     return { path, texts: [...items, ...items.map((item) => item.replaceAll(/\\(.)/gs, '$1'))] };
   });
 }

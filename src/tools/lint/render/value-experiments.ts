@@ -1,5 +1,5 @@
-// For each change that advice recommends: the values of a chart that might make it, and how to see
-// in the rendered objects that one has.
+// For each change that advice recommends: the chart values that might make the change, and a test
+// of whether the rendered objects have it.
 import type {
   Container,
   Deployment,
@@ -24,10 +24,13 @@ export interface Experiment {
   isMade(rendered: Objects, unchanged: Objects): boolean;
 }
 
-/** The size for a chart in which a size switches persistence on. */
+/** The size to try for a chart in which setting a size enables persistence. */
 const SIZE = '8Gi';
 
-/** Switching persistence on may turn a Deployment into a StatefulSet, so only the name counts. */
+/**
+ * Finds a workload by its name alone, because enabling persistence may turn a Deployment into a
+ * StatefulSet.
+ */
 function workloadIn(objects: Objects, object: string) {
   const name = object.slice(object.indexOf('/') + 1);
   return objects.find(
@@ -56,7 +59,7 @@ function claimMountsIn(objects: Objects, object: string) {
   );
 }
 
-/** The containers that have the data. */
+/** The containers that mount a PVC, or else the first container. */
 function serversIn(objects: Objects, object: string): readonly Container[] {
   const withClaims = claimMountsIn(objects, object).map(({ container }) => container);
   return withClaims.length > 0 ? withClaims : (podIn(objects, object).containers ?? []).slice(0, 1);
@@ -66,7 +69,10 @@ const isText = (initial: Json | undefined) => typeof initial !== 'object' || ini
 const isMapping = (initial: Json | undefined) =>
   initial === undefined || typeof initial === 'object';
 
-/** Sets a value that is named like the field, or the field within a value named like its parent. */
+/**
+ * Proposes `--set` arguments for a chart value whose name ends with `field`, or for `field` inside
+ * a mapping whose name matches `parent`.
+ */
 const setting =
   (field: string, text: string | number, parent?: RegExp) =>
   ({ path, initial }: ChartValue): string[][] => {

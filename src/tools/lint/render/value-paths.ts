@@ -23,7 +23,8 @@ export async function valuePathsOf(source: ChartSource, tools: Tools) {
   const candidates = await candidatesOf(source.chart, tools);
   const together = await pathsAmong(candidates, source, tools);
   if (together.size > 0 || candidates.length < 2) return together;
-  // One marked value may have broken the chart, or switched its Secret off.
+  // Try the candidates one at a time, because one of the marked values may have broken the chart or
+  // disabled its Secret.
   const attempts = candidates.slice(0, SINGLE_ATTEMPTS_MAX);
   const found = await Promise.all(attempts.map((path) => pathsAmong([path], source, tools)));
   return new Map(found.flatMap((paths) => [...paths]));
@@ -87,7 +88,8 @@ function pathsIn(yaml: string) {
   try {
     visit(parseYaml(yaml).value, '');
   } catch {
-    // helm accepts files that our parser does not. The templates still give candidates.
+    // Parse errors are ignored, because helm accepts files that our parser does not. The templates
+    // still provide candidates.
   }
   return { texts, others };
 }

@@ -24,7 +24,8 @@ export const isUrl = (path: string) => path.includes('://');
 export function settleValues(path: string, folder: string): string {
   if (isUrl(path)) return path;
   if (path !== '-' && !existsSync(path)) throw inputError(`the values file ${path} does not exist`);
-  // /dev/stdin and /dev/fd/N may be regular files, but mean something else to another process.
+  // /dev/stdin and /dev/fd/N may be regular files, but in helm's process those paths would refer to
+  // other files.
   const isRegular = path !== '-' && !/^\/(dev|proc)\//.test(path) && statSync(path).isFile();
   const text = readUserFile(valuesFile(path));
   readYamlMapping(valuesFile(path), text);
@@ -32,7 +33,9 @@ export function settleValues(path: string, folder: string): string {
   return isPlainUtf8 ? resolve(path) : saveValues(text, folder);
 }
 
-/** Does the same for the files in `--set-file a=FILE,b=FILE`, which may have any content. */
+/**
+ * Like `settleValues`, for the files in `--set-file a=FILE,b=FILE`. Their content is not validated.
+ */
 export function settleSetFile(setting: string, folder: string): string {
   const pairs = setting.split(/(?<!\\),/).map((pair) => {
     const [, key, path] = /^((?:\\.|[^=\\])+)=(.+)$/s.exec(pair) ?? [];
@@ -52,7 +55,10 @@ export function settleSetFile(setting: string, folder: string): string {
   return pairs.join();
 }
 
-/** Values often have passwords, so only the user can read the file. */
+/**
+ * Writes the values to a new file. Only the user can read it, because values often contain
+ * passwords.
+ */
 export function saveValues(text: string, folder: string): string {
   const file = join(mkdtempSync(join(folder, 'values-')), 'values.yaml');
   writeFileSync(file, text, { mode: 0o600 });

@@ -43,8 +43,8 @@ export function withEntries(report: LintReport, optionsFile: string): LintReport
     const { rule, application, from, namespace, object } = finding;
     // An object with generateName has no name.
     const named = /^[^/]+\/[^/]+$/.test(object) ? object : undefined;
-    // The entry of an audited rule has no severity, because `audit` may report the same risk as an
-    // error.
+    // If `audit` applies the rule too, the entry gets no severity, because `audit` may report the
+    // same risk as an error.
     const severity = finding.severity === 'warning' && !isAudited(rule) ? 'warning' : undefined;
     const entry = { rule, application, from, namespace, object: named, severity };
     return { ...finding, accept: entryText({ ...entry, reason: SOME_REASON }) };

@@ -19,7 +19,10 @@ export interface WrittenFinding<Rule extends string = RuleName> {
   /** `statefulset/db`. */
   readonly object: string;
   readonly namespace?: string;
-  /** In a repository: its application, and where the change causes it. */
+  /**
+   * For a GitOps repository: the finding's application, and the file and line at which the change
+   * causes the finding.
+   */
   readonly application?: string;
   readonly file?: string;
   readonly line?: number;
@@ -43,13 +46,21 @@ export interface WrittenApplication {
   readonly reason?: string;
   /** Why the user accepts that. */
   readonly accepted?: string;
-  /** The entry of the options file that accepts that. */
+  /** The entry for the options file that would accept that the application is not examined. */
   readonly accept?: string;
-  /** If the change may delete its data unseen: a digest of its previous version. */
+  /**
+   * A digest of the application's previous version. It is set if the change may delete the
+   * application's data in a way that the rules cannot see.
+   */
   readonly from?: string;
-  /** The base cannot build it, so it was compared with this earlier commit. */
+  /**
+   * The earlier commit with which the application was compared, because it cannot be built at the
+   * base revision.
+   */
   readonly comparedWith?: string;
-  /** The base cannot build it, and no such commit was found. */
+  /**
+   * The application cannot be built at the base revision, nor at any earlier commit that was tried.
+   */
   readonly brokenBase?: true;
 }
 
@@ -58,9 +69,12 @@ export interface LintReport {
   readonly accepted: readonly (WrittenFinding & { readonly reason: string })[];
   /** The errors that their commands resolve. */
   readonly resolved?: readonly Pick<WrittenFinding, 'rule' | 'object'>[];
-  /** The command that follows these, if they resolve all errors. */
+  /**
+   * The upgrade command to run after the findings' commands. It is set only if those commands
+   * resolve all errors.
+   */
   readonly upgrade?: string;
-  /** The steps that roll back to the previous version, after these commands. */
+  /** The steps that roll back to the previous version once the findings' commands have been run. */
   readonly rollback?: readonly WrittenStep[];
   /** What the commands assume. */
   readonly note?: string;
@@ -166,7 +180,7 @@ export function shownFindings(report: LintReport, view: View): WrittenFinding[] 
   return [...shown.filter((one) => !isOfUninstall(one)), summary];
 }
 
-/** In a printed entry, the user replaces it with the reason. */
+/** The placeholder for the reason in a printed `accept` entry. The user has to replace it. */
 export const SOME_REASON = 'WHY';
 
 /** A sentence, and the YAML that follows it. */
@@ -175,7 +189,7 @@ type Snippet = readonly [text: string, lines: readonly string[]];
 /** What to add to the options file, and what to remove from it. */
 export function acceptanceAdvice(report: LintReport, view: View): Snippet[] {
   const { optionsFile: file, unusedEntries = [] } = report;
-  // Without --all, findings that are printed as one do not get a line each here either.
+  // Without --all, findings that the report merges get only one entry here as well.
   const findings = view.folds ? shownFindings(report, view) : report.findings;
   const entries = [...findings, ...unexaminedOf(report)].flatMap(({ accept }) => accept ?? []);
   const items = (list: readonly string[]) => [...new Set(list)].map((one) => `  - ${one}`);

@@ -88,6 +88,9 @@ export function sarifLog({ findings, gaps, properties, ...run }: Run): string {
   return `${JSON.stringify(log, null, 2)}\n`;
 }
 
-/** In a message, `[text](target)` is a link. Other brackets stay, because commands have them. */
+/**
+ * Escapes the brackets in lines that contain `[text](target)`, which SARIF would render as a link.
+ * Other lines are left alone, because commands contain brackets.
+ */
 const withoutLinks = (text: string) =>
   text.replaceAll(/^.*\]\(.*$/gm, (line) => line.replaceAll(/[[\]\\]/g, '\\$&'));

@@ -17,14 +17,20 @@ type Objects = readonly KubernetesObject[];
 export interface Output {
   /** With their namespaces. */
   readonly objects: Objects;
-  /** The unknown values that have no placeholder. The others are found by their placeholders. */
+  /**
+   * The unknown values that have no placeholder. Those that have one are found by searching the
+   * objects for the placeholder.
+   */
   readonly unknown?: readonly UnknownValue[] | undefined;
   readonly shadowed?: RenderedApplication['shadowed'];
   /** The names of the variables that are set for it. */
   readonly variables?: readonly string[] | undefined;
 }
 
-/** Helm itself installs it, so its upgrade is rendered with the previous version installed. */
+/**
+ * A release that Helm itself installs. Its upgrade is therefore rendered with the previous version
+ * installed.
+ */
 export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSources'> {
   readonly source: ChartSource;
   readonly chartName: string | undefined;
@@ -38,25 +44,38 @@ export interface Release extends Pick<RenderedChart, 'versioned' | 'valuesSource
 }
 
 export interface Application {
-  /** The same in two revisions if its tool takes them for the same application. */
+  /**
+   * The application's key. It is the same in two revisions if the deploying tool sees them as the
+   * same application.
+   */
   readonly key: string;
   readonly name: string;
   readonly deployer: DeployerName;
   readonly declaration?: KubernetesObject | undefined;
   readonly generator?: KubernetesObject | undefined;
-  /** The cluster that gets its objects, if that is not the one that has its declaration. */
+  /**
+   * The cluster to which the application deploys, if that is not the cluster that holds its
+   * declaration.
+   */
   readonly destination?: string | undefined;
   /** All files of the revision that it reads, or would read if they existed. */
   readonly inputs: readonly string[];
   /** Files that affect the application only if they change the result of `settings`. */
   readonly reads?: readonly string[] | undefined;
-  /** What else it depends on, besides its declaration and its inputs. */
+  /**
+   * Any further settings that the render depends on, besides the declaration and the input files.
+   */
   readonly settings?: (() => Promise<unknown>) | undefined;
-  /** The branches of this repository that it follows. The working tree stands for them. */
+  /**
+   * The branches of this repository that the application tracks. The working tree is rendered in
+   * their place.
+   */
   readonly branches?: readonly string[] | undefined;
-  /** The URLs that are taken for this repository, as `repositoryName` gives them. */
+  /**
+   * The repository URLs that are assumed to mean this repository, normalized by `repositoryName`.
+   */
   readonly repositories?: readonly string[] | undefined;
-  /** The Flux source that it names, if the repository does not have that. */
+  /** The name of the application's Flux source, if the repository does not define that source. */
   readonly missingSource?: string | undefined;
   /**
    * The folders that the application manages. Files in them that are not inputs count as disabled.
@@ -66,7 +85,10 @@ export interface Application {
   readonly mayDeclare?: boolean | undefined;
   /** The releases and namespaces that its declaration names. `targetsOf` adds those in files. */
   readonly targets?: (() => readonly string[]) | undefined;
-  /** What its render gives to kustomize, if that is in this revision and can be read. */
+  /**
+   * The kustomization that the application's render builds, if it is in this revision and can be
+   * read.
+   */
   readonly kustomization?: Kustomization | undefined;
   /**
    * Builds the objects without substituting variables. Only applications that have this function
@@ -88,7 +110,10 @@ export interface Reference {
 
 /** What an application sees of its revision and its cluster. */
 export interface Scope extends Revision {
-  /** Renders nothing: it looks at the objects of the parents, and at the files as they are. */
+  /**
+   * Looks up a referenced object without rendering anything. It searches the objects of the parent
+   * applications, and the unrendered files.
+   */
   known(reference: Reference): KubernetesObject | undefined;
   /**
    * Finds an object by rendering the applications that may have it. With `isBuilt`, their variables

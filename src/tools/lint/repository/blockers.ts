@@ -18,7 +18,10 @@ interface Blocker {
   readonly node?: Node;
 }
 
-/** `node` is the application in the revision that has it, and `deployment` the other revision. */
+/**
+ * Finds the error that explains why an application is missing from one revision. `node` is the
+ * application in the revision that has it, and `deployment` is the other revision.
+ */
 export function blockerOf(
   node: Node,
   deployment: Deployment,
@@ -43,10 +46,13 @@ export function blockerOf(
   return { error: buildError(message) };
 }
 
-/** Whether a document has the name and the fields of the declaration, but declares nothing. */
+/**
+ * Whether the file has a garbled version of the declaration: a document with its name and fields
+ * that is no longer recognized as a declaration.
+ */
 function hasGarbled(file: string, declaration: KubernetesObject, { index }: Revision): boolean {
   const source = sourceOf(declaration);
-  // A template cannot be parsed, and may switch its declaration off.
+  // Chart templates are skipped: they cannot be parsed, and may disable the declaration on purpose.
   if (!source || !isManifestName(file) || /(^|\/)templates\//.test(file)) return false;
   const text = index.readText(file);
   if (!text.includes(nameOf(declaration))) return false;

@@ -45,7 +45,10 @@ export async function inParallel<T, R>(items: readonly T[], work: (item: T) => P
   return results;
 }
 
-/** What is wrong with one application does not stop the others. */
+/**
+ * Converts an error into the failure of one application, so that the other applications are still
+ * examined.
+ */
 export function asFailure(error: unknown, { workspace }: Revision): OrdinalError {
   workspace.signal.throwIfAborted();
   if (error instanceof OrdinalError) return error;
@@ -147,7 +150,10 @@ export async function expand(nodes: readonly Node[], deployment: Deployment): Pr
   );
 }
 
-/** An application that multiplies itself fails, and all that it has declared is dropped. */
+/**
+ * Stops the recursion of an application that keeps declaring copies of itself. That application
+ * fails, and everything that it has declared is dropped.
+ */
 function stopGrowth({ nodes }: Root): void {
   const below = new Map<Node, Node[]>();
   for (const node of nodes.values()) {
@@ -166,8 +172,8 @@ function stopGrowth({ nodes }: Root): void {
 }
 
 /**
- * The declarations assumed for a parent that cannot be rendered. A partial render may still patch
- * them.
+ * The declarations to assume for a parent that cannot be rendered. They come from a partial render
+ * if that works, so that patches are applied, and otherwise from its files.
  */
 async function assumedDeclarations(parent: Node, revision: Revision) {
   const { application } = parent;

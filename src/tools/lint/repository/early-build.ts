@@ -46,7 +46,7 @@ function* topDeclarations(revision: Revision): Generator<KubernetesObject> {
   let count = 0;
   for (const { file } of files.sort((left, right) => left.depth - right.depth)) {
     for (const declaration of declarationsIn(file, revision)) {
-      // A generator may have to fetch another repository.
+      // Other kinds are skipped, because a generator may have to fetch another repository.
       if (!['Kustomization', 'Application'].includes(declaration.kind)) continue;
       if (++count > DECLARATIONS_MAX) return;
       yield declaration;

@@ -14,7 +14,10 @@ export function at(value: unknown, ...path: readonly string[]): Json | undefined
   );
 }
 
-/** An empty text counts as absent, as it does for Go. YAML reads the version 2 as a number. */
+/**
+ * Returns the scalar at `path` as a string, because YAML parses a version such as 2 as a number. An
+ * empty string counts as absent, as it does in Go.
+ */
 export function textAt(value: unknown, ...path: readonly string[]): string | undefined {
   const found = at(value, ...path);
   const isScalar = found !== undefined && typeof found !== 'object';
@@ -47,7 +50,10 @@ export function merged(...mappings: readonly JsonObject[]): JsonObject {
   return Object.fromEntries(members);
 }
 
-/** Replaces each text in a value. The names of members stay texts. */
+/**
+ * Replaces each string in a value, including the keys of mappings. The replacement of a key is
+ * converted back to a string.
+ */
 export function mapTexts(value: Json, replace: (text: string, isName: boolean) => Json): Json {
   if (typeof value === 'string') return replace(value, false);
   if (Array.isArray(value)) return value.map((item) => mapTexts(item, replace));
@@ -67,7 +73,10 @@ export const jsonText = (value: unknown) =>
     (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 
-/** A replacer takes several times as long, and only the rare BigInt needs one. */
+/**
+ * `JSON.stringify` that also accepts BigInt. It first tries without a replacer, because a replacer
+ * is several times slower and BigInts are rare.
+ */
 function stringified(value: unknown): string {
   try {
     return JSON.stringify(value);
@@ -101,8 +110,8 @@ export function once<V>(compute: () => V): () => V {
 }
 
 /**
- * Returns `fallback` if `compute` throws. It is for reads before a render, whose errors the render
- * of the application reports later.
+ * Returns `fallback` if `compute` throws. Use it for reads that are made before rendering. Their
+ * errors can be ignored, because rendering the application reports them later.
  */
 export function orElse<T>(compute: () => T, fallback: T): T {
   try {

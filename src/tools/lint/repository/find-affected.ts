@@ -114,12 +114,16 @@ function belowAbandonedRoots(pairs: readonly Pair[]): Pair[] {
   );
 }
 
-/** A release declares nothing, and is rendered only if it is wanted. */
+/**
+ * Whether the application has yet to be expanded. A Helm release never is: it declares no
+ * applications, and is rendered only on request.
+ */
 const isOpen = ({ isExpanded, application }: Node) => !isExpanded && !application.isRelease;
 
 async function fingerprintOf(node: Node, { revision }: Deployment) {
   const { application } = node;
-  // The application is deleted with any of its ancestors.
+  // The ancestors are part of the fingerprint, because deleting any of them deletes the
+  // application.
   const above = ancestorsOf(node).map((one) => [one.key, one.application.generator?.metadata.name]);
   const { declaration, generator, destination, inputs } = application;
   const settings = await application.settings?.().catch(errorMessage);
@@ -233,7 +237,8 @@ function mayRefer(node: Node | undefined, names: ReadonlySet<string>, { revision
     jsonText(at(declaration, 'spec')),
     ...inputs.map((file) => revision.index.readText(file)),
   ];
-  // A patch or a variable may put the name together.
+  // The name in a reference may be assembled by a patch or from a variable, so it may not appear
+  // literally.
   const isIndirect = texts.some((text) =>
     /(?:Ref|From):\s+(?:.*\n){0,3}?.*name: .*\$\{/.test(text),
   );

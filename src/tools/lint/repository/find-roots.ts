@@ -29,7 +29,8 @@ interface Candidate {
 
 export async function findDeployment(revision: Revision): Promise<Deployment> {
   const first = await searchRoots(revision, new Set());
-  // A patch or a replacement may set the path of an application, which then only a render shows.
+  // A patch or a replacement may set an application's path. Only a render shows that, so a supposed
+  // root may turn out to belong to a later root.
   const order = new Map(first.roots.map((root, index) => [root, index]));
   const late = first.roots.flatMap(({ file }, index) =>
     (first.readers.get(file) ?? [])
@@ -119,7 +120,10 @@ function unparsed(file: string, revision: Revision): Application[] {
   }
 }
 
-/** A candidate comes before all that it leads to, unless they lead back to it. */
+/**
+ * Sorts the candidates so that each comes before all files that it reaches, unless those also reach
+ * it.
+ */
 function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision): Candidate[] {
   const edges = new Map(
     [...candidates.values()].map((one) => [
@@ -135,7 +139,7 @@ function byReach(candidates: ReadonlyMap<string, Candidate>, revision: Revision)
   const ranked = [...edges.keys()].map((candidate) => {
     const reached = new Set([candidate]);
     for (const one of reached) for (const next of edges.get(one) ?? []) reached.add(next);
-    // Only a render shows where the applications of a chart lead.
+    // If a chart generates applications, only a render shows which files they read.
     const isOpen = [...reached].some((one) => generating.has(one));
     return { candidate, isOpen, reach: reached.size, depth: depthOf(candidate.file) };
   });

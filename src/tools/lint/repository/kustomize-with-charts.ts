@@ -27,7 +27,10 @@ export async function kustomizeWithCharts(given: string, tools: ToolsWithFolder)
   return [...(await buildKustomization(kustomization, revision))];
 }
 
-/** This tree lists no entries, because it may be the whole disk. */
+/**
+ * A file tree that reads directly from the disk. Its `entries` are empty, because the tree may be
+ * the whole disk.
+ */
 function diskTree(root: string): FileTree {
   const realPath = (path: string) => {
     if (path.startsWith('/') || !statSync(join(root, path), { throwIfNoEntry: false }))

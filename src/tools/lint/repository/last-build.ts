@@ -34,7 +34,10 @@ interface Repair {
   readonly id: string;
   /** The application's own files. */
   readonly paths: ReadonlySet<string>;
-  /** The files of the applications that it declares, whose tool has kept deploying them. */
+  /**
+   * The files of the applications that this application declares. Their tool has kept deploying
+   * them while the parent was broken.
+   */
   readonly pathsBelow: readonly string[];
 }
 

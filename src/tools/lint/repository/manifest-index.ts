@@ -10,7 +10,10 @@ import { shared, type Workspace } from './workspace.ts';
 export interface ManifestIndex {
   /** Empty for the templates of charts. */
   kindsIn(file: string): readonly string[];
-  /** Empty if the file cannot be read, and `objectsIn` also if it cannot be parsed. */
+  /**
+   * Both methods return an empty result if the file cannot be read. `objectsIn` also does so if the
+   * file cannot be parsed.
+   */
   readText(file: string): string;
   objectsIn(file: string): readonly KubernetesObject[];
   objectsOfKind(kind: string): readonly (readonly [file: string, object: KubernetesObject])[];

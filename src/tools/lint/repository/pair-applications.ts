@@ -1,5 +1,5 @@
-// Pairs the applications of two revisions. Roots that have applications of the same name must be
-// for different clusters, and are named after their folders.
+// Pairs the applications of two revisions. If two roots have applications of the same name, they
+// must be for different clusters, and those clusters are named after the roots' folders.
 import { posix } from 'node:path';
 import type { Deployment, Node, Root } from './node.ts';
 import { cached } from './fields.ts';

@@ -43,7 +43,8 @@ export async function readRepository(
 ): Promise<Repository> {
   const { cwd, since, offline, allowExec, kubeVersion, apiVersions } = options;
   servedKindsOf(options);
-  // A partial clone would fetch the files that it lacks.
+  // With --offline, all git protocols are forbidden, because a partial clone would otherwise fetch
+  // the files that it lacks.
   const environment = { ...given.environment, ...(offline && { GIT_ALLOW_PROTOCOL: 'none' }) };
   const tools = { ...given, environment };
   const root = await repositoryRoot(cwd, tools);

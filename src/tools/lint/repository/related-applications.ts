@@ -14,7 +14,10 @@ export type Versions = Record<'previous' | 'current', readonly KubernetesObject[
 const SECRET_REFERENCE =
   /secret\w{0,20}"?: *(?:\{?\s*(?:"?(?:key|optional)"?:[^,\n]{0,80},?\s*){0,2}"?name"?: *)?(?:&\w+ +)?["']?([\w.-]+)/gi;
 
-/** Those of the `candidates` that name one of the Secrets, or whose own name is a part of it. */
+/**
+ * Returns the `candidates` that refer to a changed Secret, or whose own name is a prefix of such a
+ * Secret's name.
+ */
 export async function usersOfSecrets(
   changed: readonly Versions[],
   candidates: readonly Node[],
@@ -37,7 +40,10 @@ export async function usersOfSecrets(
   return candidates.filter((_, position) => verdicts[position]);
 }
 
-/** A chart names its Secrets after the release: `db-auth` may be that of `db-auth` or of `db`. */
+/**
+ * The dash-separated prefixes of a name. A chart names its Secrets after the release, so the Secret
+ * `db-auth` may belong to the release `db-auth` or `db`.
+ */
 export const startsOf = (name: string) =>
   name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
 

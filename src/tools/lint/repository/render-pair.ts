@@ -29,7 +29,10 @@ export type Rendered = Pick<
 type Result = Output | Release | OrdinalError | undefined;
 type Renders = Awaited<ReturnType<typeof renderCharts>>['renders'];
 
-/** The first lines name the cause. Helm may go on with the whole template. */
+/**
+ * The length at which an error is cut off. Its first lines name the cause, and Helm may continue
+ * with the whole template.
+ */
 const REASON_LENGTH_MAX = 600;
 
 export async function renderPair(pair: Pair, revision: Revision, { isJudged = true }) {
@@ -84,7 +87,8 @@ async function partsOf(pair: Pair, error: OrdinalError, revision: Revision): Pro
       ({ objects }): Rendered => ({ objects, gap }),
       (cause: unknown) => {
         const failure = failed(asFailure(cause, revision), revision);
-        // A patch may be for an object of the chart that is left out.
+        // A failed patch does not prove that the files are broken, because it may target an object
+        // of the chart that the partial render omits.
         return failure.failure?.includes('patch') ? { ...failure, cannotBeBuilt: false } : failure;
       },
     );
@@ -97,7 +101,8 @@ function isEnough(parts: Parts, pair: Pair): boolean {
     (side) => !pair[side] || (parts[side] && parts[side].failure === undefined),
   );
   const hasObjects = SIDES.some((side) => parts[side]?.objects.length);
-  // If only one version of a branch fails, its children are known for only one.
+  // If a parent application fails in only one revision, its children are known for only one
+  // revision and cannot be compared.
   const isUneven =
     sidesOf(pair).some(({ isBranch }) => isBranch) && !sidesOf(pair).every(hasFailed);
   return isComplete && hasObjects && !isUneven;
@@ -114,7 +119,8 @@ async function alone(result: Result, revision: Revision): Promise<Rendered | und
     return await rendered(result, renders);
   } catch (error) {
     const failure = failed(asFailure(error, revision), revision);
-    // The chart may only miss a value that the cluster has.
+    // With unknown values, the failure does not prove that the chart is broken. It may only lack a
+    // value that exists in the cluster.
     return result.unknown?.length ? { ...failure, cannotBeBuilt: false } : failure;
   }
 }

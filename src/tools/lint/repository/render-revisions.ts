@@ -190,7 +190,10 @@ function isUnused(
   const readersOfChanges = changedFiles
     .map((file) => all.flatMap(({ readers }) => readers.get(file) ?? []))
     .filter((readers) => readers.some((one) => nodes.includes(one)));
-  /** The change is meant for others, and reaches this folder only through shared files. */
+  /**
+   * Whether each changed file that this folder reads is also read by another application, so that
+   * the change reaches the folder only through shared files.
+   */
   const isFor = (isOther: (node: Node) => boolean) =>
     readersOfChanges.length > 0 && readersOfChanges.every((readers) => readers.some(isOther));
   const wasBroken = deployments.previous === undefined || renders.previous?.cannotBeBuilt === true;

@@ -87,7 +87,7 @@ export function revisionsOf(
   }));
 }
 
-/** Empty for the usual names of the default branch. */
+/** The name of the branch, or an empty string for the usual names of the default branch. */
 export const branchOf = ({ revision = '' }: GitPlace) =>
   revision.replace(/^refs\/heads\//, '').replace(/^(HEAD|main|master)$/, '');
 

@@ -72,7 +72,10 @@ export function scopeOf(
   };
 }
 
-/** A kustomization may add a prefix or a suffix to the name, or generate the object. */
+/**
+ * Returns the files that may define the object. The match is loose, because a kustomization may add
+ * a prefix or a suffix to the name, or generate the object.
+ */
 function filesFor({ kind, name }: Reference, { tree, index }: Revision): string[] {
   const written = index.objectsOfKind(kind).filter(([, one]) => name.includes(nameOf(one)));
   const generating =

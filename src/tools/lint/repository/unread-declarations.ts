@@ -1,4 +1,5 @@
-// Manifests that the user names may declare applications, of which the rules then see nothing.
+// Reports the applications that the user's manifests declare. The rules see nothing of those
+// applications' objects.
 import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { UnexaminedAcceptance } from '../plan/acceptance.ts';
 import type { WrittenApplication } from '../report/report.ts';

@@ -31,7 +31,10 @@ export const shared = <T>({ results }: Workspace, key: string, compute: () => T)
 export const digestOfFiles = (files: Files) =>
   digestOf([...files].map(([path, content]) => path + digestOf(content)).join());
 
-/** Programs get a folder with copies of what they need, and never see the repository. */
+/**
+ * Writes the files to a new temporary folder. External programs work on such copies, and never see
+ * the repository.
+ */
 export function writeFolder(files: Files, workspace: Workspace): string {
   const folder = mkdtempSync(join(workspace.folder, 'render-'));
   const made = new Map<string, unknown>();
@@ -75,7 +78,10 @@ export const notCached = (what: string) =>
 export const notAllowed = (what: string) =>
   inputError(`${what}, which runs only with --allow-exec`);
 
-/** Enough to start a program, also through a version manager, and none of the user's secrets. */
+/**
+ * The environment for external programs. It has enough to start them, even through a version
+ * manager, and none of the user's secrets.
+ */
 export const programEnvironment = ({ environment }: Workspace) =>
   Object.fromEntries(
     Object.entries(environment).filter(([name]) =>

@@ -14,7 +14,7 @@ import {
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
 
-/** The budget by which a move keeps drains away from both sides. */
+/** The name of the PodDisruptionBudget with which a move blocks drains in both clusters. */
 export const holdNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
 
 export const works = (pod: Pod | undefined) => !!pod && isRunningReady(pod) && !isTerminating(pod);

@@ -6,10 +6,13 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 
-/** On the helper pods of a move and their Jobs: for which set they copy. */
+/** The label on a move's helper pods and their Jobs that names the set whose volumes they copy. */
 export const COPIES_FOR = 'ordinal.dev/copies-for';
 
-/** As `the pod uploads uses the PVC shared`; undefined if there is no such pod. */
+/**
+ * Describes a pod other than a member that uses one of the PVCs, such as `the pod uploads uses the
+ * PVC shared`. Undefined if there is none.
+ */
 export function otherUserOf(
   claims: readonly string[],
   { set, pods }: { set: AnySet; pods: readonly Pod[] },

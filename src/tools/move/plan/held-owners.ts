@@ -1,5 +1,6 @@
-// A move changes some fields of the spec, and so becomes their field manager. Afterwards it returns
-// them to their managers, or the next server-side apply of Helm or Flux would report a conflict.
+// A move changes some fields of the spec (the held fields), and so becomes their field manager.
+// Afterwards it returns them to their earlier managers. Otherwise the next server-side apply by
+// Helm or Flux would report a conflict.
 import type { ManagedFieldsEntry } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { HELD_FIELDS } from '../../../core/api/ordinal/move-record.ts';
@@ -27,7 +28,8 @@ export function heldOwnersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
 }
 
 /**
- * The entries for `set`: those of the source, with the held fields as they were before the move.
+ * The `managedFields` for `set` after the move. They are those of the source set, and the held
+ * fields go back to the managers that had them before the move.
  */
 export function ownersAfterMove(
   set: AnySet,

@@ -40,7 +40,10 @@ function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): 
   return { ...claim, spec: name === undefined ? spec : { ...spec, storageClassName: name } };
 }
 
-/** `portable` is the set without its cluster-specific fields. */
+/**
+ * Builds the set for the target cluster, without members. `portable` is the original set without
+ * its cluster-specific fields.
+ */
 export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnySet {
   const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
@@ -74,8 +77,8 @@ export function effectiveSizeOf({ spec, status }: PersistentVolumeClaim): string
 export const COPIED_FROM = 'ordinal.dev/copied-from';
 
 /**
- * Returns why `target` may be overwritten with the data of `source`. If undefined, it may be
- * overwritten only after it was found to be empty.
+ * Returns why `target` may be overwritten with the data of `source`. Without such a reason, the
+ * caller must first check that `target` is empty.
  */
 export function reasonToOverwrite(
   target: PersistentVolumeClaim,

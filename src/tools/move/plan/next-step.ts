@@ -81,7 +81,10 @@ const podOf = ({ set, pods }: SideView, ordinal: number) =>
 const placeholderOf = ({ set, placeholders }: SideView, ordinal: number) =>
   placeholders.find((pod) => nameOf(pod) === podNameOf(set, ordinal));
 
-/** Once the controller has observed the spec, it creates no more pods from an older one. */
+/**
+ * Waits until the controller has observed the spec. From then on, it creates no more pods from an
+ * older spec.
+ */
 const untilObserved = ({ set }: SideView) =>
   isObserved(set) ? undefined : wait(`the controller of ${set.kind}s has seen ${nameOf(set)}`);
 
@@ -95,7 +98,8 @@ function noteSecondPods(view: View): Step | undefined {
 }
 
 /**
- * Whether placeholders block all members in the original cluster. A stopping member has none yet.
+ * Whether every member has a placeholder pod in the original cluster. A member that is still
+ * stopping has no placeholder yet.
  */
 const holdsAllNames = ({ home, record }: View) =>
   membersOf(record).every((ordinal) => placeholderOf(home, ordinal));
@@ -256,8 +260,8 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
   const pod = !record.isAtOnce && works(pods[0]) ? pods[0] : undefined;
-  // A member that is unhealthy at the target returns immediately, because the others may be waiting
-  // for it.
+  // A member that is unhealthy in the target cluster moves back without waiting, because the other
+  // members may be waiting for it.
   const isOrderly = !record.isAtOnce && (pod !== undefined || from === 'home');
   const hook = pod && handOverOf(view, pod, from);
   const labels = hook ? view[from].set.spec?.template.metadata?.labels : pod?.metadata.labels;
@@ -291,7 +295,7 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
   return { type: 'stop', record: { ...record, stopped }, transfer };
 }
 
-/** The hook, if the pod leads and is not the only member. */
+/** Returns the `handOver` hook if the pod is the leader and is not the only running member. */
 function handOverOf(view: View, { metadata }: Pod, side: Side): SetHook | undefined {
   const selector = parsedSelector(view.record.own.leader?.selector);
   const leads = selector !== undefined && matches(selector, metadata.labels);

@@ -39,7 +39,10 @@ export interface Survey {
     readonly name: string;
     readonly servesKind: boolean;
     readonly set: AnySet | undefined;
-    /** A set of the same name and the other kind, which would want the same pods. */
+    /**
+     * The target cluster has a set of the same name but the other kind, whose pods would have the
+     * same names.
+     */
     readonly hasNamesake: boolean;
     readonly pods: readonly Pod[];
     readonly claims: readonly PersistentVolumeClaim[];
@@ -68,7 +71,10 @@ export interface Obstacle {
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
   annotationOf(claim, COPY_OF) === uidOf(set);
 
-/** The PVCs that the pod template references, except those for which the target has its own. */
+/**
+ * The PVCs that the pod template references by name, unless the target cluster already has an
+ * unrelated PVC of that name.
+ */
 export function sharedClaims({ source, target, named }: Survey): string[] {
   const isAnother = (name: string) =>
     target.claims.some((claim) => nameOf(claim) === name && !isCopyOf(claim, source.set));
@@ -210,8 +216,8 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
 }
 
 /**
- * Whether the role suggests leader election. Leases do not count for a fenced set, which needs them
- * anyway.
+ * Whether a Role's permissions suggest leader election. Permissions for Leases are ignored for a
+ * set with fencing, which needs them anyway.
  */
 function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
   const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];

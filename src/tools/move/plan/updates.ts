@@ -25,7 +25,10 @@ export function hashesOf({ spec }: AnySet): SpecHashes {
   );
 }
 
-/** A StatefulSet cannot be paused, so it replaces its pods during a move too. */
+/**
+ * Whether a StatefulSet is in a rolling update. It cannot be paused, so it replaces its pods even
+ * during a move.
+ */
 export function isRollingOut({ set, pods }: SideView): boolean {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (set.kind !== 'StatefulSet' || type === 'OnDelete' || rollingUpdate?.partition) return false;
@@ -57,7 +60,10 @@ function changesOf({ home, away, record }: View): Changes {
   return { now, onBoth, ahead: { home: only(atHome), away: only(atTarget) } };
 }
 
-/** True if the stopped members have to start again, because their destination may be outdated. */
+/**
+ * True if the stopped members must restart where they were, because the set at their destination
+ * may have an outdated spec.
+ */
 export function isOutOfStep(view: View, goal: Side): boolean {
   const { ahead } = changesOf(view);
   if (goal === 'away' && view.home.set.kind === 'OrdinalSet') return false;

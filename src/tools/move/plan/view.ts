@@ -28,9 +28,12 @@ export interface Progress {
   readonly copy: 'none' | 'open' | 'close' | 'whole';
   /** The names of the PVCs that the copy was opened with. */
   readonly copiedClaims: readonly string[];
-  /** For volumes that cannot be opened before the stop: their helper pods have been seen to run. */
+  /**
+   * For volumes that cannot be mounted before the member stops: a trial has shown that their helper
+   * pods can run.
+   */
   readonly isTriedOut?: boolean;
-  /** The uid of the pod that has handed over a moment ago. */
+  /** The UID of the pod that has just handed over its leadership. */
   readonly handedOver?: string | undefined;
   /** A cluster has refused the owner reference that protects PVCs. */
   readonly cannotKeepClaims?: boolean;

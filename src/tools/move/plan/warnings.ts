@@ -10,7 +10,8 @@ import type { Transfer, View } from './view.ts';
  */
 export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): string | undefined {
   const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
-  // A member that never ran may never have had a PVC.
+  // A missing PVC is a loss only if the member has run, because a member that never ran may never
+  // have had a PVC.
   const hasRun = ordinals.length === 1 && !!view.record.stopped?.nodes.length;
   const deleted = ordinals
     .flatMap((ordinal) => claimNamesOf(view[from].set, ordinal, view.record))

@@ -19,7 +19,10 @@ export interface HeldClaim {
   readonly persistent: PersistentVolume | undefined;
   /** The set whose claim template created the PVC. */
   readonly set: KubernetesObject | undefined;
-  /** The custom resources of the database to which it belongs, where they could be read. */
+  /**
+   * The custom resources of the database that the PVC belongs to. `object` is undefined if one
+   * could not be read.
+   */
   readonly operators: readonly { readonly object: KubernetesObject | undefined }[];
 }
 
@@ -35,7 +38,7 @@ export type FindObject = (reference: Reference, namespace: string) => Kubernetes
 export interface Deleters {
   /** Such as `a prune by Flux`. */
   readonly events: readonly string[];
-  /** The object of a Helm release with which `helm uninstall` deletes the data. */
+  /** The object in a Helm release whose deletion by `helm uninstall` also deletes the data. */
   readonly inRelease: KubernetesObject | undefined;
 }
 
@@ -79,7 +82,10 @@ const retentionOf = (set: AnySet | undefined) => set?.spec?.persistentVolumeClai
 export const deletesClaimsOnScaleDown = (set: AnySet | undefined) =>
   retentionOf(set)?.whenScaled === 'Delete';
 
-/** Undefined unless the catalog knows what the operator of this object does. */
+/**
+ * Whether deleting this custom resource also deletes its PVCs. Undefined if the catalog does not
+ * know its operator.
+ */
 export function takesClaimsAlong(object: KubernetesObject): boolean | undefined {
   const { operator } = operatedStoreOf(object) ?? {};
   return operator && deletesClaims(operator, object);

@@ -5,7 +5,10 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 
 export type Fate =
   | { readonly is: 'kept' }
-  /** `condition` continues "deletes it", if that waits for a person or depends on chance. */
+  /**
+   * `condition` is set if the deletion needs a confirmation or is uncertain. It is a clause that
+   * can follow "deletes it".
+   */
   | { readonly is: 'deleted'; readonly condition?: string | undefined };
 
 export const KEPT: Fate = { is: 'kept' };
@@ -14,7 +17,10 @@ export const DELETED: Fate = { is: 'deleted' };
 const HELM_POLICY = 'helm.sh/resource-policy';
 export const HELM_KEEP = { [HELM_POLICY]: 'keep' };
 
-/** An upgrade takes only this exact text, although `helm uninstall` ignores case and spaces. */
+/**
+ * Whether `helm upgrade` keeps the object. It requires exactly `keep` in the annotation, whereas
+ * `helm uninstall` ignores case and spaces.
+ */
 export const helmKeepsOnUpgrade = ({ metadata }: KubernetesObject) =>
   metadata.annotations?.[HELM_POLICY] === 'keep';
 
@@ -48,7 +54,10 @@ export const isIgnoredByFlux = (object: KubernetesObject, group: string) =>
   hasFluxMark(object, `${group}/reconcile`, 'disabled') ||
   hasFluxMark(object, `${group}/ssa`, 'ignore');
 
-/** The same marks count when the object is pruned, and when its Kustomization is deleted. */
+/**
+ * Whether Flux keeps or deletes the object. The same marks apply when the object is pruned and when
+ * its Kustomization is deleted.
+ */
 export function fluxFate(object: KubernetesObject, declaration?: Declaration): Fate {
   const group = markGroupOf(declaration);
   if (hasFluxMark(object, `${group}/prune`, 'disabled')) return KEPT;
@@ -97,14 +106,20 @@ export const isArgoHook = (object: KubernetesObject) => argoPhasesOf(object).len
 
 const CONFIRMED: Fate = { is: 'deleted', condition: 'once somebody confirms that' };
 
-/** In a sync with pruning. Neither Helm's annotation nor `Delete=false` keeps an object then. */
+/**
+ * Whether Argo CD keeps or deletes the object in a sync with pruning. Neither Helm's `keep`
+ * annotation nor `Delete=false` prevents pruning.
+ */
 export function argoFateOnPrune(object: KubernetesObject, application?: KubernetesObject): Fate {
   const option = optionOf('Prune', object, application);
   if (option === 'false' || isArgoHook(object)) return KEPT;
   return option === 'confirm' ? CONFIRMED : DELETED;
 }
 
-/** When its Application is deleted with the finalizer. `Prune=false` does not keep it then. */
+/**
+ * Whether Argo CD keeps or deletes the object when its Application is deleted with the resources
+ * finalizer. `Prune=false` does not prevent that deletion.
+ */
 export function argoFateOnDeletion(object: KubernetesObject, application?: KubernetesObject): Fate {
   const option = optionOf('Delete', object, application);
   const isKept =

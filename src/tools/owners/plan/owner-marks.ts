@@ -9,7 +9,7 @@ export interface OwnerMark {
   readonly tool: string;
   readonly group: string;
   readonly kind: string;
-  /** Argo CD omits it for the Applications in its own namespace. */
+  /** The owner's namespace. Argo CD omits it for the Applications in its own namespace. */
   readonly namespace: string | undefined;
   readonly name: string;
   /** Other tools set the same label, so it counts only if the owner exists. */

@@ -35,7 +35,7 @@ export interface Obstacle {
 }
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
-/** The usual names of the classes for directories and disks of a node. */
+/** Matches the usual names of storage classes for node-local directories and disks. */
 const OF_NODES = /^(local-(path|storage)|manual)$|(^|-)hostpath$/;
 
 /** Why Kubernetes rejects a larger size for the PVC, or may do so. */

@@ -20,7 +20,10 @@ export interface Owner {
   readonly name: string;
   /** Undefined if the user may not read it. */
   readonly live: KubernetesObject | undefined;
-  /** Only a mark on the application names it, and the application's users can write that. */
+  /**
+   * The owner is known only from a label or annotation on the application, which the application's
+   * users could have forged.
+   */
   readonly isUnconfirmed?: boolean;
 }
 
@@ -44,7 +47,8 @@ const SWITCHES: Readonly<Record<string, Switch>> = {
   'kustomize.toolkit.fluxcd.io/Kustomization': inSpec('suspend'),
   'helm.toolkit.fluxcd.io/HelmRelease': inSpec('suspend'),
   'fluxcd.controlplane.io/ResourceSet': annotation('fluxcd.controlplane.io/reconcile', 'disabled'),
-  // A parent Application would put a changed sync policy back, but keeps an added annotation.
+  // An annotation is used, because a parent Application would revert a changed sync policy, but
+  // keeps an added annotation.
   'argoproj.io/Application': annotation('argocd.argoproj.io/skip-reconcile', 'true'),
   'keda.sh/ScaledObject': annotation('autoscaling.keda.sh/paused', 'true'),
   'postgresql.cnpg.io/Cluster': annotation('cnpg.io/reconciliationLoop', 'disabled'),
@@ -173,7 +177,7 @@ export function suspendPatch(owner: Owner, purpose: Purpose): Patch {
   return patchOf(owner, switchOf(owner)!.value, { ...stale, ...own });
 }
 
-/** The other PVCs for which it has to stay suspended. */
+/** The other purposes, such as other PVCs, for which the owner has to stay suspended. */
 export const otherPurposesOf = (owner: Owner, purpose: Purpose) =>
   recordsOf(owner)
     .filter((key) => !keysOf(purpose).includes(key))
@@ -208,6 +212,9 @@ const lines = (commands: readonly string[][]) =>
 
 export const suspendCommands = (owners: readonly Owner[]) => lines(owners.map(suspendArguments));
 
-/** In the reverse order, so that a workload is scaled up before its owner looks at it. */
+/**
+ * The commands that resume the owners. They are in reverse order, so that a workload is scaled up
+ * before its owner reconciles it.
+ */
 export const resumeCommands = (owners: readonly Owner[]) =>
   lines(owners.toReversed().map(resumeArguments));

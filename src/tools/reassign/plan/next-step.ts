@@ -19,7 +19,10 @@ export interface Request {
   readonly namespace: string;
   readonly from: string;
   readonly to: string;
-  /** The volume that PVC `from` had. A later PVC of that name is then left alone. */
+  /**
+   * The volume that PVC `from` was bound to. If this is given, a newer PVC with the same name is
+   * left alone.
+   */
   readonly volume?: string | undefined;
   /** The Helm release that is to adopt the new PVC. */
   readonly release?: string | undefined;
@@ -63,7 +66,10 @@ interface Progress {
 }
 
 const PROGRESS = 'apps.ordinal.dev/reassignment';
-/** On the new PVC. It shows a repeated command that its work is done. */
+/**
+ * The annotation on the new PVC that names the old one. It tells a repeated command that the work
+ * is already done.
+ */
 const ORIGIN = 'apps.ordinal.dev/reassigned-from';
 /**
  * Matches the annotations that are not copied to the new PVC, because they describe the old binding
@@ -130,7 +136,8 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   if (!volume || volume.spec?.claimRef?.uid !== uidOf(old)) {
     return refuse(`PVC ${from} is not bound to a volume`, 'name the PVC that has the data');
   }
-  // Kubernetes does not bind a PVC to the Released volume that it names.
+  // The new PVC may already exist and be Pending, because Kubernetes does not bind a PVC to a
+  // Released volume even if the PVC names it.
   const isWaiting = next?.spec?.volumeName === nameOf(volume) && next.status?.phase === 'Pending';
   const unbound = next && neverBound(next) && uidOf(next);
   if (next && !isWaiting && !unbound) return nameTaken(request);
@@ -234,7 +241,8 @@ function newClaim(
   const kept = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => !OF_OLD_CLAIM.test(key),
   );
-  // The chart brings its own labels and annotations, with which the old ones would conflict.
+  // For a Helm release, the old labels and annotations are dropped, because they would conflict
+  // with the chart's own.
   const own =
     release === undefined
       ? { labels, annotations: Object.fromEntries(kept) }

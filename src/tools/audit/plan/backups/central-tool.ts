@@ -1,6 +1,7 @@
-// Velero and Longhorn act only on the objects in their own namespace. Anybody who may create such
-// an object elsewhere can also write its status, and anybody can name a Deployment after a tool.
-// So a namespace is known as the tool's by the permissions that only an administrator can grant.
+// Finds the namespace in which Velero or Longhorn really runs, because these tools act only on
+// objects in their own namespace. Objects elsewhere prove nothing: anybody who can create one can
+// also write its status, and anybody can name a Deployment after the tool. So the tool's namespace
+// is identified by permissions that only an administrator can grant.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { lacksAny, objectsOf, type Inventory } from '../inventory.ts';
 import { CLUSTER_RBAC, clusterAccountsIn, permissionsOf } from './permissions.ts';

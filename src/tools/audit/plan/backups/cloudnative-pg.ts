@@ -21,7 +21,10 @@ const DETACHED =
   "This PVC was detached from its CloudNativePG Cluster, so the Cluster's backups lack it.";
 const EDITED =
   'A Backup of CloudNativePG was changed after it began, and may be of another Cluster.';
-/** With a WAL archive, the manual of CloudNativePG takes a weekly base backup to be enough. */
+/**
+ * The assumed interval between base backups if WAL is archived and no schedule is known.
+ * CloudNativePG's manual considers weekly base backups enough with a WAL archive.
+ */
 const WEEK_MS = 7 * DAY_MS;
 
 interface BaseBackup {
@@ -112,7 +115,10 @@ function archivingFailure(cluster: KubernetesObject): Doubt | undefined {
   };
 }
 
-/** CloudNativePG's schedules begin with the seconds, and may lack the day of the week. */
+/**
+ * Converts a CloudNativePG schedule to standard cron. Such a schedule begins with a seconds field,
+ * and may lack the day of the week.
+ */
 function withoutSeconds(schedule: string): string {
   const [, ...fields] = schedule.trim().split(/\s+/);
   return schedule.startsWith('@') ? schedule : [...fields, '*'].slice(0, 5).join(' ');

@@ -1,5 +1,5 @@
-// CronJobs that seem to dump a database or to copy a volume. Their success does not show what they
-// have stored, so they are never more than a hint.
+// Finds CronJobs that seem to dump a database or copy a volume. A successful run does not show what
+// was stored, so such a CronJob is only ever a hint at a backup.
 import type { ConfigMap, CronJob } from '../../../../core/api/generated/types.ts';
 import {
   keyOf,
@@ -66,7 +66,8 @@ export const otherCronJobs: BackupSource = {
         !lacksAny(inventory, POSSIBLE_USERS);
       if (isOnlyForTasks && mounting.some((task) => writesTo(task, volume)))
         return [{ isTarget: true }];
-      // A dump that is written to the volume of an application is no copy of that volume.
+      // A CronJob that mounts an application's volume in order to write a dump to it is not copying
+      // that volume.
       const copying = mounting.filter((task) => task.dumps.length === 0 || !writesTo(task, volume));
       return [
         ...(dumped.get(volume) ?? []),
@@ -76,7 +77,10 @@ export const otherCronJobs: BackupSource = {
   },
 };
 
-/** For a database without a PVC: says which CronJob beside it seems to have a recent dump. */
+/**
+ * Returns a function that, for a database without a PVC, reports which CronJob seems to have made a
+ * recent dump of it.
+ */
 export function dumpFinder(
   inventory: Inventory,
   volumes: readonly Volume[],

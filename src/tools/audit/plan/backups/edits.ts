@@ -1,4 +1,5 @@
-// The status of an object outlives an edit of its spec, so it may be about an earlier spec.
+// Checks whether an object's spec has been edited since a given time. The status survives such an
+// edit, so it may describe an earlier spec.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { timeOf } from '../inventory.ts';

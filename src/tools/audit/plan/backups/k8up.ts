@@ -1,4 +1,5 @@
-// K8up has a Snapshot for each snapshot in its restic repository. It mounts a PVC at /data/NAME.
+// Finds K8up's backups. K8up creates a Snapshot object for each snapshot in its restic repository,
+// and backs up each PVC under the path /data/NAME.
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';

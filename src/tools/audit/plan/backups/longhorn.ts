@@ -1,4 +1,5 @@
-// A Longhorn Volume has the time of its last backup in the backup target. Snapshots do not set it.
+// Finds Longhorn's backups. A Longhorn Volume records when it was last backed up to the backup
+// target. Local snapshots do not update that time.
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf, type Inventory } from '../inventory.ts';
@@ -37,7 +38,8 @@ export const longhorn: BackupSource = {
       const name = fieldOf(volume, 'status.kubernetesStatus.pvName') || nameOf(volume);
       byVolumeName.add('', name, traces);
     }
-    // The name in the status may since have been given to another PersistentVolume.
+    // Match by CSI volume handle where possible, because the PersistentVolume name in Longhorn's
+    // status may since have been reused for another volume.
     return ({ claim, persistent }) => {
       const csi = persistent?.spec?.csi;
       return csi

@@ -12,7 +12,10 @@ const HOST = new RegExp(
   String.raw`(?:[ "]-h|--host|(?:host|HOST)(?:NAME)?(?:=|","value":)|(?:postgres|postgresql|mysql|mongodb)://(?:[^@\s"]{1,200}@)?)[ =,"'\\]{0,5}${WORD.source}`,
   'g',
 );
-/** What charts and operators add to a database's name for its Services, Secrets and pods. */
+/**
+ * The suffixes that charts and operators add to a database's name to name its Services, Secrets and
+ * pods.
+ */
 const USUAL_ENDING =
   /^(-(rw|ro|r|any|primary|secondary|master|leader|active|repl|replicas?|read|write|headless|hl|ha|svc|service|client|internal|lb|pooler|pgbouncer|haproxy|proxysql|pxc|mongos|rs\d|postgres(ql)?|mysql|mariadb|mongo(db)?|app|superuser|secrets?|credentials|\d+))*$/;
 
@@ -43,6 +46,7 @@ export function namedServers(
   const mentions = hosts.length > 0 ? hosts : mentionsBy(WORD);
   if (mentions.length === 0) return undefined;
   const clear = mentions.filter(({ isClear }) => isClear);
-  // A word such as db-backup counts only if there is no clearer match.
+  // A name with an unusual suffix, such as db-backup, counts as naming the server only if there is
+  // no clearer match.
   return (hosts.length > 0 || clear.length > 0 ? clear : mentions).map(({ server }) => server);
 }

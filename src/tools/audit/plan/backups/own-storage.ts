@@ -1,4 +1,4 @@
-// Finds out whether the server that stores a backup runs on the volume that it is a backup of.
+// Detects a backup whose storage server keeps its own data on the volume that is being backed up.
 import type { Ingress, Service } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
@@ -34,7 +34,10 @@ function servicesByHost(inventory: Inventory): Map<string, Service[]> {
   return byHost;
 }
 
-/** Returns the host in the addresses that leads to a pod with the volume. */
+/**
+ * Returns a function that finds, among a backup's addresses, a host whose Service selects a pod
+ * that mounts the volume.
+ */
 export function ownHostFinder(inventory: Inventory) {
   const byHost = servicesByHost(inventory);
   return (addresses: readonly string[], volume: Volume): string | undefined =>

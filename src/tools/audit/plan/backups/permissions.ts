@@ -30,7 +30,10 @@ export const clusterAccountsIn = (inventory: Inventory): Account[] =>
       kind === 'ServiceAccount' && namespace ? { namespace, name } : [],
     );
 
-/** Returns whether the account has all the permissions in a namespace, or else in all of them. */
+/**
+ * Returns a function that checks whether the account has all the given permissions in a namespace,
+ * or cluster-wide if no namespace is given.
+ */
 export function permissionsOf(account: Account, inventory: Inventory) {
   const roles = objectsOf<Role>(inventory, CLUSTER_ROLES, ROLES);
   const grants = objectsOf<RoleBinding>(inventory, CLUSTER_BINDINGS, BINDINGS)

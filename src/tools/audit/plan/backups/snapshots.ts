@@ -7,7 +7,9 @@ import { copyAt, Traces, type BackupSource, type Copy, type Trace } from './sour
 
 const SNAPSHOTS = 'volumesnapshots.snapshot.storage.k8s.io';
 
-/** The disks of AWS, Google Cloud and Azure. Their snapshots outlive the disk. */
+/**
+ * The CSI drivers for the disks of AWS, Google Cloud and Azure, whose snapshots outlive the disk.
+ */
 const APART =
   /^(ebs\.csi\.(aws|eks\.amazonaws)\.com|pd\.csi\.storage\.gke\.io|disk\.csi\.azure\.com)$/;
 /**

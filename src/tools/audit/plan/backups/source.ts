@@ -6,7 +6,10 @@ import type { Volume } from '../volume.ts';
 /** A successful copy of the data. */
 export interface Copy {
   readonly atMs: number;
-  /** When the run began, if that was earlier. A volume that came later is not in the copy. */
+  /**
+   * When the backup run began, if that was before the time of the copy. A volume that was created
+   * after this time is not in the copy.
+   */
   readonly startMs?: number | undefined;
   /**
    * If the copy covers more than the volume, such as a whole database: the creation time of that
@@ -18,7 +21,10 @@ export interface Copy {
   readonly target?: Volume | undefined;
   /** The longest time between two runs of its schedule. */
   readonly intervalMs?: number | undefined;
-  /** A log of the later changes is archived too, so its age does not limit what is restored. */
+  /**
+   * True if later changes are archived continuously, as with WAL, so that the age of the copy does
+   * not limit what can be restored.
+   */
   readonly isContinuous?: boolean;
   /** Texts with the URL of the server that stores the copy. */
   readonly addresses?: readonly string[];

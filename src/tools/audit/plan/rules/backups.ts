@@ -72,7 +72,8 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: Facts): A
     volume.isStopped &&
       'Its database is hibernated or stopped, so the data may not have changed since.',
   ].filter((one) => one !== false);
-  // A frequent schedule has missed some runs, but the data has a backup of the last day.
+  // A backup is only late if a frequent schedule has missed some runs, but the backup is from about
+  // the last day.
   const isOnlyLate = maxAgeMs === undefined && ageMs <= USUAL_AGE_MS;
   const whose =
     maxAgeMs === undefined && last.intervalMs !== undefined
@@ -144,7 +145,7 @@ function merged(first: AuditFinding, rest: readonly AuditFinding[]): AuditFindin
 }
 
 function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
-  // The Job of an earlier attempt may still exist.
+  // The name includes the time, because the Job of an earlier attempt may still exist.
   const job = `${nameOf(cronJob)}-${Math.floor(nowMs / 1000).toString(36)}`;
   return [
     {

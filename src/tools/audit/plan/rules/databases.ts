@@ -1,4 +1,5 @@
-// Finds databases whose data is in no PVC, although it may look so: on a node, on NFS or in memory.
+// Finds databases that may look persistent, but keep their data outside any PVC: on a node, on NFS
+// or in memory.
 import type { WayToPersist } from '../../../catalog/plan/database.ts';
 import { familyOf } from '../../../catalog/plan/families.ts';
 import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
@@ -51,13 +52,15 @@ function storesNothing(store: Store, ways: readonly WayToPersist[]): boolean {
   const { container, workload, application, database } = store;
   const own = textsOf(container, workload, application);
   const texts = [...own, ...variablesOf(container, workload, application).values()];
-  // A configuration file from a Secret or from the image may change a default.
+  // The defaults are not assumed if the server names a config file that we cannot read, such as one
+  // from a Secret or from the image.
   const isFileRead = ways.some(({ option }) => valuesIn(own, inFile(option)).length > 0);
   const hasDefaults =
     familyOf(container.image, database) === 'official' &&
     (isFileRead || !/\.conf\b/.test(own.at(-1) ?? ''));
   return ways.every(({ option, off, isOffByDefault }) => {
-    // An argument overrides the files. It is unknown which of several files are used.
+    // A command-line argument overrides the config files. We cannot tell which of several files is
+    // used, so all of them must turn the option off.
     const ofArguments = valuesIn(texts, String.raw`(?<![\w-])--${option}["']?(?!\S)`);
     const values = ofArguments.length > 0 ? ofArguments : valuesIn(own, inFile(option));
     return values.length > 0 ? values.every((one) => off.test(one)) : isOffByDefault && hasDefaults;

@@ -44,18 +44,23 @@ import {
 import { withClaims } from '../plan/blocker-pod.ts';
 import { isPodOf, type ClaimWorkload } from './claim-workloads.ts';
 
-/** kube-scheduler retries a pod after at most 10 seconds. */
+/**
+ * How long a blocker may stay unschedulable. kube-scheduler retries a pod after at most 10 seconds.
+ */
 const UNSCHEDULABLE_MS_MAX = 25_000;
-/** Another restore may be writing large volumes. */
+/** How long to wait for another restore that holds the blocker. It may be writing large volumes. */
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const REMOVAL_MS_MAX = 60_000;
 /**
- * For these controllers, deleting a pod costs nothing: it neither counts as a failure nor ends the
- * pod.
+ * The controllers whose pods are safe to delete: they recreate the pod, and do not count the
+ * deletion as a failure.
  */
 const RECREATES_PODS = /^(ReplicaSet|ReplicationController|DaemonSet|StatefulSet|OrdinalSet)$/;
 
-/** A repeated restore finds the blocker of the one before by this name. */
+/**
+ * Returns the name of a workload's blocker. The name is deterministic, so that a repeated restore
+ * finds the blocker of the previous run.
+ */
 export function blockerNameOf({ object, selector, template }: ClaimWorkload): string {
   const digest = sha256(canonicalJson([selector ?? {}, template.spec?.priorityClassName ?? '']));
   return `ordinal-blocker-${nameOf(object).replaceAll('.', '-').slice(0, 36)}-${digest.slice(0, 8)}`;
@@ -64,7 +69,10 @@ export function blockerNameOf({ object, selector, template }: ClaimWorkload): st
 export interface WantedBlocker {
   readonly workload: ClaimWorkload;
   readonly backup: string;
-  /** The Job of a restore that replaces data. No other restore uses the blocker while it exists. */
+  /**
+   * The Job of a restore that replaces data. While that Job exists, no other restore uses the
+   * blocker.
+   */
   readonly holder: string | undefined;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
 }
@@ -120,7 +128,10 @@ export async function raiseBlocker(
   }
 }
 
-/** Returns undefined if it has to be tried again. */
+/**
+ * Creates the blocker or takes over an existing one. Returns undefined if the caller has to try
+ * again.
+ */
 async function takeBlocker(
   client: Client,
   wanted: WantedBlocker,
@@ -201,7 +212,8 @@ export async function removeBlocker(client: Client, blocker: Pod): Promise<void>
     await api.delete(namespacedName(blocker), deletion).catch(ignoring(isNotFoundOrConflict));
   } catch (error) {
     if (!isForbidden(error)) throw error;
-    // A restore needs no permission to delete pods: the garbage collector removes an orphan.
+    // Without permission to delete pods, give the blocker a nonexistent owner, so that the garbage
+    // collector deletes it.
     const owner = {
       apiVersion: 'batch/v1',
       kind: 'Job',
@@ -215,7 +227,10 @@ export async function removeBlocker(client: Client, blocker: Pod): Promise<void>
   }
 }
 
-/** kube-scheduler takes up to five minutes to retry a pod that a blocker has kept pending. */
+/**
+ * Deletes the pods that the blockers have kept pending, so that new ones replace them.
+ * kube-scheduler would take up to five minutes to retry the old pods.
+ */
 export async function replacePendingPods(client: Client, blockers: readonly Pod[]): Promise<void> {
   const isWaiting = (pod: Pod) =>
     !pod.spec?.nodeName &&

@@ -37,11 +37,14 @@ export interface BlockerScope extends BlockerOptions {
   readonly backup: string;
   /** The objects of the backup. */
   readonly objects: readonly KubernetesObject[];
-  /** The Job of a restore that keeps the members of its sets stopped by their names. */
+  /** The restore's Job, if the restore keeps set members stopped by holding their pod names. */
   readonly holder?: string | undefined;
   /** Further annotations for the blockers. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** The PVCs that are not created again. Their stopped member needs no blocker. */
+  /**
+   * The PVCs that the restore does not recreate. They need no blocker, because their member is
+   * stopped.
+   */
   readonly intact?: readonly string[];
 }
 
@@ -49,7 +52,7 @@ export class Blockers {
   readonly #client: Client;
   readonly #scope: BlockerScope;
   readonly #work: Work;
-  /** By the name of a PVC. It has none if its workloads are stopped in another way. */
+  /** The blocker pods by PVC name. A PVC has none if its workloads are stopped in another way. */
   readonly #raised = new Map<string, Pod[]>();
   readonly #unused = new Set<string>();
   /** The UIDs of the pods that had ended before anything was written. */
@@ -59,7 +62,7 @@ export class Blockers {
     [this.#client, this.#scope, this.#work] = [client, scope, work];
   }
 
-  /** Changes nothing. Throws what `raise` would throw because of a workload's template. */
+  /** A dry run of `raise`: throws if a workload's pod template would make `raise` fail. */
   async check(): Promise<void> {
     const { claims, suspend = false } = this.#scope;
     const workloads = this.#obstaclesOf(await this.#workloadsToBlock(claims));
@@ -71,7 +74,8 @@ export class Blockers {
     const { holder, backup, annotations, suspend = false } = this.#scope;
     const workloads = await this.#workloadsToBlock(claims);
     const byBlocker = new Map<string, ClaimWorkload[]>();
-    // Even where it cannot block, a blocker tells backups and the next run that a restore began.
+    // A blocker is created even if it cannot block the workload, because it shows backups and the
+    // next run that a restore has begun.
     for (const workload of workloads.filter(({ selector }) => selector)) {
       const name = blockerNameOf(workload);
       byBlocker.set(name, [...(byBlocker.get(name) ?? []), workload]);
@@ -103,7 +107,8 @@ export class Blockers {
       const { live, isBeingFilled, user } = claimFacts(name, view);
       return !live || (!user && (isBeingFilled || isUnexamined(live) || isTerminating(live)));
     };
-    // Without a known workload, nothing keeps a pod from using a PVC that appears later.
+    // Only a PVC with a known workload can be recorded as unused. Without one, no blocker keeps
+    // pods from using the PVC once it is created.
     const isGuarded = (name: string) => workloads.some((one) => one.claims.includes(name));
     await this.recordUnused(claims.filter((name) => isGuarded(name) && hasNoData(name)));
   }
@@ -114,7 +119,10 @@ export class Blockers {
     this.#ended = new Set(pods.filter(isTerminal).map(uidOf));
   }
 
-  /** From now on, a new PVC with one of these names may be deleted, also by the next run. */
+  /**
+   * Records on the blockers that these PVCs have no data. This run or a later one may then delete a
+   * new PVC with one of these names.
+   */
   async recordUnused(claims: readonly string[]): Promise<void> {
     for (const claim of claims) this.#unused.add(claim);
     const blockers = new Set(claims.flatMap((claim) => this.#raised.get(claim) ?? []).map(uidOf));
@@ -193,7 +201,10 @@ export class Blockers {
     ];
   }
 
-  /** A stopped member keeps its name, so its set cannot start it, whatever its template says. */
+  /**
+   * Returns why each workload cannot be blocked. Members that the restore holds are exempt: their
+   * stopped pods keep their names, so the set cannot start them, whatever its template says.
+   */
   #obstaclesOf(workloads: readonly ClaimWorkload[], refusals?: ReadonlyMap<ClaimWorkload, string>) {
     const exposed = workloads.filter(({ isOfMembers }) => !isOfMembers || !this.#scope.holder);
     return new Map(

@@ -41,7 +41,10 @@ const KINDS: readonly ResourceDefinition[] = [
 /** These labels differ between the pods that a controller creates from one template. */
 const OF_ONE_POD = /(controller-uid|job-name|-hash|completion-index)$/;
 
-/** The kinds that the user may not list are known by their pods only. */
+/**
+ * Lists the workloads of a namespace. Kinds that the user may not list are skipped, and are later
+ * detected only through their pods.
+ */
 export async function listWorkloads(
   client: Client,
   namespace: string,
@@ -58,7 +61,10 @@ export interface Candidates {
   readonly pods: readonly Pod[];
 }
 
-/** Everything is in one namespace. */
+/**
+ * Returns the workloads and standalone pods that use the PVCs. All arguments have to be from one
+ * namespace.
+ */
 export function claimWorkloads(
   claims: readonly string[],
   { live, stored, pods }: Candidates,

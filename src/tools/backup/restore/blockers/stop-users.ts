@@ -11,7 +11,10 @@ import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 import { refuseSilentNode } from '../in-place/lost-claims.ts';
 
-/** A pod without a controller would be gone for good, and that of a Job would count as failed. */
+/**
+ * Whether the restore may stop the pod. A pod without a controller would never come back, and a Job
+ * would count its pod as failed.
+ */
 export const canBeStopped = (pod: Pod) =>
   isTerminating(pod) || (controllerOf(pod)?.kind ?? 'Job') !== 'Job';
 

@@ -27,7 +27,7 @@ export async function ownersOf(
 }
 
 export interface Unblocked {
-  /** With the reason for each. */
+  /** The workloads that cannot be blocked, each with the reason. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
   readonly isDryRun?: boolean;
@@ -37,7 +37,10 @@ export interface Unblocked {
 const LAST_SYNC_MS = 8000;
 const SUSPENSIONS_MAX = 5;
 
-/** Resolves when nothing will create their pods. Throws OrdinalError `ORD_OWNER`. */
+/**
+ * Stops the workloads, and resolves when nothing will recreate their pods. Throws OrdinalError
+ * `ORD_OWNER`.
+ */
 export async function stopUnblocked(
   client: Client,
   { workloads, suspend, isDryRun }: Unblocked,
@@ -79,7 +82,8 @@ export async function stopUnblocked(
     purpose: { command: 'restore', namespace, claims },
     report: work.warn,
   } as const;
-  // Another command must not resume what this one relies on.
+  // Owners that another command has already suspended are included, so that it does not resume them
+  // while this restore relies on their suspension.
   const wanted = all.filter((one) => known.includes(one) || isSuspendedByOrdinal(one));
   const suspended = await suspendOwners(client, { ...suspension, owners: wanted });
   if (known.every(({ role }) => role === 'workload')) return;

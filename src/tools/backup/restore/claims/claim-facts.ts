@@ -25,7 +25,7 @@ export async function viewNamespace(client: Client, namespace: string): Promise<
   return { claims, pods: await listPods(client, namespace) };
 }
 
-/** The application's pods that have a node and one of the PVCs, and have not ended. */
+/** The application's pods that are scheduled, have not ended, and use one of the PVCs. */
 export const usersOf = (claims: readonly string[], pods: readonly Pod[]) =>
   pods.filter(
     (pod) =>
@@ -34,7 +34,7 @@ export const usersOf = (claims: readonly string[], pods: readonly Pod[]) =>
 
 export function claimFacts(name: string, { claims, pods }: NamespaceView): ClaimFacts {
   const live = claims.find((claim) => nameOf(claim) === name);
-  // A pod that has ended counts too, unless it ended before the PVC was created.
+  // A terminated pod also counts as a user of the PVC, unless it ended before the PVC was created.
   const since = live?.metadata.creationTimestamp ?? '';
   const hasRun = (pod: Pod) =>
     !!pod.spec?.nodeName && (occupiesNode(pod) || endOf(pod) > since) && !isOfBackup(pod);

@@ -1,6 +1,6 @@
-// Creates PVCs and fills them. From when its volume was seen to be empty until its data is
-// complete, a PVC belongs to the Job that fills it, and is deleted with that Job if the command is
-// killed.
+// Creates PVCs and fills them. Once a PVC's volume has been found empty, the Job that fills the PVC
+// owns it until the data is complete. If the command is killed meanwhile, the PVC is deleted with
+// that Job.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import {
   isTerminating,
@@ -63,22 +63,31 @@ import {
 import { bindingOf } from './restore-class.ts';
 
 /**
- * Which existing volumes a new PVC may take. `own-data`: empty ones, and its own one with the data
- * that is there. `empty`: only empty ones. `none`: a provisioner has to create its volume.
+ * Which existing volumes a new PVC may bind to. `own-data`: empty volumes, or the PVC's own volume,
+ * whose data is then kept. `empty`: only empty volumes. `none`: no existing volume, so a
+ * provisioner has to create one.
  */
 export type VolumeUse = 'own-data' | 'empty' | 'none';
 
 export interface ClaimsRestore {
-  /** With their new names, also those that an operator will create. */
+  /**
+   * The objects to restore, under their new names. They include those that an operator will create.
+   */
   readonly objects: readonly KubernetesObject[];
   readonly backup: ReadBackup;
-  /** Other PVCs of the same members. A new volume has to be where these are. */
+  /**
+   * Other PVCs of the same members. A new volume has to be on the same node or in the same zone as
+   * their volumes.
+   */
   readonly beside?: readonly PersistentVolumeClaim[];
   readonly volumes: ReadonlyMap<PersistentVolumeClaim, VolumeFiles>;
   readonly blockers: Blockers;
   readonly ignorePlacement: boolean;
   readonly volumeUse: VolumeUse;
-  /** For a PVC that is restored without its workload: as whom and where that would use it. */
+  /**
+   * For a PVC that is restored without its workload: the member whose user and placement the helper
+   * pod takes.
+   */
   readonly member?: Member | undefined;
   /** Receives each PVC as soon as its data is complete. */
   readonly filled: Set<PersistentVolumeClaim>;
@@ -97,7 +106,9 @@ interface Started {
   readonly created: PersistentVolumeClaim[];
 }
 
-/** The workloads of the PVCs in `missing` must be blocked. */
+/**
+ * Creates and fills the PVCs in `missing`. The caller must first block the workloads that use them.
+ */
 export async function fillClaims(
   cluster: OpenCluster,
   restore: ClaimsRestore & {
@@ -121,8 +132,9 @@ export async function fillClaims(
   });
   await finishReturns(cluster.client);
   const isMissing = (filling: Filling) => filling.missing.length > 0;
-  // The helpers of all members run at once, so that they repel each other as the members will. A
-  // member that an earlier run has restored gets one too, unless its own pod has a node.
+  // The helpers of all members run at once, so that their anti-affinity spreads them like the
+  // members. A member that an earlier run has restored gets a helper too, unless its own pod is
+  // already scheduled.
   const active = fillings.filter(
     (one) => one.isActive && (isMissing(one) || !one.member.pod?.spec?.nodeName),
   );
@@ -174,7 +186,10 @@ async function fillTogether(
   }
 }
 
-/** Removes the PVCs that a killed restore has left before it could look at their volumes. */
+/**
+ * Removes the PVCs that an earlier restore created but did not get to examine, because it was
+ * killed.
+ */
 async function clearNames(
   cluster: OpenCluster,
   restore: ClaimsRestore & { readonly filling: Filling },
@@ -193,7 +208,10 @@ async function clearNames(
   }
 }
 
-/** Helpers whose volumes exist have no choice of node, so they go first. */
+/**
+ * Starts the helper pods. Helpers that mount an existing volume start first, because that volume
+ * dictates their node.
+ */
 async function startAll(helpers: readonly [Filling, Started][]): Promise<void> {
   const hasVolume = ([{ missing, claims }]: [Filling, Started]) => missing.length < claims.length;
   for (const batch of [helpers.filter(hasVolume), helpers.filter((one) => !hasVolume(one))]) {
@@ -222,7 +240,10 @@ function requestFor(
   };
 }
 
-/** A set or an owner recreates the PVC as soon as it is missing, so this may take several tries. */
+/**
+ * Creates the PVC. This may take several tries, because a set or another owner recreates a missing
+ * PVC at once.
+ */
 async function createClaim(
   cluster: OpenCluster,
   restore: ClaimsRestore & {
@@ -241,7 +262,10 @@ async function createClaim(
     [UNEXAMINED]: helper.owner.name,
   };
   const binding = await bindingOf(client, claim, work);
-  /** A provisioner that reuses folders chooses them by name, so one look serves for all turns. */
+  /**
+   * The volume is examined only once for all retries, because a provisioner that reuses directories
+   * chooses them by the PVC's name.
+   */
   let seen: SeenEmpty | undefined;
   const remove = async (other: PersistentVolumeClaim) => {
     const look =
@@ -290,7 +314,8 @@ async function fill(
     const own = created[index]!;
     const checkUnused = () => checkUndisturbed(client, { claims: [own], blockers });
     try {
-      // The helper has mounted whichever PVC had the name when it started.
+      // The helper mounts PVCs by name, so this checks that the PVC is still the one that was
+      // created.
       await checkUnused();
       const [bound, path] = [(await readAgain(client, own)) ?? own, mountPathOf(index)];
       if (volumeUse === 'none' && !isProvisioned(bound))

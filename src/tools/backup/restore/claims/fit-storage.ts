@@ -35,11 +35,14 @@ const isOf =
   (object: KubernetesObject) =>
     groupKindOf(object) === `${group}/${kind}`;
 
-/** Undefined if the user may not read them. */
+/** Lists all objects of a kind. Returns undefined if the user may not read them. */
 const visible = async <T extends KubernetesObject>(client: Client, kind: ResourceDefinition<T>) =>
   (await listAll(client.resource(kind), {}).catch(ignoring(isHidden)))?.items;
 
-/** Throws OrdinalError `ORD_RESTORE` if a PVC would wait for a volume that cannot come. */
+/**
+ * Adapts the backup's objects to this cluster's storage. Throws OrdinalError `ORD_RESTORE` if a PVC
+ * could never get a volume.
+ */
 export async function fitStorage(
   client: Client,
   backup: ReadBackup,
@@ -64,7 +67,8 @@ export async function fitStorage(
       return withoutDefaultMark(object);
     }
     const chosen = withMappedClasses(object, mapping);
-    // Such a PVC gets the default class only if its own volume turns out to be unavailable.
+    // A PVC that names its volume keeps its class here. It gets the default class later, and only
+    // if that volume is unavailable.
     const fitted =
       isClaim(chosen) && namedVolumeOf(chosen) ? chosen : withMappedClasses(chosen, fallbacks);
     if (fitted !== object && !isClaim(object))
@@ -90,7 +94,8 @@ async function checkClasses(
   const storage = await readStorage(client);
   if (!storage) return { unusable: new Set(), fallbacks: new Map() };
   const withData = new Set(backup.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`));
-  // A user who cannot see the volumes may have asked an administrator to prepare some.
+  // The PVCs are not checked if the user cannot list PersistentVolumes, because an administrator
+  // may have prepared volumes for them.
   const claims = storage.seesVolumes ? own.filter((one) => withData.has(keyOf(one))) : [];
   const needs = {
     claims: claims.map((one) => withMappedClasses(one, mapping)).filter(isClaim),
@@ -110,7 +115,8 @@ async function checkClasses(
       `${titleOf(one)} is not created, because its driver ${one.provisioner} is not installed${other ? `; its PVCs get the class "${other}"` : ''}`,
     );
   }
-  // With its CSIDriver object, the next run would take such a driver for installed.
+  // The CSIDriver object of a missing driver is not restored, or the next run would consider the
+  // driver installed.
   const registrations = own
     .filter(isOf(csiDrivers))
     .filter((one) => driverless.some(({ provisioner }) => provisioner === nameOf(one)));
@@ -130,7 +136,8 @@ async function readStorage(
   const classes = await visible(client, storageClasses);
   if (!classes) return undefined;
   const volumes = await visible(client, persistentVolumes);
-  // A node pool that is scaled to zero has no CSINodes, and some drivers have no CSIDriver.
+  // Both sources are read, because a node pool that is scaled to zero has no CSINodes, and some
+  // drivers have no CSIDriver.
   const [declared, onNodes] = [await visible(client, csiDrivers), await visible(client, csiNodes)];
   const running = onNodes?.flatMap(({ spec }) => spec?.drivers ?? []).map(({ name }) => name);
   const claims = (await visible(client, persistentVolumeClaims)) ?? [];
@@ -143,7 +150,10 @@ async function readStorage(
   };
 }
 
-/** Each driver has its own default VolumeSnapshotClass. */
+/**
+ * Returns the classes of the backup that would become a second default class. VolumeSnapshotClasses
+ * have one default for each driver.
+ */
 async function secondDefaults(client: Client, objects: readonly KubernetesObject[]) {
   const driverOf = (object: KubernetesObject) => (object as { driver?: string }).driver;
   const second: KubernetesObject[] = [];

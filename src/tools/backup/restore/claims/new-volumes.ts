@@ -1,5 +1,5 @@
-// A PVC that a restore has just created may be bound to any volume. These steps lie between its
-// creation and the first write, and dispose of it if there is to be none.
+// A PVC that a restore has just created may be bound to any volume. This module checks that volume
+// before the first write, and removes the PVC if nothing is going to be written.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { keyOf, isTerminating, uidOf, nameOf } from '../../../../core/api/meta/object.ts';
 import {
@@ -43,10 +43,16 @@ import {
 import { readAgain, patchClaim } from './claim-identity.ts';
 import { bindingOf, type Binding } from './restore-class.ts';
 
-/** After a failure or Ctrl-C, the command waits this long for a pod that looks at a volume. */
+/**
+ * After a failure or Ctrl-C, the command waits this long for a helper pod that is checking whether
+ * a volume is empty.
+ */
 const LAST_LOOK_MS_MAX = 30_000;
 
-/** Creates the PVC of a backup with other metadata. Returns undefined if its name is taken. */
+/**
+ * Creates a PVC from the backup with the given spec and additional annotations. Returns undefined
+ * if its name is taken.
+ */
 export async function createBound(
   client: Client,
   claim: PersistentVolumeClaim,
@@ -59,7 +65,8 @@ export async function createBound(
   const created = await api.create({ ...claim, metadata, spec }).catch(ignoring(isAlreadyExists));
   const formerUid = own?.spec?.claimRef?.uid;
   if (!created || !formerUid) return created;
-  // Kubernetes binds no PVC to a Released volume. The volume stays reserved if it is given back.
+  // Kubernetes binds no PVC to a Released volume, so the volume is pointed at the new PVC. It stays
+  // reserved if the restore later gives it back.
   const volume = await client.resource(persistentVolumes).get({ name: nameOf(own) });
   if (volume.spec?.claimRef?.uid !== formerUid) return created;
   const uid = uidOf(created);
@@ -73,7 +80,10 @@ export async function createBound(
   return created;
 }
 
-/** Undefined for a provisioned volume, and for one that the user may not read. */
+/**
+ * Returns the PVC's statically provisioned volume. Undefined if the volume was provisioned
+ * dynamically, or if the user may not read it.
+ */
 async function handWrittenVolume(client: Client, claim: PersistentVolumeClaim) {
   return isProvisioned(claim)
     ? undefined
@@ -81,7 +91,9 @@ async function handWrittenVolume(client: Client, claim: PersistentVolumeClaim) {
 }
 
 /**
- * A hand-written volume outlives a half-filled PVC, and must not pass for the application's data.
+ * Marks a hand-written PersistentVolume while it is being filled, and removes the mark afterwards.
+ * The volume outlives a half-filled PVC, and its files must not be mistaken for the application's
+ * data.
  */
 export async function markCopy(
   client: Client,
@@ -99,11 +111,17 @@ export interface MountedClaim {
   readonly claim: PersistentVolumeClaim;
   readonly shell: Shell;
   readonly path: string;
-  /** The PVC has its original name and its own volume, whose data is then the application's. */
+  /**
+   * True if existing files are kept. The PVC then has its original name and its own volume, so the
+   * files are the application's data.
+   */
   readonly mayKeep: boolean;
 }
 
-/** Returns why the volume may be written, or undefined if it keeps its data. Throws NotEmpty. */
+/**
+ * Examines the mounted volume. Returns the reason why it is safe to write, or undefined if its
+ * existing data is to be kept. Throws NotEmpty if neither applies.
+ */
 export async function admitVolume(
   client: Client,
   { claim, shell, path, mayKeep }: MountedClaim,
@@ -115,7 +133,8 @@ export async function admitVolume(
     await outputOf(shell, emptyScript(writable(path, OWN_COPY), dataKindOf(claim)));
     return OWN_COPY;
   }
-  // Another PVC has had the volume since, so the files may be a part of a copy, or newer data.
+  // The volume has the mark of an interrupted restore, but another PVC has used it since. Its files
+  // may be a partial copy or newer data.
   if (volume?.metadata.annotations?.[UNFINISHED_COPY])
     throw new NotEmpty(claim, look, '. An interrupted restore has written to that volume');
   if (!mayKeep || !look.isReadable) throw new NotEmpty(claim, look, adviceFor(claim));
@@ -189,14 +208,18 @@ async function reasonToDelete(
   disposal: Disposal,
   work: Work,
 ): Promise<LossReason | undefined> {
-  // A hand-written volume is given back even if it is empty, so that it can be used again.
+  // A statically provisioned volume is made available again rather than deleted, even if it is
+  // empty.
   const volume = await handWrittenVolume(cluster.client, disposal.claim);
   if (volume) return hasUnfinishedCopy(volume) ? OWN_COPY : undefined;
   const look = await examineClaim(cluster, disposal, work);
   return look.is === 'empty' ? look : undefined;
 }
 
-/** For a cleanup, which also runs when the work has been interrupted. */
+/**
+ * The `Work` for examining a volume during cleanup. It has a short timeout and no abort signal,
+ * because cleanup also runs after an interruption.
+ */
 export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: Work) =>
   workOf({ warn, image, timeoutMs: Math.min(timeoutMs, LAST_LOOK_MS_MAX) });
 

@@ -9,10 +9,13 @@ import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
 import { nextStep, type ClaimProgress } from '../plan/next-step.ts';
 
-/** Another command may be filling a large volume. */
+/** How long to wait for another command that is filling a PVC. The volume may be large. */
 const FILLING_MS_MAX = 24 * 3600 * 1000;
 
-/** Returns the live PVCs when each has the data of the backup, or has kept that of its volume. */
+/**
+ * Resolves with the live PVCs once each one holds either the backup's data or the data that its
+ * volume already had.
+ */
 export async function restoreClaims(
   cluster: OpenCluster,
   restore: ClaimsRestore & { readonly claims: readonly PersistentVolumeClaim[] },

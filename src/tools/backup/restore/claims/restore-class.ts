@@ -69,7 +69,8 @@ export async function bindingOf(
   const isDynamic = newClass
     ? newClass.provisioner !== NO_PROVISIONER
     : ((await provisions(client, name ?? '')) ?? true);
-  // A user who cannot see the volumes may have asked an administrator to prepare one.
+  // If the user cannot list PersistentVolumes, assume that an administrator has prepared the named
+  // volume.
   if (!volumes && named && !isDynamic) return { spec: { ...spec, volumeName: named } };
   const mayBind = volumes
     ? volumes.some((one) => isOffered(one, claim) && (!named || one.spec?.claimRef))
@@ -152,7 +153,10 @@ export function withClass<T extends KubernetesObject>(
   return { ...object, spec: JSON.parse(specText(object), replace) as unknown };
 }
 
-/** Volumes that were written by hand may name a class for which there is no object. */
+/**
+ * Whether the storage class can be used. It needs no StorageClass object if statically provisioned
+ * volumes name it.
+ */
 async function isUsable(client: Client, name: string): Promise<boolean> {
   const reading = client.resource(storageClasses).get({ name });
   if (await reading.catch((error: unknown) => isForbidden(error) || ignoring(isNotFound)(error))) {

@@ -40,7 +40,7 @@ interface DataRestore extends BlockerOptions {
 }
 
 interface Outcome {
-  /** By this run. */
+  /** The PVCs that this run has filled. */
   readonly filled: Set<PersistentVolumeClaim>;
   readonly failures: Map<PersistentVolumeClaim, unknown>;
   /** The PVCs in the cluster that have the data. */

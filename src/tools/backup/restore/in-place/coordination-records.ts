@@ -46,7 +46,10 @@ export async function coordinationRecords(client: Client, sets: readonly AnySet[
   return items.filter((one) => isCoordinationRecord(one, sets));
 }
 
-/** Leaves the records as a restore into an empty cluster would. Returns the old ones' names. */
+/**
+ * Replaces the live coordination records with those from the backup, as a restore into an empty
+ * cluster would create them. Returns the names of the deleted records.
+ */
 export async function resetRecords(
   client: Client,
   { sets, stored }: { sets: readonly AnySet[]; stored: readonly KubernetesObject[] },

@@ -33,7 +33,10 @@ export class DoomedVolumes {
     [this.#client, this.#volumes, this.#work] = [client, volumes, work];
   }
 
-  /** Covers all PVCs of the pods that are stopped. Throws OrdinalError `ORD_RESTORE_IN_PLACE`. */
+  /**
+   * Retains the volumes of Terminating or lost PVCs, among all PVCs of the pods that the restore
+   * stops. Throws OrdinalError `ORD_RESTORE_IN_PLACE`.
+   */
   async keep(): Promise<void> {
     if (this.#volumes.length === 0) return;
     const view = await viewNamespace(this.#client, namespaceOf(this.#volumes[0]!.stored));
@@ -42,7 +45,8 @@ export class DoomedVolumes {
     for (const claim of view.claims.filter((one) => names.includes(nameOf(one)))) {
       const planned = this.#volumes.find(({ live }) => live && uidOf(live) === uidOf(claim));
       if (this.#kept.has(uidOf(claim)) || planned?.loss === 'empty') continue;
-      // A node may come back with its disk. Stopping a pod changes nothing for these two.
+      // A lost or vanishing volume is retained if possible, because its node may come back with the
+      // disk. A refusal is tolerated, because stopping a pod does not endanger such a volume.
       if (planned?.state === 'lost' || planned?.state === 'vanishing')
         await this.#retain(claim).catch(ignoring((error) => isHidden(error) || isConflict(error)));
       else if (isTerminating(claim))

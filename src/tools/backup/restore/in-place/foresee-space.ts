@@ -15,7 +15,10 @@ import { isExclusive } from '../../../../core/volume-copy/second-mount.ts';
 const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf(status?.capacity ?? spec?.resources?.requests);
 
-/** Some storage classes do not enforce sizes, so a PVC may have held more than it requests. */
+/**
+ * Returns a warning if the backed-up data is larger than the PVC. That can happen because some
+ * storage classes do not enforce sizes.
+ */
 export function excessOf(
   backup: ReadBackup,
   claim: PersistentVolumeClaim,

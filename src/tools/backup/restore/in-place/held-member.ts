@@ -24,7 +24,10 @@ export interface HeldMember {
   stop(work: Work): Promise<Pod>;
   /** The pods that `stop` has stopped, with their final status. */
   readonly stopped: readonly Pod[];
-  /** From now on the member stays down until it is released. */
+  /**
+   * Records that the volumes are being filled from the backup `from`. From then on, the member
+   * stays down until `release` is called.
+   */
   fill(from: string): Promise<void>;
   /** Lets the member start again. */
   release(): Promise<void>;
@@ -102,7 +105,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
     const pod = await api.get(name).catch(ignoring(isNotFound));
     if (!pod || heldBy(pod) !== job) return true;
     if (!isTerminating(pod) && pod.spec?.schedulingGates?.[0]?.name === RESTORE_FINALIZER) {
-      // This placeholder would keep the name of the member for good.
+      // A placeholder pod has to be deleted, or it would occupy the member's name forever.
       await api.delete(name, { preconditions: { uid: uidOf(pod) } });
       return undefined;
     }
@@ -142,14 +145,20 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
 
 const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 
-/** Finalizers can't be added to a terminating pod, so its successor is awaited. */
+/**
+ * True if this Job can hold the pod. A finalizer cannot be added to a terminating pod, so the
+ * restore waits for its successor.
+ */
 async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
   const { finalizers = [] } = pod.metadata;
   if (isTerminating(pod) && !finalizers.includes(RESTORE_FINALIZER)) return false;
   return !(await isHeldByOther(client, pod, job));
 }
 
-/** The kubelet confirms this by requesting the removal of the object. */
+/**
+ * True if none of the pod's containers runs. The kubelet confirms this by deleting the pod with a
+ * grace period of 0.
+ */
 function hasStopped(pod: Pod): boolean {
   if (!pod.spec?.nodeName) return true;
   return pod.metadata.deletionGracePeriodSeconds === 0 && isTerminal(pod);

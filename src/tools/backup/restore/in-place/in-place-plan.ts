@@ -44,7 +44,10 @@ export interface InPlacePlan {
 
 type Refuse = (reason: string, action: string) => OrdinalError;
 
-/** A set may have become one of the other kind since the backup. */
+/**
+ * The subject with the kind that it has in the backup. A StatefulSet may have become an OrdinalSet
+ * since, or the reverse.
+ */
 export function storedSubject({ objects }: ReadBackup, subject: SetName): SetName {
   const other = withOtherKind(subject);
   return other && subjectObjects(objects, other).length > 0 ? other : subject;
@@ -93,7 +96,8 @@ export async function planInPlace(
     work.warn(
       `the backup has no member ${member.name}, so its PVCs count as replaced data and are deleted; its operator then adds it again`,
     );
-  // Such an operator makes the restored data accept the present Secrets.
+  // Objects of an operator that keeps data records need no warning, because it makes the restored
+  // data accept the present Secrets.
   const unmanaged = stored.filter((one) => !operated.some(({ objects }) => objects.includes(one)));
   await warnOfSecrets(cluster, unmanaged, work);
   return plan;
@@ -149,12 +153,16 @@ const restoredNames = ({ members }: InPlacePlan) =>
     [...volumes.map(({ stored }) => stored), ...surplus].map(nameOf),
   );
 
-/** A member whose volume stays as it is would bring the newer data back. */
+/**
+ * Refuses the restore if an active member has a PVC that is not in the backup. That member would
+ * replicate its newer data back to the restored members.
+ */
 function refuseNewerData(plan: Surroundings, { info }: ReadBackup, { warn }: Work): void {
   const { workloads, view, refuse } = plan;
   const [sets, restored] = [workloads.filter(isSet), restoredNames(plan)];
   const rest = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
-  // The restore that is now undone has created these, so there was nothing to store.
+  // These PVCs were created by the restore that is now being undone, so they had no previous data
+  // to store.
   const recreated = rest.filter(
     (claim) =>
       info.previous &&
@@ -188,7 +196,10 @@ function refuseNewerData(plan: Surroundings, { info }: ReadBackup, { warn }: Wor
   if (named.length > 0) warn(`${lacks(named)}, so it keeps its present data`);
 }
 
-/** Only the pods of the named application are stopped, and only if they come back. */
+/**
+ * Throws if a pod that the restore must not stop uses one of the PVCs. The restore stops only pods
+ * that belong to the named application and that will be recreated.
+ */
 function refuseOtherPods(
   plan: Surroundings & { readonly isWholeNamespace: boolean },
   stored: readonly KubernetesObject[],
@@ -196,7 +207,8 @@ function refuseOtherPods(
   const { workloads, view, refuse, isWholeNamespace } = plan;
   const claims = restoredNames(plan);
   const own = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
-  // While an operator's pods are stopped, only those in the backup show whom to resume.
+  // An operator's own pods are accepted only if the backup has a pod with the same controller. Once
+  // they are stopped, only the backup shows which owner to resume.
   const operators = stored
     .filter(({ kind }) => kind === 'Pod')
     .flatMap((pod) => controllerOf(pod) ?? []);
@@ -215,7 +227,10 @@ function refuseOtherPods(
   }
 }
 
-/** Most databases store their passwords with the data, which then no longer match the Secrets. */
+/**
+ * Warns about Secrets that have changed since the backup. Most databases store their passwords with
+ * their data, so the restored passwords would not match those Secrets.
+ */
 async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[], { warn }: Work) {
   const changed = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {

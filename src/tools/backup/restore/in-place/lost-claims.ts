@@ -23,10 +23,16 @@ import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 
-/** The scheduler's message in several versions of Kubernetes. */
+/**
+ * Matches the scheduler's message for a volume's node affinity conflict, whose wording depends on
+ * the Kubernetes version.
+ */
 const OUT_OF_REACH = /volume node affinity conflict|match PersistentVolume's node affinity/;
 
-/** After an outage of the API server, sound nodes count as unreachable until they report again. */
+/**
+ * How long to wait for an unreachable node to return. After an API server outage, healthy nodes
+ * count as unreachable until they report again.
+ */
 const RETURN_MS_MAX = 45_000;
 
 /** True if the volume of the PVC no longer exists, or is tied to a node that does not. */
@@ -46,14 +52,18 @@ export async function isVolumeLost(
     if (!isForbidden(error)) throw error;
     const { status, message = '' } = findCondition(pod?.status?.conditions, 'PodScheduled') ?? {};
     if (status !== 'False' || !OUT_OF_REACH.test(message)) return false;
-    // The scheduler says the same of a node that is only full or cordoned.
+    // The volume is not assumed to be lost, because the scheduler reports the same conflict if the
+    // volume's node is only full or cordoned.
     const problem = `pod ${nameOf(pod ?? {})} cannot reach the volume of PVC ${nameOf(claim)}, and you may not read nodes to see why`;
     const action = `if its node is gone for good, run \`kubectl delete pvc ${nameOf(claim)} --wait=false\` and restore again`;
     throw new OrdinalError('ORD_RESTORE_MEMBER', problem, { action });
   }
 }
 
-/** Only the kubelet can confirm that a member has stopped. Throws if it does not answer. */
+/**
+ * Throws if the pod's node does not respond, because only the kubelet can confirm that a member has
+ * stopped.
+ */
 export async function refuseSilentNode(
   client: Client,
   pod: Pod | undefined,
@@ -77,7 +87,7 @@ export async function refuseSilentNode(
   throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }
 
-/** Kubernetes removes the pods of a deleted node after 40 to 60 seconds. */
+/** Waits until Kubernetes has removed the pods of deleted nodes, which takes 40 to 60 seconds. */
 export async function awaitPodsOfDeletedNodes(
   client: Client,
   { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
@@ -103,7 +113,10 @@ export async function awaitPodsOfDeletedNodes(
   }
 }
 
-/** For `catch`. A user who may not read nodes sees only that the helper pod fits on none. */
+/**
+ * A `catch` handler that adds advice about a deleted node. A user who may not read nodes sees only
+ * that the helper pod cannot be scheduled.
+ */
 export function withLostNodeAdvice(error: unknown): never {
   const isOfHelper = error instanceof OrdinalError && error.code === 'ORD_HELPER_POD';
   if (!isOfHelper || error.action || !/cannot be scheduled/.test(error.message)) throw error;

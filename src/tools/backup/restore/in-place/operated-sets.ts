@@ -1,5 +1,6 @@
 // Restores the sets whose operator keeps records of their data and manages their members. The
-// records return to the backup, and the operator then scales from the members of the backup.
+// records are reset to their state in the backup, and the operator then scales the set starting
+// from the backup's members.
 import { randomBytes } from 'node:crypto';
 import type { ConfigMap, Secret } from '../../../../core/api/generated/types.ts';
 import {
@@ -38,7 +39,10 @@ export interface OperatedSet {
   readonly objects: readonly KubernetesObject[];
 }
 
-/** The records describe all sets of an owner, so they count only if `objects` include that. */
+/**
+ * Returns the sets that have data records. The records describe all sets of an owner, so a set
+ * counts only if its owner is among `objects`.
+ */
 export async function operatedSets(client: Client, objects: readonly KubernetesObject[]) {
   const found: OperatedSet[] = [];
   for (const stored of objects.filter(isSet)) {
@@ -66,7 +70,8 @@ export function surplusMembers(
       ordinal,
       view.pods.find((pod) => nameOf(pod) === name),
     );
-    // The data of a Terminating PVC cannot be stored, unless an interrupted run has done that.
+    // A Terminating PVC can no longer be backed up, so it is included only if an interrupted run
+    // has already stored its data.
     const surplus = view.claims
       .filter((claim) => memberClaimParts(nameOf(claim), set)?.ordinal === String(ordinal))
       .filter(
@@ -84,7 +89,9 @@ export function surplusMembers(
   });
 }
 
-/** Call it while no member runs. */
+/**
+ * Resets the operator's data records to their state in the backup. Call it while no member runs.
+ */
 export async function restoreDataRecords(client: Client, operated: OperatedSet): Promise<void> {
   const { stored, live, records, objects } = operated;
   const namespace = namespaceOf(stored);
@@ -111,7 +118,10 @@ export async function restoreDataRecords(client: Client, operated: OperatedSet):
     );
 }
 
-/** The first of `sources` is also the object that is written. */
+/**
+ * Overwrites the data of the ConfigMap or Secret `sources[0]` with that of the first of `sources`
+ * that the backup has.
+ */
 async function restoreObjectData(
   client: Client,
   { stored, objects }: OperatedSet,
@@ -126,7 +136,8 @@ async function restoreObjectData(
   const api = client.resource<ConfigMap | Secret>(resource);
   const place = { namespace: namespaceOf(stored), name };
   const present = await api.get(place).catch(ignoring(isNotFound));
-  // An annotation must not make the restore overwrite an object of another application.
+  // The object must have a label of the set, so that an annotation cannot make the restore
+  // overwrite another application's object.
   const selector = Object.entries(stored.spec?.selector?.matchLabels ?? {});
   if (!selector.some(([key, value]) => present?.metadata.labels?.[key] === value)) return;
   const body = [{ op: 'add', path: '/data', value: (source as ConfigMap).data ?? {} }];

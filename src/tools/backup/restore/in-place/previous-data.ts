@@ -32,7 +32,7 @@ import type { RestoredMember } from './restored-members.ts';
 export interface PreviousOptions {
   /** The folder or bucket for the data that is replaced. Default: that of the backup. */
   readonly previousTo?: string | undefined;
-  /** Retention never deletes that data. By default it may do so after seven days. */
+  /** Keep the replaced data indefinitely. By default, retention may delete it after seven days. */
   readonly keepPrevious?: boolean | undefined;
   /** Do not store that data at all. */
   readonly discardPrevious?: boolean | undefined;
@@ -41,20 +41,23 @@ export interface PreviousOptions {
 export interface ReplacedData {
   /** The source from which it can be restored. */
   readonly source: string;
-  /** One item: the arguments of the `ordinal` command that brings it back. */
+  /**
+   * The arguments of the `ordinal` command that brings the replaced data back, as a list with one
+   * entry.
+   */
   readonly undo: readonly (readonly string[])[];
 }
 
 export interface PreviousData {
   readonly record: RestoreRecord;
-  /** Absent with `discardPrevious`. */
+  /** Stores the present data as a backup. Absent with `discardPrevious`. */
   readonly save?: (refills: readonly Refill[]) => Promise<string>;
   /** Finds the data that this run has stored, or else that of the run that it continues. */
   find(): Promise<ReplacedData | undefined>;
 }
 
 export interface ReplaceOptions extends BackupSource, PreviousOptions, BlockerOptions {
-  /** Only the data of this member, in place. */
+  /** Restores only the member with this ordinal, in place. */
   readonly ordinal?: number | undefined;
   /** Called when data has been replaced, also if the application then fails to start. */
   readonly onReplaced?: (replaced: ReplacedData) => void;
@@ -116,7 +119,8 @@ export async function previousData(
         replacedDataOf(
           unfinished.flatMap(({ volumes }) => volumes.flatMap(({ live }) => live ?? [])),
         );
-      // If a restore is repeated after it has written everything, it replaces only its own data.
+      // Points the user to data that earlier runs have stored. If a completed restore is repeated,
+      // the data that it replaces is only the result of the first run.
       const earlier = (await storedFor(cluster, { place, subject }))
         .filter(
           ({ name, info }) => info?.previous?.replacedBy === backup.name && !source?.endsWith(name),
@@ -126,7 +130,8 @@ export async function previousData(
         work.warn(
           `the data from before an earlier restore of this backup is in ${listOf(earlier)}`,
         );
-      // The way back from an unfinished restore has stored nothing, and would name itself.
+      // A restore that undoes an unfinished one stores no data. It offers no undo command, which
+      // would only name the backup that was just restored.
       return source === undefined || source.endsWith(backup.name)
         ? undefined
         : { source, undo: [restoreArguments({ ...record, source }, subject.namespace)] };
@@ -154,7 +159,10 @@ export function recordFor({
   return { source: sourceOf(from, backup.name), set, flags };
 }
 
-/** A file holds only one backup, so the data goes into a folder beside it. */
+/**
+ * Returns the location for the replaced data. A backup file holds only one backup, so in that case
+ * the data goes into a folder beside the file.
+ */
 function targetOf({ from, previousTo }: Replaced['options'], backup: string): string {
   const words = previousTo ?? from;
   if (words.replace(/\/+$/, '') === backup) return './';

@@ -19,11 +19,17 @@ import { refuseUsedClaim } from './unused-claims.ts';
 
 export interface StoppedMember {
   readonly target: RestoredMember;
-  /** Only a member of a set has a name by which it can be kept stopped. */
+  /**
+   * Undefined unless the pod is a member of a set. Other pods have no stable name by which they
+   * could be kept stopped.
+   */
   readonly held: HeldMember | undefined;
 }
 
-/** A member whose PVC was missing or empty may have started before it was stopped. */
+/**
+ * Throws if a PVC that was missing or empty may have received data, because its member may have
+ * started before the restore stopped it.
+ */
 export async function refuseFilledMeanwhile(
   { client }: OpenCluster,
   { target, held, blockers }: StoppedMember & { readonly blockers: Blockers },
@@ -34,7 +40,8 @@ export async function refuseFilledMeanwhile(
   for (const { stored } of empty) {
     const facts = blockers.factsOf(nameOf(stored), view);
     const { live } = facts;
-    // The stopped pod may have a node, although a blocker has kept it from running.
+    // A pod is ignored if the PVC is known to be unused: the stopped pod may have a node although a
+    // blocker has kept it from running.
     const state = claimState(facts.isKnownUnused ? { ...facts, user: undefined } : facts, '');
     if (!live || state === 'unused') continue;
     const history = held && { first: target.member.pod, stopped: held.stopped };
@@ -83,7 +90,8 @@ async function deleteLost(
   { target, held, backup }: StoppedMember & { readonly backup: ReadBackup },
   work: Work,
 ): Promise<void> {
-  // `restoreClaims` removes the other PVCs, after a look at their volumes.
+  // Only lost and half-filled PVCs are deleted here. `restoreClaims` deletes the others after it
+  // has examined their volumes.
   for (const { live, state } of target.volumes) {
     if (live && state === 'lost')
       await deleteClaim(client, live, { reason: LOST_VOLUME }).catch(ignoring(isConflict));
@@ -93,7 +101,8 @@ async function deleteLost(
       );
   }
   if (!held) return;
-  // A pod with a node keeps its PVCs from being deleted. It gives way to one that has no node.
+  // A scheduled pod keeps its PVCs from being deleted, so it is released and its unscheduled
+  // successor is held instead.
   const hasNoNode = async () => {
     if (!(await held.stop(work)).spec?.nodeName) return true;
     await held.release();

@@ -88,7 +88,8 @@ export class Refill {
     for (const { files } of reader.isFetchedByHelper ? [] : unmounted)
       await reader.check(files, this.#work);
     if (isExclusive || inHelper.length > 0) {
-      // The node of a lost volume may be gone.
+      // The helper is not pinned to the member's node, because that node may be gone if a volume is
+      // lost.
       const trial = { ...request, placement: 'near-member' } as const;
       await withHelper(cluster, { request: trial, work: this.#work }, async (shell) => {
         const opened = await this.#open(shell);

@@ -60,7 +60,7 @@ export interface Replacement extends BlockerOptions {
   readonly members: readonly RestoredMember[];
   /** The names of the application's PVCs that stay as they are. */
   readonly kept?: readonly string[];
-  /** What becomes of the present data. Absent: only PVCs that have none are written. */
+  /** How to handle the data that is replaced. If absent, only PVCs without data are written. */
   readonly previous?: PreviousData;
   /** Runs when all data is complete, before any member starts. */
   readonly beforeStart?: () => Promise<void>;
@@ -69,7 +69,7 @@ export interface Replacement extends BlockerOptions {
 interface Run extends Replacement {
   readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
   readonly blockers: Blockers;
-  /** Absent with `--discard-previous`. */
+  /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
   readonly doomed: DoomedVolumes | undefined;
   /** Annotates the stopped members and the blockers. */
   readonly note: (annotations: Record<string, string>) => Promise<void>;
@@ -146,7 +146,8 @@ async function carryOut(
     await stopApplication(cluster, run, work);
     return await writeData(cluster, run, work);
   } catch (error) {
-    // A PVC that was deleted meanwhile is held only by the stopped pod and by the helper pod.
+    // Retains the volume of any PVC that was deleted meanwhile, because only the stopped pod and
+    // the helper pod still keep that PVC in existence.
     await run.doomed
       ?.keep()
       .catch(
@@ -216,7 +217,10 @@ async function writeData(cluster: OpenCluster, run: Run, work: Work) {
   return all;
 }
 
-/** Returns why the existing PVCs may be overwritten. Undefined: they may not. */
+/**
+ * Stores the data that is about to be replaced. Returns the reason why the existing PVCs may then
+ * be overwritten, or undefined if they must not be.
+ */
 async function storePrevious(
   client: Client,
   { previous, members, steps }: Run,
@@ -282,7 +286,8 @@ async function letStart(
   try {
     if (isIncomplete || hasLeftovers) await blockers.report();
     else {
-      // kube-scheduler may take five minutes to retry a new pod that has still met its blocker.
+      // Blockers are removed before the members are released. kube-scheduler may take five minutes
+      // to retry a new pod that a blocker has kept pending.
       const [removal] = await Promise.allSettled([blockers.release()]);
       await allOrFirstError(steps.flatMap(({ held }) => held?.release() ?? []));
       if (removal.status === 'rejected') throw removal.reason;
@@ -292,7 +297,10 @@ async function letStart(
   }
 }
 
-/** No volume loses its data before all that have room for it are staged. */
+/**
+ * Unpacks the new data beside the old in every volume that has room for both, before any old data
+ * is deleted.
+ */
 async function stageAll(run: Run, check: () => Promise<void>, work: Work): Promise<void> {
   const refills = run.steps.map(({ refill }) => refill);
   try {
@@ -319,7 +327,8 @@ async function replaceAll(
     work.warn('the old data is already being replaced, so the restore continues');
   work.signal.addEventListener('abort', explain);
   try {
-    // A request to replace the member is outdated now, and would delete the restored data.
+    // Also remove any pending request to replace the member. It is outdated now, and would delete
+    // the restored data.
     const annotations = { [INCOMPLETE]: backup.name, [RESTORED_FROM]: null, [REPLACE]: null };
     for (const claim of refills.flatMap(({ claims }) => claims)) {
       await patchClaim(client, claim, { annotations });

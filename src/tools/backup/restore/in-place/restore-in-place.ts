@@ -38,7 +38,8 @@ export async function restoreInPlace(
 ): Promise<{ members: string[]; made: number; claims: PersistentVolumeClaim[] }> {
   const { client } = cluster;
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
-  // Once the application may have started on its new data, nothing is written again.
+  // Only the replacement of the data is retried. Once the application may have started on its new
+  // data, nothing is written again.
   const { members, missing, previous, restored, objects, before } = await startingAgain(
     work,
     (attempt) => planAndReplace(cluster, { backup, subject, options, all }, attempt),
@@ -106,7 +107,8 @@ async function planAndReplace(
     { backup, members, suspend, previous, beforeStart },
     work,
   );
-  // An operator removes the members that its spec no longer has, together with their PVCs.
+  // Omit the PVCs of members that an operator's spec no longer has, because the operator deletes
+  // them.
   const restored = written.filter(
     (claim) =>
       !operated.some(

@@ -64,7 +64,8 @@ export async function restoreMember(
       `only ${name} is restored. If the members replicate, they undo this or diverge; to return the whole set to the backup, use --in-place`,
     );
   }
-  // The replaced data has only this set, even if the user has named an operator's object.
+  // The backup of the replaced data covers only this set, even if the user has named an operator's
+  // custom resource.
   const ofSet = {
     ...options,
     set: `${set.kind === 'OrdinalSet' ? 'oset' : 'sts'}/${subject.name}`,
@@ -86,11 +87,11 @@ export async function restoreMember(
 }
 
 export interface MissingMembers {
-  /** With only those volumes that are missing. */
+  /** The members to restore, each with only its missing volumes. */
   readonly members: readonly RestoredMember[];
   /** The keys of all PVCs of their sets. */
   readonly claims: ReadonlySet<string>;
-  /** The live PVCs of their sets that stay as they are. */
+  /** The other live PVCs of the members' sets, which the restore leaves unchanged. */
   readonly kept: readonly PersistentVolumeClaim[];
 }
 
@@ -102,7 +103,8 @@ export async function missingMembers(
   const [members, claims]: [RestoredMember[], string[]] = [[], []];
   const kept: PersistentVolumeClaim[] = [];
   const sets = wanted.map(({ object }) => object).filter(isSet);
-  // The backup of a whole cluster is restored into an empty one.
+  // Sets in several namespaces mean a whole-cluster restore, which assumes an empty cluster, so
+  // single members are not looked for.
   if (new Set(sets.map(namespaceOf)).size > 1) return { members, kept, claims: new Set() };
   for (const storedSet of sets) {
     const set = await liveSet(client, storedSet);

@@ -43,11 +43,17 @@ export interface RestoredMember extends ClassifiedMember {
   readonly workloads: readonly KubernetesObject[];
   readonly member: Member;
   readonly volumes: readonly RestoredVolume[];
-  /** The PVCs of a member that the backup does not have. They are stored, and then deleted. */
+  /**
+   * The PVCs of a member that is not in the backup. Their data is backed up, and then they are
+   * deleted.
+   */
   readonly surplus?: readonly PersistentVolumeClaim[];
 }
 
-/** The set may have become one of the other kind since the backup. */
+/**
+ * Reads the live set of this name, of either kind. A StatefulSet may have become an OrdinalSet
+ * since the backup, or the reverse.
+ */
 export async function liveSet(client: Client, set: KubernetesObject): Promise<AnySet | undefined> {
   const name = namespacedName(set);
   const unlessHidden = ignoring(isHidden);
@@ -112,7 +118,10 @@ export async function restoredMembers(
 export const absentClaims = (members: readonly RestoredMember[]) =>
   members.flatMap(({ volumes }) => volumes.flatMap(({ live, stored }) => (live ? [] : stored)));
 
-/** A pod with the finalizer is the placeholder of an earlier run. */
+/**
+ * Throws if a pod with the member's name does not belong to the set. A pod with the restore
+ * finalizer is accepted as the placeholder of an earlier run.
+ */
 function refuseStranger(set: AnySet, pod: Pod | undefined): void {
   if (!pod || controllerOf(pod)?.name === nameOf(set)) return;
   if (pod.metadata.finalizers?.includes(RESTORE_FINALIZER)) return;

@@ -1,5 +1,6 @@
-// A restore deletes a PVC that was missing or empty when it began, or that the set has created
-// since. The member may have started in between, so it first makes sure that nothing has run on it.
+// Checks that no container has run on a PVC before a restore deletes it. The PVC was missing or
+// empty when the restore began, or the set has created it since, but the member may have started in
+// between.
 import type {
   ContainerStatus,
   PersistentVolumeClaim,
@@ -20,7 +21,7 @@ import { listPods } from '../../objects/list-pods.ts';
 
 /** The pods that a member has had during a restore. */
 export interface PodHistory {
-  /** When the restore found that the PVC had no usable volume. */
+  /** The member's pod at the time when the restore found that the PVC had no usable volume. */
   readonly first: Pod | undefined;
   /** Each pod that the restore has stopped since, with its final status. */
   readonly stopped: readonly Pod[];
@@ -46,7 +47,8 @@ function doubtFrom(history: PodHistory | undefined): string | undefined {
   if (!history) return 'a pod may have run on it';
   const { first, stopped } = history;
   const isFirst = (pod: Pod) => !!first && uidOf(pod) === uidOf(first);
-  // A pod that had started before keeps the volumes that it had then.
+  // A pod that had already started before the restore still uses its old volumes, so it cannot have
+  // written to this PVC.
   const hadStarted = !!first && hasStarted(first);
   const started = stopped.find((pod) => hasStarted(pod) && !(hadStarted && isFirst(pod)));
   if (started) return `pod ${nameOf(started)} has run on it`;
@@ -56,7 +58,10 @@ function doubtFrom(history: PodHistory | undefined): string | undefined {
     : undefined;
 }
 
-/** The kubelet also reports a container as terminated that it never created, but without an ID. */
+/**
+ * Whether any container of the pod was ever created. A terminated state is no proof: the kubelet
+ * also reports it, without a container ID, for containers that it never created.
+ */
 function hasStarted({ status }: Pod): boolean {
   const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const wasCreated = ({ containerID, restartCount, lastState }: ContainerStatus) =>

@@ -36,18 +36,24 @@ import {
 const KIND_MS_MAX = 30_000;
 
 export interface MakerOptions {
-  /** Marks each new object until it is complete, so that another run can finish it. */
+  /**
+   * The name of the backup. Each new object is annotated with it until the object is complete, so
+   * that another run can finish the object.
+   */
   readonly backup?: string;
   /** Owners that already exist in this cluster. */
   readonly owners?: readonly OwnerReference[];
   /**
-   * If this is set, a Secret or ConfigMap gets an existing owner of the same name, or else a
-   * warning.
+   * If this is set, a Secret or ConfigMap whose owner was not restored is attached to a live owner
+   * of the same name. If there is no such owner, `warn` is called.
    */
   readonly warn?: (message: string) => void;
 }
 
-/** For an object that cannot be created in its final form. */
+/**
+ * Creates an object in two steps, if it cannot be created in its final form: `first` is created,
+ * and `finish` completes it.
+ */
 export interface Stages {
   readonly first: KubernetesObject;
   finish(path: string): Promise<void>;
@@ -69,11 +75,14 @@ export class ObjectMaker {
   #kinds: KindFinder;
   /** The groups and kinds of CRDs whose kinds have not been looked up yet. */
   readonly #expectedKinds = new Set<string>();
-  /** By the UID in the backup. */
+  /** The name and UID of each live owner, keyed by the UID that it has in the backup. */
   readonly #owners = new Map<string, Pick<OwnerReference, 'name' | 'uid'>>();
   /** The paths of the objects whose owners did not exist when they were created. */
   readonly #unowned = new Map<KubernetesObject, string>();
-  /** The UIDs of the live owners whose operators must find their PVCs without an owner. */
+  /**
+   * The UIDs of the live custom resources whose operators adopt PVCs themselves. Restored PVCs get
+   * no owner reference to these resources, because the operators expect unowned PVCs.
+   */
   readonly #adopters = new Set<string>();
 
   constructor(client: Client, { backup, owners = [], warn }: MakerOptions) {
@@ -107,7 +116,10 @@ export class ObjectMaker {
     return [...this.#unowned.keys()];
   }
 
-  /** Owners that were not restored are dropped: the garbage collector would delete the object. */
+  /**
+   * Adds the object's owner references. References to owners that were not restored are dropped,
+   * because the garbage collector would otherwise delete the object.
+   */
   async giveOwners(object: KubernetesObject): Promise<void> {
     const path = this.#unowned.get(object)!;
     try {
@@ -142,7 +154,10 @@ export class ObjectMaker {
     if (!this.#unowned.has(object) || !isMarked) await this.#complete(object, { live, path });
   }
 
-  /** The controllers that create Secrets from their own objects refuse one that is not theirs. */
+  /**
+   * Looks up the live owners of a Secret or ConfigMap by name. Controllers that generate Secrets
+   * refuse to update a Secret that they do not own.
+   */
   async #findOwners(object: KubernetesObject): Promise<void> {
     if (!this.#warn || !['/Secret', '/ConfigMap'].includes(groupKindOf(object))) return;
     for (const { apiVersion, kind, name, uid } of object.metadata.ownerReferences ?? []) {
@@ -192,7 +207,8 @@ export class ObjectMaker {
       ...(Object.keys(annotations).length > 0 && { annotations }),
       ...(owners.length > 0 && { ownerReferences: owners }),
     };
-    // Backups of earlier versions have the ephemeral containers of pods.
+    // Backups of earlier versions contain the ephemeral containers of pods, which a new pod must
+    // not have.
     const content = object.kind === 'Pod' ? withoutAssignedFields(object) : object;
     const body = { ...(place.first ?? content), metadata };
     try {
@@ -203,7 +219,8 @@ export class ObjectMaker {
       return created as unknown as KubernetesObject;
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      // Quotas, webhooks and node ports are checked before the name is.
+      // The object may exist even if the error is not AlreadyExists, because quotas, webhooks and
+      // node ports are checked before the name.
       const existing = await this.#get(place.path).catch((unread: unknown) => {
         if (isAlreadyExists(error)) throw unread;
         return undefined;
@@ -219,7 +236,10 @@ export class ObjectMaker {
     if (differs(kept, object)) this.differing.add(object);
   }
 
-  /** The server ignores the field owners of a new object, so they need a request of their own. */
+  /**
+   * Adds the object's owner references and managed fields, and removes the restore's annotation.
+   * The server ignores `managedFields` on create, so they need this separate request.
+   */
   async #complete(object: KubernetesObject, { live, path }: Live): Promise<void> {
     const { ownerReferences: present = [], uid, resourceVersion } = live.metadata;
     const hasController = present.some(({ controller }) => controller);
@@ -265,7 +285,9 @@ interface Live {
 }
 
 /**
- * The server would ignore a namespace that disguises a cluster-scoped object, so that is refused.
+ * Returns the API path of the object's collection. Throws if the object's namespace contradicts the
+ * scope of its kind: the server would ignore the namespace, so a cluster-scoped object could pass
+ * as a namespaced one.
  */
 export function collectionOf(object: KubernetesObject, kind: ServedKind): string {
   const namespace = namespaceOf(object);

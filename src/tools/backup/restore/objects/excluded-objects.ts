@@ -6,7 +6,10 @@ import { groupKindOf, groupOf, isVolume, titleOf } from '../../objects/stored-ob
 
 export interface Exclusions {
   readonly excludeNamespace?: readonly string[] | undefined;
-  /** `Certificate`, `certificates` or `certificates.cert-manager.io`. */
+  /**
+   * The kinds to skip, each written as `Certificate`, `certificates` or
+   * `certificates.cert-manager.io`.
+   */
   readonly excludeKind?: readonly string[] | undefined;
 }
 
@@ -56,7 +59,10 @@ interface Served {
   readonly service?: { readonly namespace?: string };
 }
 
-/** A webhook or an APIService without its server would make requests fail in the whole cluster. */
+/**
+ * The namespaces on which a cluster-scoped object depends, and with which it is excluded. A webhook
+ * or an APIService without its server would make requests fail in the whole cluster.
+ */
 function namespacesBehind(object: KubernetesObject): (string | undefined)[] {
   if (isVolume(object)) return [object.spec?.claimRef?.namespace];
   if (!/^(admission|api)registration\.k8s\.io$/.test(groupOf(object))) return [];

@@ -8,14 +8,20 @@ import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 
 const BUILT_IN_NAMESPACES = /^(default|kube-(system|public|node-lease))$/;
 
-/** The cluster creates these itself, so a restore always finds them there. */
+/**
+ * True for the objects that the cluster creates by itself, which therefore always exist before a
+ * restore.
+ */
 function isCreatedByCluster(object: KubernetesObject): boolean {
   const kind = groupKindOf(object);
   if (kind === '/Namespace') return BUILT_IN_NAMESPACES.test(nameOf(object));
   return kind === '/ServiceAccount' && nameOf(object) === 'default';
 }
 
-/** A merge patch with what users had added to such an object. It changes no existing value. */
+/**
+ * For an object that the cluster creates by itself, returns a merge patch with what users had added
+ * to it, such as labels. The patch changes no existing value.
+ */
 export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): object | undefined {
   if (!isCreatedByCluster(wanted)) return undefined;
   const missing = (field: 'labels' | 'annotations') => {
@@ -38,7 +44,10 @@ export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): o
   return isEmpty ? undefined : { ...fields, metadata };
 }
 
-/** Compares the contents, but not the metadata. A restore may have changed the class of a PVC. */
+/**
+ * Whether the two objects differ in anything but their metadata. PVCs never count as different,
+ * because a restore may have changed their class.
+ */
 export function differs(live: KubernetesObject, wanted: KubernetesObject): boolean {
   const identity = statusOf(wanted) && storeOf(wanted)?.identity?.name;
   const content = (object: KubernetesObject) => {

@@ -4,7 +4,10 @@
 import { keyOf, uidOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
 
-/** By their groups. They do not always have a Node as their owner. */
+/**
+ * The machine-specific kinds, by API group. They are listed because their objects do not always
+ * have a Node as their owner.
+ */
 const MACHINE_KINDS = new Map([
   ['karpenter.sh', /^(NodeClaim|Machine)$/],
   ['machine.openshift.io', /^Machine$/],
@@ -18,8 +21,8 @@ const MACHINE_KINDS = new Map([
 const MACHINE_SECRETS = /^kube-system\/(.+\.node-password\.(k3s|rke2)|(k3s|rke2)-serving)$/;
 
 /**
- * Includes the objects that they own. A PVC is data, and a pod that is restored itself keeps its
- * dependents.
+ * Returns the machine-specific objects and the objects that they own. PVCs are never included, and
+ * neither are the dependents of a pod that is itself restored.
  */
 export function machineObjects(objects: readonly KubernetesObject[]): Set<KubernetesObject> {
   const stored = new Set(objects.map(uidOf));

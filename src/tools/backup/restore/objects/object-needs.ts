@@ -7,7 +7,8 @@ import { holdsData, isOperated, operatedObjects } from '../../objects/operated-o
 import { isSet, variantsOf } from '../../objects/set-objects.ts';
 
 /**
- * A set would replace a missing PVC with an empty one, and an operator a missing Secret with new
+ * Whether `object` must not be created while `missing` does not exist. A set would replace a
+ * missing PVC with an empty one, and an operator would replace a missing Secret with new
  * credentials. Any other pod would start on its PVC while a later run is still filling it.
  */
 export function needs(

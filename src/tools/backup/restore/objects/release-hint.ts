@@ -1,4 +1,5 @@
-// A workload that is restored without its Helm release runs, but `helm upgrade` no longer finds it.
+// Warns if a workload is restored without its Helm release. The workload runs, but `helm upgrade`
+// no longer finds it.
 import { releaseRecordSelector } from '../../../../core/api/meta/helm-release.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
@@ -10,7 +11,10 @@ import { ownerOfSets } from '../../objects/operated-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isSet } from '../../objects/set-objects.ts';
 
-/** Call it after `restored` were restored under their own names. It never throws. */
+/**
+ * Warns if the restored objects belong to a Helm release that is not installed. Call it only after
+ * a restore under the original names. It never throws.
+ */
 export async function warnOfMissingRelease(
   client: Client,
   { backup, restored }: { backup: ReadBackup; restored: readonly KubernetesObject[] },

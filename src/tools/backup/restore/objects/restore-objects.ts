@@ -43,7 +43,10 @@ export interface ObjectsRestore extends BlockerOptions {
   readonly ignorePlacement: boolean;
   /** Owners that the objects name and that already exist in the cluster. */
   readonly owners?: readonly OwnerReference[];
-  /** The objects have their own names, so an owner with the original name is theirs. */
+  /**
+   * True if the objects keep their original names. A live object with the name of their original
+   * owner then counts as that owner.
+   */
   readonly isOriginal?: boolean;
   /** No PVC may take a volume that exists already. */
   readonly provisionsAll?: boolean;
@@ -104,7 +107,10 @@ export async function restoreObjects(
   throw incomplete(left, { total: wanted.length, cause: [...failures.values()][0] });
 }
 
-/** A PVC whose data was excluded from the backup must not land on another volume either. */
+/**
+ * Creates the PVCs that name a volume but have no data in the backup. Like PVCs with data, they
+ * have to be bound to their own volume if possible.
+ */
 async function bindWithoutData(
   cluster: OpenCluster,
   { wanted, queue, backup }: { wanted: readonly Wanted[]; queue: RestoreQueue; backup: ReadBackup },
@@ -125,7 +131,10 @@ async function bindWithoutData(
   }
 }
 
-/** The PVCs that exist and may hold data, which is never overwritten, by those of the backup. */
+/**
+ * Maps each PVC of the backup to the live PVC of that name, if the live one may hold data. Such
+ * data is never overwritten.
+ */
 export async function conflictsOf(
   { client }: OpenCluster,
   wanted: readonly Wanted[],
@@ -163,7 +172,7 @@ async function createNamespaces(
     if (name === '' || known.includes(name)) continue;
     const isOriginal = backup.objects.some((object) => namespaceOf(object) === name);
     const labels = isOriginal ? storedLabelsOf(backup, name) : undefined;
-    // On OpenShift, these have the user IDs to which the files belong.
+    // On OpenShift, the namespace's annotations specify the user IDs that own the restored files.
     const { annotations } = storedNamespace(backup, name)?.metadata ?? {};
     const object = {
       apiVersion: 'v1',
@@ -216,7 +225,10 @@ function reportOmissions(
   );
 }
 
-/** The failure of a volume keeps its code and its advice. */
+/**
+ * The error for a partial restore. If `cause` is the OrdinalError of a failed volume, its code and
+ * its advice are kept.
+ */
 function incomplete(
   left: ReadonlyMap<KubernetesObject, string>,
   { total, cause }: { total: number; cause: unknown },

@@ -16,8 +16,8 @@ const FIRST = [
 /** The kinds whose controllers create pods. */
 const WORKLOADS = /^(apps|batch)\/|^\/(Pod|ReplicationController)$/;
 /**
- * The kinds that can refuse whatever is created after them. Usage may exceed a quota that was added
- * later.
+ * The kinds that are restored last, because they can reject objects that are created after them.
+ * For example, the backed-up objects may exceed a quota that was added later.
  */
 const GATES = /^(admissionregistration|apiregistration)\.k8s\.io\/|^\/ResourceQuota$/;
 
@@ -46,7 +46,8 @@ function rankOf(object: KubernetesObject): number {
   const rank = FIRST.indexOf(kind);
   if (rank >= 0) return rank;
   if (kind === '/PersistentVolumeClaim') return FIRST.length + 1;
-  // A restored PVC must not be bound to a free volume of the backup, which may have data on it.
+  // PersistentVolumes come after PVCs, so that a restored PVC cannot bind to an unbound volume from
+  // the backup, which may contain data.
   if (kind === '/PersistentVolume') return FIRST.length + 2;
   // Operators begin to work when they see their objects.
   if (isCustom(object)) return FIRST.length + (storeOf(object)?.after ? 3 : 2);

@@ -18,7 +18,10 @@ import { statusStages } from '../operators/status-stages.ts';
 /** How long to retry after the last success. A webhook's pod may have to pull its image first. */
 const RETRY_MS_MAX = 120_000;
 const PAUSES_MS = [100, 200, 500, 1000, 2000];
-/** The control plane prepares these shortly after a namespace or a quota was created. */
+/**
+ * Matches the temporary errors that occur while the control plane is still setting up a new
+ * namespace or quota.
+ */
 const NOT_READY = /serviceaccount "default" not found|status unknown for quota/;
 
 interface Rejection {
@@ -68,7 +71,8 @@ export class RestoreQueue {
   async finish(): Promise<void> {
     await this.#retry();
     const missing = new Set([...this.#rejected.keys()].map(({ metadata }) => metadata.uid));
-    // An object whose owner is missing stays marked, for the run that restores the owner.
+    // An object whose owner could not be restored keeps its restore annotation, so that the run
+    // that restores the owner can complete it.
     const owned = this.#maker.unowned.filter(
       ({ metadata }) => !metadata.ownerReferences?.some(({ uid }) => missing.has(uid)),
     );

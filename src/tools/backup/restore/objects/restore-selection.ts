@@ -41,14 +41,14 @@ export interface Choice {
 }
 
 export interface Wanted {
-  /** With its new name. */
+  /** The object to create, under its new name. */
   readonly object: KubernetesObject;
   readonly volume?: VolumeFiles | undefined;
   /** For a PVC that is restored by itself: the pod that used it. */
   readonly member?: Member | undefined;
   /** A set as it was before the rollout that is in progress. */
   readonly earlier?: AnySet | undefined;
-  /** Present if the object is not created on purpose. */
+  /** Present if the restore deliberately skips the object. */
   readonly skipped?: Skipped | undefined;
   /** Why the object cannot be restored, unless it exists already. */
   readonly obstacle?: string | undefined;
@@ -78,7 +78,8 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
   }
   if (set?.kind === CLAIM_SUBJECT) return [singleClaim(backup, found[0]!, choice)];
-  // Backups of earlier versions have the PVCs of generic ephemeral volumes.
+  // Objects that a controller recreates are dropped here too, because backups from earlier versions
+  // include the PVCs of generic ephemeral volumes.
   let originals = found.filter((object) => !isRevision(object) && !isRecreated(object));
   if (newNamespace !== undefined) {
     originals = originals.filter((object) => namespaceOf(object) !== '');
@@ -112,7 +113,10 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   return wanted;
 }
 
-/** A copy gets no labels, annotations or owners, because those of the original would prune it. */
+/**
+ * Selects one PVC. A copy under another name gets no labels, annotations or owners, because the
+ * tools that manage the original would prune it.
+ */
 function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Choice): Wanted {
   const volume = dataOf(backup).get(keyOf(original));
   if (!volume) {
@@ -129,7 +133,10 @@ function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Cho
   return { object, volume, member: user?.member, obstacle: obstacleOf(original, backup) };
 }
 
-/** The rules on which data depends. A selection that breaks one is not restored. */
+/**
+ * Asserts the invariants that prevent data loss. A selection that violates one of them is not
+ * restored.
+ */
 export function assertKeepsData(
   originals: readonly KubernetesObject[],
   wanted: readonly Wanted[],
@@ -150,7 +157,10 @@ export function assertKeepsData(
   }
 }
 
-/** The backup of one operator's object can be restored without naming the object. -1: none. */
+/**
+ * The index of the operator's object in `objects`, or -1 if there is none. In the backup of one
+ * such object, it is found even if the user has not named it.
+ */
 function ownerIndex(
   objects: readonly KubernetesObject[],
   { set, backup }: { set: SetName | undefined; backup: ReadBackup },
@@ -164,7 +174,10 @@ function ownerIndex(
 const canBeRenamed = ({ info }: ReadBackup, set: SetName | undefined) =>
   set ? isSetName(set) || !!set.custom : !info.covers;
 
-/** With the original's record, `helm upgrade` of the copy would change or delete the original. */
+/**
+ * Skips Helm's release record in a copy to another namespace. With the original's record, `helm
+ * upgrade` of the copy would change or delete the original.
+ */
 function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skipped | undefined {
   if (!isRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
   const reason = 'it describes the original; `helm upgrade --install` takes the copy over';
@@ -198,7 +211,10 @@ function dataOf({ volumes, info }: ReadBackup): Map<string, VolumeFiles> {
   return data;
 }
 
-/** Otherwise the home would start the members in the other clusters on empty volumes. */
+/**
+ * Marks a multi-cluster set as awaiting its restore. Otherwise its home cluster would start the
+ * members in the other clusters on empty volumes.
+ */
 function awaitingOtherClusters(object: KubernetesObject): KubernetesObject {
   if (!isSet(object) || !object.spec?.clusters) return object;
   const annotations = { ...object.metadata.annotations, [AWAITS_RESTORE]: 'true' };
@@ -223,15 +239,15 @@ function skippedOf(
     const reason = `its home creates it; restore the backup of cluster ${part.home} there`;
     return { by: 'home', reason };
   }
-  // The PersistentVolume's storage may have survived and still be in use, so nothing is written to
-  // it.
+  // If a PVC's data is restored, its old PersistentVolume is skipped. That storage may have
+  // survived and still be in use, so nothing is written to it.
   const claim = isVolume(object) ? keyOf({ metadata: { ...object.spec?.claimRef } }) : '';
   if (!data.has(claim)) return undefined;
   return { by: 'new-volume', reason: `the data of PVC ${claim} is restored into another volume` };
 }
 
 function obstacleOf(object: KubernetesObject, { info }: ReadBackup): string | undefined {
-  // Checksums show damage, but not who has written a backup.
+  // A backup is untrusted input: its checksums detect damage, but do not prove who has written it.
   const namespace = info.set?.split('/')[0];
   if (namespace !== undefined && namespaceOf(object) !== namespace) {
     return `the backup of the set ${info.set} must not contain objects outside its namespace`;

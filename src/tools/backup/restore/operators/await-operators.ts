@@ -12,14 +12,20 @@ import { titleOf } from '../../objects/stored-objects.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { operatorHealth, type Health } from '../plan/operator-health.ts';
 
-/** An operator that has just started waits 15 seconds for its lease. */
+/**
+ * How long to wait for an operator that has reported nothing. A newly started operator waits 15
+ * seconds for its lease.
+ */
 const SILENCE_MS_MAX = 30_000;
 const UNREADABLE: Health = { state: 'unknown', reason: 'it does not exist, or may not be read' };
 
-/** The live objects, by those of the backup. */
+/** Maps each object of the backup to its live object. */
 export type Operated = ReadonlyMap<KubernetesObject, KubernetesObject>;
 
-/** Reads those of `objects` that `awaitOperators` would wait for, as far as they exist. */
+/**
+ * Reads the live versions of the `objects` that `awaitOperators` would wait for. Missing ones are
+ * skipped.
+ */
 export const readOperated = (client: Client, objects: readonly KubernetesObject[]) =>
   readLive(client, operatedAmong(objects), new KindFinder(client));
 
@@ -40,9 +46,10 @@ async function readLive(
 }
 
 /**
- * `objects` are all that were selected, with their new names. `before` has those that existed
- * before their pods could start on the restored data; a new copy needs none. Returns the warnings
- * about those without a sign of health. Throws OrdinalError `ORD_TIMEOUT` if one stays unhealthy.
+ * Waits until the operators report their restored objects as healthy. `objects` are all selected
+ * objects, under their new names. `before` has the live objects as they were before their pods
+ * could start on the restored data; a new copy needs none. Returns a warning for each object
+ * without a health report. Throws OrdinalError `ORD_TIMEOUT` if an object stays unhealthy.
  */
 export async function awaitOperators(
   client: Client,
@@ -66,7 +73,8 @@ export async function awaitOperators(
         if (!open.has(object)) work.warn(`waiting for the operator of ${titleOf(object)}`);
         isDone = false;
       }
-      // Any good sign after a bad one is new, even if it reads like the one before the restore.
+      // After an unhealthy status, any healthy status counts as new, even if it equals the status
+      // from before the restore.
       if (health.state === 'unhealthy') earlier.set(object, object);
       if (health.state === 'healthy') open.delete(object);
       else open.set(object, health);
@@ -80,7 +88,10 @@ export async function awaitOperators(
   return warnings;
 }
 
-/** The databases of known operators, and the objects of others that control a set or a PVC. */
+/**
+ * Selects the databases of known operators, and the custom resources of unknown operators that
+ * control a set or a PVC.
+ */
 function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[] {
   return objects.filter((one) =>
     recoveryOf(one) ? storeOf(one)?.health : isOperated(objects, one) && !isPastAction(one),

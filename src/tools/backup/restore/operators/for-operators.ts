@@ -21,7 +21,10 @@ export function forOperators(wanted: readonly Wanted[]): Wanted[] {
   });
 }
 
-/** By their UIDs, the actions and what carries them out, such as Jobs. Their data is restored. */
+/**
+ * Finds the one-time actions and the objects that they control, such as Jobs, keyed by UID.
+ * Controlled objects that hold data are not included, and so are still restored.
+ */
 function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped> {
   const own: Skipped = { by: 'action', reason: 'it is a one-time action, and would run again' };
   const part: Skipped = { by: 'action', reason: 'it is a part of a one-time action' };
@@ -34,7 +37,10 @@ function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped
   return found;
 }
 
-/** A pod would start before its operator has given it a role, and a Job would run again. */
+/**
+ * Skips the pods and Jobs that a known operator controls. A restored pod would start before its
+ * operator has given it a role, and a restored Job would run again.
+ */
 function leftToOperator(object: KubernetesObject): Skipped | undefined {
   const controller = controllerOf(object);
   const runs = ['/Pod', 'batch/Job'].includes(groupKindOf(object));

@@ -10,10 +10,16 @@ import { pauseOf } from '../../../owners/plan/suspension.ts';
 import type { Stages } from '../objects/create-objects.ts';
 import { patched } from './for-operators.ts';
 
-/** A running operator notes the pause in the status at once, which could overwrite ours. */
+/**
+ * How long to wait for the operator's first status. A running operator immediately records the
+ * pause in the status, which could overwrite the status that we restore.
+ */
 const FIRST_STATUS_MS_MAX = 5000;
 
-/** Undefined for an object that the backup has without a status. */
+/**
+ * Returns the steps that create the object and restore its status. Undefined if the backed-up
+ * object has no status.
+ */
 export function statusStages(
   { transport }: Client,
   object: KubernetesObject,
@@ -35,7 +41,7 @@ export function statusStages(
         (await transport.request({ method: 'GET', path })) as unknown as KubernetesObject;
       const timeoutMs = Math.min(FIRST_STATUS_MS_MAX, timeoutOf(work));
       const { last } = await poll(get, (live) => !!statusOf(live), { ...work, timeoutMs });
-      // An earlier run has resumed it, so the status is the operator's by now.
+      // An earlier run has already resumed the object, so its operator now maintains the status.
       if (!pauseOf(last)?.isPaused && statusOf(last)) return;
     }
     const { metadata } =

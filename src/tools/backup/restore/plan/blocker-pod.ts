@@ -22,16 +22,25 @@ import {
 import { PLACED_AS_MEMBER } from '../../../../core/volume-copy/plan/placement.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 
-/** On a pod that had a node before the blocker, which could otherwise never be scheduled itself. */
+/**
+ * The label that exempts a workload's already scheduled pods from the blocker's anti-affinity.
+ * Without it, the blocker itself could never be scheduled.
+ */
 export const BEFORE_BLOCKER = 'ordinal.dev/before-blocker';
-/** On a blocker or a stopped member: the PVCs for which it exists. */
+/** The annotation on a blocker or a stopped member that lists the PVCs which that pod protects. */
 export const CLAIMS = 'ordinal.dev/claims';
-/** On a blocker: the PVCs that had no data when it took effect, and so cannot have got any. */
+/**
+ * On a blocker: the PVCs that had no data when the blocker took effect. No pod can have written to
+ * them since.
+ */
 const UNUSED_CLAIMS = 'ordinal.dev/unused-claims';
 /** On a blocker or a stopped member: the Job of the restore that replaces its data. */
 export const HELD_BY = 'ordinal.dev/restored-by';
 
-/** The blocker waits for this ConfigMap, so it needs no image and runs no process. */
+/**
+ * The name of a ConfigMap that is never created. The blocker waits for it forever, and therefore
+ * needs no image and runs no process.
+ */
 const NEVER_CREATED = 'ordinal-blocker-never-starts';
 const NODE_FAULTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 
@@ -77,7 +86,9 @@ export function blockerPod({ metadata, spec }: PodTemplateSpec, request: Blocker
   };
 }
 
-/** The scheduler considers only the pods that have a node and have not ended. */
+/**
+ * Whether the pod has a node and has not ended. The scheduler takes only such pods into account.
+ */
 export const occupiesNode = (pod: Pod) => !!pod.spec?.nodeName && !isTerminal(pod);
 
 export const isInEffect = (blocker: Pod) => occupiesNode(blocker) && !isTerminating(blocker);
@@ -93,7 +104,7 @@ export const unusedClaimsIn = (pods: readonly Pod[]) =>
       .flatMap((pod) => namesIn(pod, UNUSED_CLAIMS)),
   );
 
-/** The annotations that add PVCs to the two lists of a blocker. */
+/** Returns the annotations that add PVCs to a blocker's `CLAIMS` and `UNUSED_CLAIMS` lists. */
 export function withClaims(
   blocker: Pod,
   added: { readonly claims: readonly string[]; readonly unused?: readonly string[] },

@@ -22,7 +22,9 @@ export interface ClaimFacts {
   readonly isBeingFilled: boolean;
   /** A pod that has the PVC and a node, other than a helper pod. */
   readonly user: string | undefined;
-  /** A PVC of this name had no data at a time since which its workloads have been blocked. */
+  /**
+   * The PVC of this name was seen to have no data, and its workloads have been blocked ever since.
+   */
   readonly isKnownUnused: boolean;
   /** The PVC's volume, or that volume's only node, no longer exists. */
   readonly isVolumeLost?: boolean;
@@ -34,7 +36,10 @@ export type Loss = 'empty' | 'lost';
 interface Treatment {
   /** What a restore of the missing PVCs does. */
   readonly step: 'fill' | 'wait' | 'nothing' | 'refuse';
-  /** Without a loss, a restore in place stores the data of the PVC, and then overwrites it. */
+  /**
+   * Why the PVC has to be recreated. If absent, a restore in place stores the PVC's data and then
+   * overwrites it.
+   */
   readonly loss?: Loss;
 }
 
@@ -56,7 +61,7 @@ const TREATMENTS = {
   incomplete: { step: 'refuse' },
   /** A restore has written this very PVC from this backup. */
   restored: { step: 'nothing' },
-  /** A restore has found data in its own volume, and left that. */
+  /** A restore has found data in the PVC's own volume, and has kept that data. */
   kept: { step: 'nothing' },
   data: { step: 'refuse' },
 } as const satisfies Record<string, Treatment>;
@@ -82,7 +87,7 @@ export function claimState(facts: ClaimFacts, backup: string): ClaimState {
 }
 
 export interface ClassifiedClaim {
-  /** As in the backup. */
+  /** The PVC as it is in the backup. */
   readonly stored: PersistentVolumeClaim;
   readonly live: PersistentVolumeClaim | undefined;
   readonly state: ClaimState;
@@ -92,13 +97,16 @@ export interface ClassifiedMember {
   /** The set currently runs this member. */
   readonly isActive: boolean;
   readonly volumes: readonly ClassifiedClaim[];
-  /** The backup of an earlier run, which has left its volumes incomplete. */
+  /** The backup that an earlier run was restoring when it left this member's volumes incomplete. */
   readonly unfinished: string | undefined;
 }
 
 const lossOf = ({ state }: ClassifiedClaim) => treatmentOf(state).loss;
 
-/** Empty if the other PVCs of the set are not a sound basis for restoring only the missing ones. */
+/**
+ * Returns the members whose missing PVCs can be restored while the other members keep their data.
+ * Empty if a PVC of the set is lost or incomplete, or if all existing data is on new volumes.
+ */
 export function lackingMembers<Member extends ClassifiedMember>(
   all: readonly Member[],
   backup: string,
@@ -106,7 +114,8 @@ export function lackingMembers<Member extends ClassifiedMember>(
   const volumes = all.flatMap((one) => one.volumes);
   if (volumes.some((one) => lossOf(one) === 'lost' || one.state === 'incomplete')) return [];
   const withOwnData = volumes.filter(({ state }) => state === 'data');
-  // Members that have started on new, empty volumes would pass that on to the restored ones.
+  // Members that have started on new, empty volumes would replicate their empty state to the
+  // restored members.
   const isNew = ({ live, stored }: ClassifiedClaim) =>
     !!live &&
     !dataOriginOf(live).claims.includes(uidOf(stored)) &&
@@ -121,7 +130,10 @@ export function lackingMembers<Member extends ClassifiedMember>(
   return all.some(isUrgent) ? all.filter((one) => isEmpty(one) || isStopped(one)) : [];
 }
 
-/** An earlier run has stored what it began to replace, unless the member has run again since. */
+/**
+ * True if the member has data that no run has stored yet. Data that an earlier run began to replace
+ * counts as stored, unless the member has run again since.
+ */
 export function hasUnsavedData(
   { unfinished, volumes }: ClassifiedMember,
   isRunning: boolean,
@@ -133,7 +145,7 @@ export function hasUnsavedData(
   return volumes.some((one) => !lossOf(one) && (!unfinished || isRunning || !isOfEarlierRun(one)));
 }
 
-/** Those of the PVCs on which a restore relies that have been deleted or replaced since. */
+/** Returns the PVCs in `expected` that have since been deleted or replaced. */
 export function goneClaims(
   expected: readonly PersistentVolumeClaim[],
   live: readonly PersistentVolumeClaim[],

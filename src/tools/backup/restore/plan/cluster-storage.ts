@@ -33,7 +33,10 @@ export function defaultAmong<T extends KubernetesObject>(classes: readonly T[]):
     .at(-1);
 }
 
-/** Only CSI drivers register. Any other provisioner shows in the classes and volumes it serves. */
+/**
+ * True if the class's provisioner seems to be installed. Only CSI drivers register themselves, so
+ * any other provisioner is inferred from existing classes and volumes.
+ */
 export function hasDriver({ provisioner }: StorageClass, storage: ClusterStorage): boolean {
   const { classes, volumes, drivers } = storage;
   if (!drivers || [NO_PROVISIONER, ...drivers].includes(provisioner)) return true;

@@ -14,7 +14,10 @@ export type Step =
   | { readonly do: 'refuse' | 'give-up' | 'block' | 'wait' | 'fill'; readonly claims: string[] }
   | { readonly do: 'nothing' };
 
-/** Whatever deletes a restored PVC this often will keep doing so. */
+/**
+ * How often one run fills the same PVC. If something deletes the restored PVC this often, further
+ * attempts are pointless.
+ */
 const FILLS_MAX = 3;
 
 export function nextStep(claims: readonly ClaimProgress[], backup: string): Step {

@@ -9,10 +9,16 @@ import { BOUND_BY_CONTROLLER } from '../../../../core/volume-guard/plan/reason.t
 
 /** On a PVC in a backup: the volume that its manifest has named. */
 export const NAMED_VOLUME = 'ordinal.dev/named-volume';
-/** On a hand-written volume that was empty: the UID of the PVC through which a restore fills it. */
+/**
+ * The annotation on a statically provisioned volume that a restore has found empty and is filling.
+ * Its value is the UID of the PVC that the restore writes through.
+ */
 export const UNFINISHED_COPY = 'ordinal.dev/unfinished-copy';
 
-/** For a live PVC. A backup drops `volumeName`, which Kubernetes has usually assigned. */
+/**
+ * Copies a user-specified `volumeName` of a live PVC into an annotation. A backup drops the field
+ * itself, because Kubernetes has usually assigned it.
+ */
 export function withNamedVolume(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   const { metadata, spec } = claim;
   if (!spec?.volumeName || metadata.annotations?.[BOUND_BY_CONTROLLER]) return claim;
@@ -20,18 +26,27 @@ export function withNamedVolume(claim: PersistentVolumeClaim): PersistentVolumeC
   return { ...claim, metadata: { ...metadata, annotations } };
 }
 
-/** In the backups of earlier versions, only kubectl's copy of the manifest shows it. */
+/**
+ * The volume that the PVC's manifest has named. Backups of earlier versions have it only in
+ * kubectl's last-applied-configuration annotation.
+ */
 export function namedVolumeOf({ metadata: { annotations = {} } }: PersistentVolumeClaim) {
   const applied = annotations['kubectl.kubernetes.io/last-applied-configuration'] ?? '';
   const name = annotations[NAMED_VOLUME] ?? /"volumeName":"([^"]*)"/.exec(applied)?.[1];
   return name?.match(/^[a-z0-9][a-z0-9.-]*$/)?.[0];
 }
 
-/** The mark counts only while no other PVC has had the volume since. */
+/**
+ * True if an interrupted restore has partly filled the volume, and no other PVC has been bound to
+ * it since.
+ */
 export const hasUnfinishedCopy = ({ metadata, spec }: PersistentVolume) =>
   !!spec?.claimRef?.uid && metadata.annotations?.[UNFINISHED_COPY] === spec.claimRef.uid;
 
-/** For a PVC that does not exist. The volume may still refer to an earlier PVC of its name. */
+/**
+ * Finds the own volume of a PVC that does not exist yet. The volume's `claimRef` may still refer to
+ * an earlier PVC of the same name.
+ */
 export function ownVolumeOf(claim: PersistentVolumeClaim, volumes: readonly PersistentVolume[]) {
   const isOwn = (volume: PersistentVolume) => {
     const { claimRef, persistentVolumeReclaimPolicy: policy } = volume.spec ?? {};
@@ -41,6 +56,7 @@ export function ownVolumeOf(claim: PersistentVolumeClaim, volumes: readonly Pers
     return !claimRef.uid || (policy === 'Retain' && (isNamed || hasUnfinishedCopy(volume)));
   };
   const own = volumes.filter((one) => !isTerminating(one) && isOwn(one) && !misfitOf(one, claim));
-  // With a reservation, the user chooses another volume than the named one.
+  // A volume that the user has reserved through `claimRef` takes precedence over the volume that
+  // the PVC names.
   return own.find(({ spec }) => spec?.claimRef && !spec.claimRef.uid) ?? own[0];
 }

@@ -11,7 +11,10 @@ export interface ClassNeeds {
   readonly claims: readonly PersistentVolumeClaim[];
   /** The StorageClasses that the restore would create. */
   readonly stored: readonly StorageClass[];
-  /** The classes that the user has named, and those of them whose driver is not to be checked. */
+  /**
+   * `chosen` has the classes that the user has named, and `trusted` those whose driver is not
+   * checked.
+   */
   readonly chosen: readonly string[];
   readonly trusted: readonly string[];
 }
@@ -19,9 +22,9 @@ export interface ClassNeeds {
 export interface ClassPlan {
   /** The classes whose driver is missing. They are not created. */
   readonly driverless: readonly StorageClass[];
-  /** The classes in whose place the default one is used. */
+  /** Maps each class that cannot be used to the default class that replaces it. */
   readonly fallbacks: ReadonlyMap<string, string>;
-  /** If there is one, the restore does not begin. */
+  /** The reasons to refuse the restore. It begins only if this list is empty. */
   readonly problems: readonly string[];
 }
 
@@ -52,7 +55,8 @@ export function planClasses(needs: ClassNeeds, storage: ClusterStorage): ClassPl
     const fault = ownVolumeOf(claim, volumes) ? undefined : faultOf(name);
     if (!fault || needs.chosen.includes(name) || classes.some(named(name))) return fault;
     if (!fallback) return `${fault}, and the cluster has no default class that works`;
-    // The default class of most clusters is a disk, on which such a PVC would stay Pending.
+    // A ReadWriteMany or ReadOnlyMany PVC would stay Pending with the default class of most
+    // clusters, which provides disks.
     const mode = claim.spec?.accessModes?.find((one) => one.endsWith('Many'));
     if (!mode || !driverless.some(named(name)) || fallback.provisioner === LOCAL_PROVISIONER)
       return undefined;

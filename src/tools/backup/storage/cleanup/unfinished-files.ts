@@ -1,7 +1,10 @@
 // Removes the unfinished files of a killed command, through a shell that outlives it.
 import { spawn } from 'node:child_process';
 
-/** The end of standard input shows that the command has ended, for whatever reason. */
+/**
+ * The cleanup script. It waits for EOF on standard input, which arrives however the command ends,
+ * and then deletes the path.
+ */
 const SCRIPT = `trap '' HUP INT TERM
 cat >/dev/null
 rm -rf -- "$1"`;

@@ -1,4 +1,4 @@
-// The few requests of S3 that backups need, tried again where the server or the network fails.
+// The few S3 requests that backups need, with retries after server and network failures.
 import type { SecureContextOptions } from 'node:tls';
 import { createHash } from 'node:crypto';
 import { unescape } from 'node:querystring';
@@ -35,7 +35,10 @@ export interface S3Client {
   has(key: string): Promise<boolean>;
   /** Whether the object has to be retrieved before it can be read. */
   isArchived(key: string): Promise<boolean>;
-  /** Returns the server's checksum of the copy if it computes one, or undefined without a copy. */
+  /**
+   * Copies an object on the server. The result has the copy's checksum if the server computes one.
+   * Undefined if no copy was made.
+   */
   copy(from: string, to: string): Promise<Copied | undefined>;
   delete(key: string): Promise<void>;
   list(prefix: string): Promise<S3Object[]>;
@@ -43,17 +46,25 @@ export interface S3Client {
   folders(prefix: string): Promise<string[]>;
 }
 
-/** The objects of other classes can be read at once, except in Intelligent-Tiering's archives. */
+/**
+ * The S3 storage classes whose objects must be retrieved before they can be read. The archive tiers
+ * of Intelligent-Tiering need that too.
+ */
 export const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
 
-/** For an address that may be wrong, and for a copy, which an upload can replace. */
+/**
+ * The short retry period. It applies to an endpoint that has never answered and may be wrong, and
+ * to a server-side copy, which can fall back to an upload.
+ */
 const IMPATIENT_MS_MAX = 10_000;
-/** A download without a stated length may have been cut off. */
+/** How often a download is attempted. A response without a stated length may have been cut off. */
 const DOWNLOADS_MAX = 3;
 const CONNECT_TIMEOUT_MS = 10_000;
-/** A page of a listing has 1,000 keys of at most 1 KiB each. */
+/** The size limit of a response. A page of a listing has 1,000 keys of at most 1 KiB each. */
 const RESPONSE_BYTES_MAX = 8 * 2 ** 20;
-/** Both allow for the two million parts that a backup can have. */
+/**
+ * The limits of one listing. Both are high enough for the two million parts that a backup can have.
+ */
 const PAGES_MAX = 5000;
 const LISTING_BYTES_MAX = 2 ** 30;
 
@@ -92,10 +103,16 @@ interface Answer {
   readonly headers: Dispatcher.ResponseData['headers'];
 }
 
-/** The endpoints that have worked. A restore opens its bucket again for the previous data. */
+/**
+ * The endpoints that have responded before. They are shared between clients, because a restore
+ * opens its bucket a second time to store the replaced data.
+ */
 const reached = new Set<string>();
 
-/** With `patience`, requests outlast an outage once the bucket has answered. */
+/**
+ * Creates a client for one bucket. With `patience`, requests keep retrying through an outage,
+ * provided that the bucket has responded before.
+ */
 export function s3Client(bucket: string, settings: S3Settings, patience?: Patience): S3Client {
   const outages = new Outages(`the bucket ${bucket}`, patience ?? workOf({}));
   const { environment } = settings;
@@ -181,7 +198,7 @@ async function* listing(call: Caller, query: Record<string, string>, element: st
 function requestsWith(bucket: string, call: Caller): S3Client {
   return {
     async put(key, body) {
-      // Buckets that protect their objects (Object Lock) take none without a checksum.
+      // Buckets with Object Lock reject uploads that have no checksum.
       const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
       const answer = await call({ method: 'PUT', key, headers, body });
       if (answer.code === 404) throw new S3Refusal(`PUT ${key}`, answer);
@@ -220,7 +237,10 @@ function requestsWith(bucket: string, call: Caller): S3Client {
   };
 }
 
-/** A missing or short object counts as damage, so neither may come from the connection. */
+/**
+ * Downloads an object, and retries if the response was cut off. Callers treat a missing or short
+ * object as damage, so a connection problem must not look like one.
+ */
 async function download(call: Caller, key: string, bytesMax: number) {
   for (let count = 0; count < DOWNLOADS_MAX; count++) {
     const answer = await call({ method: 'GET', key, bytesMax });
@@ -254,13 +274,14 @@ function copier(bucket: string, call: Caller): S3Client['copy'] {
       const checksum = Buffer.from(valuesOf(text, 'ChecksumSHA256')[0] ?? '', 'base64');
       return { sha256: checksum.length === 32 ? checksum.toString('hex') : undefined };
     } catch (error) {
-      // Whatever keeps the server from copying, such as an archived source, an upload can replace.
+      // Any other failure of the copy, such as an archived source, makes the caller upload the part
+      // instead.
       if (!(error instanceof S3Refusal) || ![400, 501].includes(error.status)) return undefined;
       method = Math.max(method, used + 1);
       return await copy(from, to);
     }
   };
-  // The first copy finds the method, so that the others are not refused too.
+  // The other copies wait until the first one has found a method that the server supports.
   return async (from, to) => {
     if (first) return await first.then(() => copy(from, to));
     const trial = copy(from, to);
@@ -269,24 +290,33 @@ function copier(bucket: string, call: Caller): S3Client['copy'] {
   };
 }
 
-/** Names are requested as in a URL, but some services ignore that, for keys or for folders. */
+/**
+ * Decodes a name from a listing. URL encoding is requested, but some services do not apply it to
+ * keys or to folders.
+ */
 function keyOf(listed: string, prefix: string): string {
   const decoded = unescape(listed.replaceAll('+', ' '));
   return decoded.startsWith(prefix) ? decoded : listed;
 }
 
-/** The contents of all elements of a name: the answers are flat enough for that. */
+/**
+ * Returns the text of all XML elements with this name. S3 responses are flat enough that no real
+ * parser is needed.
+ */
 export function valuesOf(xml: string, name: string): string[] {
   const pieces = xml.split(`<${name}>`).slice(1);
   return pieces.map((piece) => (piece.split(`</${name}>`, 1)[0] ?? '').replaceAll('&amp;', '&'));
 }
 
-/** A slow connection and a concurrent write are reported as errors of the client. */
+/**
+ * True if the error may be transient. This includes some 4xx responses, because S3 reports a slow
+ * connection and a concurrent write as client errors.
+ */
 function mayPass({ code, body }: Answer): boolean {
   // A missing feature and a full disk are not transient.
   if (code >= 500) return code !== 501 && code !== 507;
   const [reason = ''] = code >= 400 ? valuesOf(body.toString(), 'Code') : [];
-  // This is the page of an ingress whose service is down.
+  // A 404 without an S3 error code is the error page of an ingress whose backend is down.
   if (code === 404) return body.length > 0 && reason === '';
   return code === 408 || code === 429 || ['RequestTimeout', 'OperationAborted'].includes(reason);
 }
@@ -320,7 +350,8 @@ export function endpointOf(
   const path = encodeS3(bucket);
   if (own === '') {
     const server = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
-    // The server's certificate is good for one more label, not for two.
+    // A bucket name with dots needs a path-style URL, because the server's wildcard certificate
+    // covers only one DNS label.
     const isLabel = /^[a-z0-9-]+$/.test(bucket);
     return isLabel ? `https://${bucket}.${server}` : `https://${server}/${path}`;
   }

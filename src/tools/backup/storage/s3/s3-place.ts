@@ -6,7 +6,10 @@ import { readIntact, type BackupPlace } from '../backup-place.ts';
 import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal } from './s3-client.ts';
 import type { S3Client, S3Object } from './s3-client.ts';
 
-/** No part takes this long to write, so the command that began the draft has ended. */
+/**
+ * A draft that is unchanged for this long counts as abandoned, because no part takes so long to
+ * write.
+ */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
 
 export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): BackupPlace {
@@ -60,11 +63,12 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
             if (content) await s3.put(keyOf(backup, file), content);
             return content !== undefined;
           }
-          // A server that computes no checksum has to send the copy for us to check.
+          // If the server has computed no checksum, download the copy to verify it.
           if (copy.sha256 !== undefined) return copy.sha256 === from.digest;
           return (await readIntact(place, { ...from, backup, file })) !== undefined;
         },
-        // A file that stays is overwritten later, or SHA256SUMS does not list it.
+        // A failed delete is harmless: the leftover file is either overwritten later or not listed
+        // in SHA256SUMS.
         discard: (file) => s3.delete(keyOf(backup, file)).catch(() => {}),
         finish: (sums) => s3.put(keyOf(backup, SUMS_FILE), sums),
         abandon: () => removeFiles(backup),
@@ -79,15 +83,19 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
   return place;
 }
 
-/** During an outage, a proxy may have denied that a finished backup has its SHA256SUMS. */
+/**
+ * True if the files are an old, unfinished backup. SHA256SUMS is looked for again here, because
+ * during an outage a proxy may have wrongly reported it as missing.
+ */
 const isAbandoned = (files: readonly S3Object[], nowMs: number) =>
   files.every(
     ({ key, modifiedMs }) => nowMs - modifiedMs > DRAFT_MS_MAX && !key.endsWith(`/${SUMS_FILE}`),
   );
 
 /**
- * Amazon leaves objects of less than 128 KB where they are, so the description of an archived
- * backup can still be read. Its files are archived together, and the largest one stands for them.
+ * True if the backup's files are in an archive storage class. They are archived together, so only
+ * the largest is checked. Amazon does not archive objects below 128 KB, so a readable description
+ * does not show that the data is readable.
  */
 async function hasArchivedFiles(s3: S3Client, folder: string): Promise<boolean> {
   const classes = [...ARCHIVE_CLASSES, 'INTELLIGENT_TIERING'];

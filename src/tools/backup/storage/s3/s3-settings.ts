@@ -11,7 +11,7 @@ type Provider = () => Promise<Keys>;
 
 export interface S3Settings {
   readonly region: string;
-  /** Absent: Amazon's own. */
+  /** The URL of an S3-compatible service. Absent for Amazon S3. */
   readonly endpoint?: string | undefined;
   /** Has the proxy variables. */
   readonly environment: Environment;

@@ -12,9 +12,9 @@ export interface S3Credentials {
 
 export interface S3Request {
   readonly method: string;
-  /** With its path and query as they are sent. */
+  /** The URL, with its path and query encoded exactly as they are sent. */
   readonly url: URL;
-  /** In lower case. */
+  /** The headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
   /** Default: `s3`. */
@@ -63,7 +63,10 @@ export function signS3(
   return { ...signed, authorization };
 }
 
-/** As the signature wants paths and queries: all but letters, digits and `-._~` as %XX. */
+/**
+ * Encodes a path or query component for the signature: every character except letters, digits and
+ * `-._~` becomes %XX.
+ */
 export function encodeS3(text: string): string {
   return encodeURIComponent(text).replace(
     /[!'()*]/g,

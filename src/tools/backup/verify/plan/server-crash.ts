@@ -29,7 +29,10 @@ export interface SeenCopy {
   readonly nowMs: number;
 }
 
-/** The program could not be started, needs another CPU, or was stopped from outside. */
+/**
+ * The exit codes that say nothing about the data: the program could not be started, needs another
+ * CPU, or was stopped from outside.
+ */
 export const FOREIGN_EXIT_CODES = new Set([124, 126, 127, 129, 130, 132, 137, 143]);
 export const UNRESOLVED =
   /(not|n't|unable to|failed to) (resolve|translate host)|name resolution|service not known|no such host|unknown ?(server )?host|host not found|bad address|getaddrinfo|\bENOTFOUND|EAI_AGAIN|NXDOMAIN/i;
@@ -39,13 +42,18 @@ const SURROUNDINGS =
   /permission denied|not permitted|forbidden|unauthorized|read-only file system|no space left|out ?of ?memory|cannot allocate|too many open files|already in use|exec format error|command not found/i;
 const DAMAGE =
   /corrupt|(checksum|crc) (mismatch|error|verification failed)|checkpoint record|bad file format|files are incompatible|image is malformed/i;
-/** `queue.shop.svc`, or a URL with a domain. */
+/**
+ * Matches a host outside the scratch namespace, such as `queue.shop.svc` or a URL with a domain.
+ */
 const OUTSIDE_HOST = /\w\.svc\b|:\/\/([^\s/@]{1,200}@)?[\w-]{1,63}\.[a-z]/i;
 
 export const containerWithData = (pod: Pod) =>
   dataContainerOf({ name: nameOf(pod), template: pod });
 
-/** The container that can write to restored data. Later ones that mount it too are sidecars. */
+/**
+ * Returns the pod's server: a container that can write to restored data. If several can, it is the
+ * default container, or else the first with a readiness probe, or else the first.
+ */
 function serverOf(pod: Pod, claims: readonly string[]): Container | undefined {
   const volumes = (pod.spec?.volumes ?? [])
     .filter(({ persistentVolumeClaim: claim }) => claims.includes(claim?.claimName ?? ''))
@@ -62,7 +70,10 @@ function serverOf(pod: Pod, claims: readonly string[]): Container | undefined {
 
 export type Crash = NonNullable<ReturnType<typeof lastCrashOf>>;
 
-/** Undefined unless the pod's server has exited. `excuse` is a cause other than the data. */
+/**
+ * Describes the last exit of the pod's server, or returns undefined if it has not exited. `excuse`
+ * is set if something other than the data explains the exit.
+ */
 export function lastCrashOf(seen: SeenPod, copy: SeenCopy) {
   const { pod, logs, events } = seen;
   const server = serverOf(pod, copy.claims);
@@ -81,7 +92,10 @@ export function lastCrashOf(seen: SeenPod, copy: SeenCopy) {
   return { pod, status, end, excuse, isExamined };
 }
 
-/** Then the backup has the data as it is, and an older one is not known to be better. */
+/**
+ * Returns a reason if the original pod crashes in the same way. The backup is then a faithful copy,
+ * and an older one is not known to be better.
+ */
 function sameCrashInOriginal(
   copied: Pod,
   { container, exitCode }: { container: string; exitCode: number },
@@ -110,7 +124,7 @@ function outsideStop({ pod, events = [] }: SeenPod, { name }: Container): string
 
 function missingSurroundings(seen: SeenPod, server: Container, copy: SeenCopy) {
   const lines = (seen.logs[server.name] ?? '').split('\n');
-  // The last sign counts, because a server may have got over the earlier ones.
+  // The last matching log line decides, because a server may have recovered from earlier errors.
   for (const line of lines.toReversed()) {
     if (UNRESOLVED.test(line) || UNREACHABLE.test(line)) return 'its log shows a failed connection';
     if (SURROUNDINGS.test(line)) return 'its log shows a lack of permissions or resources';

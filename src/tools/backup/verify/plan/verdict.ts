@@ -41,7 +41,10 @@ export interface Verdict {
   readonly culprits?: readonly string[];
 }
 
-/** In a pipeline, the exit code does not show this. */
+/**
+ * Matches a shell's message that it could not run a command. In a pipeline, the exit code does not
+ * show that failure.
+ */
 const NOT_RUN = /^\S*sh: .*(not found|syntax error)|executable file .*not found/im;
 const ISOLATED = 'The copy is isolated, so it may lack a Service or a host that the original uses';
 

@@ -16,7 +16,7 @@ export const INFLUXDB: Database = {
     users: ['admin'],
     http: {
       prepare: [{ request: 'POST /query?q=CREATE+DATABASE+ordinal_check' }],
-      // The ID is the time of its point, so no point replaces another.
+      // Each point uses its ID as its timestamp, so no point overwrites another.
       write: { request: 'POST /write?db=ordinal_check', body: 'ids id="id-$ID" $ID' },
       read: { request: 'GET /query?db=ordinal_check&epoch=ns&q=SELECT+id+FROM+ids' },
       ids: '"id-(\\d+)"',

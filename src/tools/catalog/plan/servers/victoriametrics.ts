@@ -14,7 +14,7 @@ export const VICTORIAMETRICS: Database = {
     neverSyncs:
       'VictoriaMetrics keeps the samples of the last seconds in memory by design. Accept that with --max-loss 15s.',
     http: {
-      // With a series for each ID, deduplication removes none.
+      // Each ID gets its own series, so that deduplication removes no sample.
       write: { request: 'POST /api/v1/import/prometheus', body: 'ordinal_check{id="$ID"} 1\n' },
       refresh: { request: 'GET /internal/force_flush' },
       read: { request: 'GET /api/v1/export?match[]=ordinal_check' },

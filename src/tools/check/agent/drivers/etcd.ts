@@ -9,7 +9,7 @@ import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf } from '../drive
 import { USUAL_RATE, type Driver } from '../driver.ts';
 
 const PAGE_KEYS = 20_000;
-/** A gRPC message begins with a flag for compression and with its length. */
+/** The size of the prefix of a gRPC message: a compression flag and the length. */
 const HEAD_BYTES = 5;
 const DENIED = /authentication|permission denied|user name is empty|auth token/;
 
@@ -78,7 +78,8 @@ export const driver: Driver = {
       },
       async read(add) {
         for (let from = `${DATA_NAME}/`, hasMore = true; hasMore;) {
-          // Fields 7 and 8 ask for the member's own copy, and for keys only.
+          // Field 7 (`serializable`) reads the member's local data, and field 8 (`keys_only`) omits
+          // the values.
           const page = await ask('KV/Range', {
             1: from,
             2: `${DATA_NAME}0`,

@@ -76,7 +76,7 @@ function nextPageOf({ headers }: HttpAnswer, path: string): string | undefined {
 }
 
 export const driver: Driver = {
-  // Many of these servers create files, or a part of a table, for each write.
+  // The rate is low, because many HTTP servers create a file or a table part for each write.
   writesPerSecond: 25,
   concurrency: 1,
   async connect(target) {

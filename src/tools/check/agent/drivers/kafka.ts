@@ -1,7 +1,8 @@
 // Kafka: one record for each ID, in one partition that all brokers replicate, with `acks=all`.
 import { API, API_ERROR, ConnectionError, KafkaTSApiError, type SASLProvider } from 'kafka-ts';
 import { saslPlain, saslScramSha256, saslScramSha512 } from 'kafka-ts';
-// The library's `Cluster` hides why a connection failed, and its consumers need a group.
+// `Broker` is used directly, because the library's `Cluster` hides why a connection failed, and its
+// consumers need a consumer group.
 import { Broker } from 'kafka-ts/dist/broker.js';
 import { systemClock } from '../../../../core/base/clock.ts';
 import type { Address } from '../../plan/workloads/agent-messages.ts';
@@ -53,7 +54,10 @@ async function connectWith(target: Target, sasl: SASLProvider | null) {
 
 type Connection = Awaited<ReturnType<typeof connectWith>>;
 
-/** A listener that requires SASL hangs up on other clients, and says why only in a handshake. */
+/**
+ * Connects without SASL. A listener that requires SASL just closes such a connection, so a dummy
+ * SASL handshake is then tried to learn the reason.
+ */
 async function connectWithoutPassword(target: Target): Promise<Connection> {
   try {
     return await connectWith(target, null);
@@ -187,7 +191,8 @@ export const driver: Driver = {
       async read(add) {
         if (!hasTopic) return;
         const found = await findPartition(connection);
-        // Only the leader serves records, so a follower is judged by what the leader knows of it.
+        // Only the leader serves records, so a follower counts as having them if it is an in-sync
+        // replica.
         const own = brokers.find(
           ({ host }) => host === target.host || host.startsWith(`${target.member}.`),
         );

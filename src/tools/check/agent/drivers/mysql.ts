@@ -58,7 +58,8 @@ export const driver: Driver = {
         await client.query(`CREATE TABLE IF NOT EXISTS ${table} (id bigint PRIMARY KEY)`);
       },
       async write(id) {
-        // root may write to a read-only replica, which an application could not.
+        // The statement checks `read_only` itself, because root can write to a read-only replica,
+        // which an application could not.
         const sql = `REPLACE INTO ${table} SELECT ${id} FROM DUAL WHERE ${IS_WRITABLE}`;
         const [{ affectedRows }] = await client.query<ResultSetHeader>(sql);
         if (affectedRows === 0) throw new Failure('refused', 'the server is read-only');

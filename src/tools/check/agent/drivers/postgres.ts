@@ -3,9 +3,15 @@ import pg from 'pg';
 import { onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
 
 const PAGE_ROWS = 50_000;
-/** Invalid authorization, a missing database or schema, and insufficient privilege. */
+/**
+ * The SQLSTATE codes for invalid authorization, a missing database or schema, and insufficient
+ * privilege.
+ */
 const DENIED = /^(28|3D000|3F000|42501)/;
-/** A read-only transaction and a missing table. Other errors can follow a commit. */
+/**
+ * The SQLSTATE codes that prove a write was not stored: a read-only transaction and a missing
+ * table. Other errors may arrive after the commit.
+ */
 const REFUSED = /^(25006|42P01)$/;
 
 export const driver: Driver = {

@@ -3,9 +3,12 @@ import { connect, credentials, type Channel, type ChannelModel } from 'amqplib';
 import { foregroundClock, sleep } from '../../../../core/base/clock.ts';
 import { DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE, type Driver } from '../driver.ts';
 
-/** The protocol allows no consumer more unacknowledged messages than this. */
+/** The protocol's maximum number of unacknowledged messages for one consumer. */
 const PREFETCH_MAX = 65_535;
-/** Each read delivers the messages again, and RabbitMQ 4 would drop them after 20 deliveries. */
+/**
+ * The queue's delivery limit is raised, because each read redelivers the messages, and RabbitMQ 4
+ * would drop them after 20 deliveries.
+ */
 const DELIVERY_LIMIT = 1_000_000_000;
 const POLL_MS = 20;
 const NOT_FOUND = 404;

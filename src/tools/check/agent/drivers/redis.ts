@@ -65,7 +65,10 @@ function redirecting(target: Target, first: Redis) {
   };
 }
 
-/** INFO counts as dangerous, so a user may lack it. Every user may send HELLO. */
+/**
+ * Returns the server's role and cluster mode. It falls back to HELLO, which every user may send,
+ * because INFO is in the ACL category `@dangerous`.
+ */
 async function factsOf(client: Redis) {
   const info = await client.info().catch((error: Error) => {
     if (!/^(NOPERM|ERR unknown command)/.test(error.message)) throw error;
@@ -78,7 +81,8 @@ async function factsOf(client: Redis) {
   const fields = (await client.call('HELLO', '2')) as unknown[];
   const valueOf = (name: string) => String(fields[fields.indexOf(name) + 1]);
   const isCluster = valueOf('mode') === 'cluster';
-  // A range of slots has its two ends, its primary, and then its replicas.
+  // Each slot range is listed as its start, its end, its primary and its replicas, so fewer than
+  // four items means no replica.
   const ranges = isCluster ? await client.cluster('SLOTS') : [];
   return { isCluster, role: valueOf('role'), hasOnlyCopy: ranges.some(({ length }) => length < 4) };
 }

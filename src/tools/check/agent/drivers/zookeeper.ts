@@ -8,7 +8,10 @@ import type { Address } from '../../plan/workloads/agent-messages.ts';
 import { authorityOf, DATA_NAME, Failure, onClose, tlsOptionsOf, USUAL_RATE } from '../driver.ts';
 import type { Driver, Target } from '../driver.ts';
 
-/** The names of a znode's children must fit into one answer. */
+/**
+ * The number of IDs under one parent znode. It is limited because the names of all children must
+ * fit into one response.
+ */
 const IDS_PER_PARENT = 1000;
 const ROOT = `/${DATA_NAME}`;
 const { NO_AUTH, NO_NODE, NODE_EXISTS } = zookeeper.Exception;
@@ -38,7 +41,7 @@ function dial(target: Target): Socket {
   return socket.setNoDelay();
 }
 
-/** The library has no TLS, so it connects to a port of this process that adds it. */
+/** Starts a local TCP proxy that adds TLS, because the client library has no TLS support. */
 async function tunnelTo(target: Target): Promise<Address> {
   const server = createServer({ noDelay: true }, (inner) => {
     const outer = dial(target).on('error', () => inner.destroy());

@@ -118,7 +118,9 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
   return `No file on the PVCs of the server changed while it acknowledged writes, so they were only in memory. Let the server write a journal${setting ? `: set ${setting}` : ''}.`;
 }
 
-/** The leader at the end, if this fault has hit it. */
+/**
+ * Returns the member that is the leader at the end of the run, if this fault has hit that member.
+ */
 function leaderHitBy(history: History, fault: FaultName): string | undefined {
   const last = eventsOf(history, 'reads').findLast(({ isFinal }) => isFinal);
   const leader = last?.members.find((one) => 'ids' in one && one.role === 'leader')?.member;
@@ -170,7 +172,9 @@ function startedEmpty(history: History, database: DatabaseLayout, { allBefore }:
 const isPageSize = (count: number) =>
   count >= 10 && (count % 10 === 0 || count % 25 === 0 || Number.isInteger(Math.log2(count)));
 
-/** Distinguishes a `read` request that returns only one page from a loss of data. */
+/**
+ * Returns advice if the apparent data loss comes from a `read` request that returns only one page.
+ */
 function limitedList({ workload }: DatabaseLayout, { runs, final }: WriteOutcome) {
   const [read] = final?.readable ?? [];
   if (workload !== 'http' || !final || !read) return undefined;
@@ -181,7 +185,7 @@ function limitedList({ workload }: DatabaseLayout, { runs, final }: WriteOutcome
   const isOldest = (kept.at(-1)?.[1] ?? NaN) + 1 === final.lost[0]?.[0];
   if (!isNewest && !isOldest) return undefined;
   const count = countOf(read.ids);
-  // The oldest item is the 0 that the login has written.
+  // A page of the oldest items also includes ID 0, which was written to test the login.
   const length = (isOldest ? [count + 1, count] : [count]).find(isPageSize);
   if (length === undefined) return undefined;
   return `The answer to http.read seems limited to the ${isNewest ? 'newest' : 'oldest'} ${length} items, so the others may still be stored. Let \`read\` in the options file list all IDs, for example with a higher limit in its query.`;

@@ -93,7 +93,10 @@ function abandonedMount(
 
 const nameOf = ({ path }: { path: string }) => path.slice(path.lastIndexOf('/') + 1);
 
-/** The old files are untouched, and the new version has created most of them again elsewhere. */
+/**
+ * Reports an application that has started afresh: its old files are untouched, and the new version
+ * has recreated most of them elsewhere.
+ */
 function startedAnew({ before, after, stored, present }: FileChange): Finding | undefined {
   const known = new Set(before.files?.map(({ path, storage }) => `${storage}:${path}`));
   const created = after

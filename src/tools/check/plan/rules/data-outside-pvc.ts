@@ -1,4 +1,5 @@
-// Data must be on a PVC. Only `restart` judges that, so that it does not fail every scenario.
+// Data must be on a PVC. Only the `restart` scenario applies this rule, so that one mistake does
+// not fail every scenario.
 import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
 import type { WrittenFile } from '../../../../core/api/ordinal/written-files.ts';
 import { dataOutsideClaims } from '../data-files.ts';

@@ -83,7 +83,10 @@ function longOutage(history: History, database: string, { fromMs, toMs }: Gap) {
   return toMs - fromMs > RESTART_MS ? during : undefined;
 }
 
-/** How many members were ready in the gap, if a rolling restart of replicas has caused it. */
+/**
+ * If a rolling restart of a replicated database has caused the gap in writes, returns how many
+ * members were ready during the gap.
+ */
 function rollingReadiness(history: History, database: string, { fromMs, toMs }: Gap) {
   const layout = history.layout.databases.find(({ name }) => name === database);
   const { fault = '' } = faultsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};

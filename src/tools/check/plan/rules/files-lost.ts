@@ -1,5 +1,5 @@
 // The files that a member had stored must still be there. Programs rotate, merge and replace their
-// files, so one that is gone counts only if nothing has taken its place.
+// files, so a missing file counts as lost only if no other file has replaced it.
 import { fileChanges, storedCountOf, type FileChange } from '../file-changes.ts';
 import { eventsOf, type History } from '../history.ts';
 import type { Compared, Finding } from '../report.ts';

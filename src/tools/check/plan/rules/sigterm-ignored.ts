@@ -1,5 +1,5 @@
-// A member must stop within its grace period. Only `restart` judges that, so that one fault of the
-// application does not fail every scenario.
+// A member must stop within its grace period. Only the `restart` scenario applies this rule, so
+// that one defect of the application does not fail every scenario.
 import { eventsOf } from '../history.ts';
 import { countOfFaults, NOT_APPLIED, type Rule } from './rule.ts';
 

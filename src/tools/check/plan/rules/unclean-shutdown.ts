@@ -1,5 +1,6 @@
-// A database that was stopped gracefully must not need a crash recovery. Only `restart` reads the
-// logs for that, so that one fault of the application does not fail every scenario.
+// A database that was stopped gracefully must not need a crash recovery. Only the `restart`
+// scenario checks the logs for a recovery, so that one defect of the application does not fail
+// every scenario.
 import { eventsOf, type EventOf } from '../history.ts';
 import { firstFew, joined, type Rule, type Verdict } from './rule.ts';
 

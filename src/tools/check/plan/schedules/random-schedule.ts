@@ -61,7 +61,8 @@ function relay(dice: Dice): TimedFault[] {
   ]);
   const behindMs = dice.ms(2000, 6000);
   const turnMs = LEAD_MS + behindMs - dice.ms(200, 1000);
-  // A paused member hardly falls behind, because the kernel still receives and sends for it.
+  // Partitions are preferred. A paused member hardly falls behind, because the kernel keeps
+  // handling its network traffic.
   const away = dice.pick<FaultName>(['partition', 'partition', 'partition', 'pause']);
   const restart = dice.pick<FaultName>(['power-loss', 'power-loss', 'crash']);
   return [

@@ -55,7 +55,9 @@ export interface Injection {
 export type Step =
   | Injection
   | { readonly do: 'wait'; readonly ms: number }
-  /** Waits until the cluster and the application have reacted to the faults that last. */
+  /**
+   * Waits until the cluster and the application have reacted to the faults that are still active.
+   */
   | { readonly do: 'react' }
   | { readonly do: 'heal' }
   /** Waits until the application is ready and accepts writes. */

@@ -86,7 +86,10 @@ export interface AgentCalls {
   /** Changes where the next connection goes. */
   reroute(request: Route): null;
   pause(request: null): null;
-  /** Returns the runs after the first `known`, which the agent then forgets. */
+  /**
+   * Returns the runs of writes after the first `known` ones. The agent then forgets those first
+   * `known` runs.
+   */
   collect(request: { readonly known: number }): WriteRun[];
   roles(request: Asking): Record<string, ServerRole>;
   /** `answer` has the request, its status and the start of the body, for a server over HTTP. */

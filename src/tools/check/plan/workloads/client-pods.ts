@@ -65,7 +65,8 @@ export function agentPod(
     args: [`/ordinal-check/${AGENT_FILE}`, workload, '$(POD_IP)'],
     env: [
       { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
-      // A name lookup that hangs occupies a thread, and must not delay those of the other members.
+      // A hanging DNS lookup occupies a thread. More threads keep it from delaying the lookups of
+      // other members.
       { name: 'UV_THREADPOOL_SIZE', value: '32' },
     ],
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
@@ -125,7 +126,7 @@ export function commandPod(place: ClientPlace, client: CommandClient): Pod {
   );
   const words = ['sh', '-c', WRITE_LOOP, 'sh', client.write, String(client.firstId - 1)];
   const own: Container = {
-    // Variables can refer to the resources of a container by its name.
+    // Keep the container's name, because `resourceFieldRef` variables may refer to it.
     name: container.name,
     image: client.image ?? container.image,
     imagePullPolicy: 'IfNotPresent',

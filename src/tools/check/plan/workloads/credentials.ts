@@ -89,7 +89,10 @@ export function loginsLike(
   return ofSource.length > 0 ? ofSource : ofUser;
 }
 
-/** Operators keep the passwords in Secrets that are named after the database, but not mounted. */
+/**
+ * Returns the settings in Secrets that are named after the database. Operators keep passwords in
+ * such Secrets without mounting them.
+ */
 function nearbySecrets(subject: Subject, { group }: Server): Setting[] {
   const name = new RegExp(`(^|[-.])${stemOf(group.name)}($|[-.])`);
   return subject.objects
@@ -137,7 +140,8 @@ interface Context {
 type SourcedLogin = Credentials['logins'][number];
 
 /**
- * The members of a replica set authenticate with a key, which serves where no root user is known.
+ * Returns the key with which the members of a MongoDB replica set authenticate to each other. It is
+ * used as a login if no root user is known.
  */
 function memberKey({ server, settings }: Context): Setting | undefined {
   const hasRoot = settings.some(({ name }) => mayBeLogin(name) && /root/i.test(name));
@@ -168,7 +172,10 @@ function usersIn(settings: readonly Setting[]): string[] {
     .filter((user) => /^\w[\w.@-]*$/.test(user));
 }
 
-/** `MYSQL_PASSWORD` and `MYSQL_USER` are both about `mysql`. */
+/**
+ * Strips the words for credentials from a name, so that `MYSQL_PASSWORD` and `MYSQL_USER` both give
+ * `mysql`.
+ */
 const topicOf = (name: string) =>
   name
     .toLowerCase()

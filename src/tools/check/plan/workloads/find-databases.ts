@@ -48,7 +48,9 @@ export function findDatabases(subject: Subject, choice: WorkloadChoice): Databas
   return [{ name: base.group.name, workload: 'commands', groups, credentials }];
 }
 
-/** The container after which the client of `--write` and `--read` is modelled. */
+/**
+ * Returns the container that serves as the template for the client pod of `--write` and `--read`.
+ */
 export function baseOfCommands(subject: Subject) {
   const group = firstStore(subject);
   if (!group) return undefined;
@@ -120,7 +122,10 @@ function findServers(subject: Subject, workload: WorkloadName | undefined): Serv
   return container ? [serverIn(subject, group, { container, workload })] : [];
 }
 
-/** The server of an entry of `http`. `known` are those that have a workload already. */
+/**
+ * Finds the server for an entry of `http` in the options file. `known` are the servers that already
+ * have a workload.
+ */
 function serverFor(
   subject: Subject,
   entry: HttpEntry,

@@ -48,7 +48,8 @@ export function pointsAt(
     ...settingsOf(subject, group, containers).map(({ name, value }) => `${name}=${value}`),
   ];
   const lines = texts.flatMap((text) => text.split('\n'));
-  // The Service's own name, such as `redis-master`, must not be taken for the topic.
+  // The host name is removed first, so that a name such as `redis-master` does not itself match
+  // `topic`.
   return lines.some((line) => host.test(line) && topic.test(line.replace(host, ' ')));
 }
 

@@ -40,7 +40,10 @@ export function podAddresses(members: readonly Listener[]): MemberAddress[] {
   );
 }
 
-/** A member's DNS name outlives its address, and is what applications use. */
+/**
+ * Returns the members' DNS names where they have one. A name outlives the pod's IP address, and is
+ * what applications use.
+ */
 function stableAddresses(site: Site, members: readonly Listener[]): MemberAddress[] {
   const headless = servicesAt(site).filter(isHeadless);
   return members.flatMap((member) => {
@@ -115,7 +118,10 @@ export function balancingService(site: Site): string | undefined {
 const isForReaders = (service: Service) =>
   /-(r|ro|read\w*|replicas?|any|metrics|headless|hl)$/.test(nameOf(service));
 
-/** Patroni maintains the endpoints of a Service without a selector. */
+/**
+ * Finds a Service without a selector whose endpoints the database maintains itself, as Patroni
+ * does.
+ */
 function managedService(site: Site): ServicePortName | undefined {
   const [{ group, port }] = site.servers;
   return servicesAt(site)
@@ -160,8 +166,9 @@ export function routeOf(site: Site, service: ServicePortName | undefined): Route
 }
 
 /**
- * The route of a client that cannot ask the cluster's DNS. With a Service, it reaches the members
- * that the Service selects now: the view of a node that is cut off is stale, as kube-proxy's is.
+ * Returns a route by pod IP, for a client that cannot reach the cluster's DNS. With a Service, the
+ * route leads to the members that the Service selects now. This imitates kube-proxy on a
+ * partitioned node, whose endpoints go stale.
  */
 export function routeByAddress(site: Site, service?: ServicePortName): Route {
   const found = servicesAt(site).find((one) => nameOf(one) === service?.name);

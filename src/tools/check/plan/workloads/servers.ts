@@ -93,7 +93,8 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const isOtherProgram =
     !(hasImage && protocol.http) && (COMPANION.test(image) || PROXY.test(image));
   if (isOtherProgram || (isLookalike && !isNamed)) return 0;
-  // The image of such a server also runs its agents and tools, which declare other ports.
+  // The image of an HTTP server is also used for its agents and tools, which are recognized by
+  // declaring other ports.
   if (protocol.http && ports.length > 0 && !hasPort && !hasPortName && !isNamed) return 0;
   if (sentinelPortOf(container) !== undefined && !hasPort) return 0;
   const hasCommand = [...words, words.join(' ')].some((word) => protocol.command?.test(word));

@@ -156,7 +156,10 @@ function pairsIn(text: string, pattern: RegExp) {
   }));
 }
 
-/** Options that are words of their own, and those within a shell script. */
+/**
+ * Extracts the `--name value` options from a command line, including options inside an inline shell
+ * script.
+ */
 function optionsIn(words: readonly string[]) {
   return words.flatMap((word, index) => {
     const [, name, value = words[index + 1]] = /^--([\w.-]+)(?:=(\S*))?$/.exec(word) ?? [];

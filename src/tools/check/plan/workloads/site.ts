@@ -36,7 +36,10 @@ export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice):
   return { ...earlier, servers: [emptied(first), ...others.map(emptied)] };
 }
 
-/** Members that all lead do not replicate to each other, so each is a database of its own. */
+/**
+ * Splits the database into one for each member if all members are leaders, because such members do
+ * not replicate to each other.
+ */
 export function independentSites(site: Site, roles: Readonly<Record<string, ServerRole>>): Site[] {
   const members = site.servers.flatMap(({ group }) => group.members);
   const areIndependent =

@@ -6,9 +6,10 @@ import type { WriteRun } from '../traffic.ts';
 export const PAUSE_FILE = '/tmp/ordinal-check-pause';
 
 /**
- * $1 is the write command and $2 the ID before the first. Writes run one after the other. When one
- * hangs, the next starts beside it, so that the downtime is measured and not the timeout. A pause
- * after a slow write keeps a costly client from taking the members' CPU.
+ * The shell script that repeats the write command. $1 is that command, and $2 is the first ID minus
+ * one. Writes run one at a time, but if one hangs, the next starts in parallel, so that the check
+ * measures the downtime rather than the timeout. The loop pauses after a slow write, so that an
+ * expensive client does not starve the members of CPU.
  */
 export const WRITE_LOOP = `
 write=$1 ID=$2 patience=200 limit=
@@ -43,7 +44,10 @@ export class WriteLog {
   readonly #startsMs = new Map<number, number>();
   #lastSent = 0;
 
-  /** `line` begins with its timestamp. Returns the writes that have ended with it. */
+  /**
+   * Parses a log line, which begins with its timestamp. Returns the writes whose outcome this line
+   * reports.
+   */
   take(line: string): WriteRun[] {
     const [, time, event, digits, error = ''] =
       /^(\S+) (sent|ok|failed|paused) ?(\d*) ?(.*)$/.exec(line) ?? [];

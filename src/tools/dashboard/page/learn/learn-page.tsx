@@ -1,4 +1,5 @@
-// The lesson as a guided tour: guess first, then it is done live, beside a picture of the cluster.
+// The lesson as a guided tour. The learner predicts a result, and then watches the experiment run
+// beside a picture of the cluster.
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ExperimentView, Finding, LessonView, TranscriptLine } from '../../protocol.ts';
@@ -87,7 +88,8 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
   useEffect(() => {
     heading.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
-    // Prepares while the learner reads. A failure recurs when the experiment runs.
+    // Prepare the experiment while the learner reads. Errors are ignored, because they occur again
+    // when the experiment runs.
     if (!attempt) open('prepare', { id }, { data() {} });
   }, []);
   return (

@@ -1,4 +1,4 @@
-// A list of which only the rows in the window are in the document: ten thousand scroll smoothly.
+// A virtualized list that renders only the visible rows, so that ten thousand rows scroll smoothly.
 import type { ComponentChild } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 

@@ -33,8 +33,8 @@ function tell(text: string): void {
 /** The button is disabled, with the reason, if the user lacks permission. */
 export function ActionButton(props: Request & { label?: string; isMain?: boolean }) {
   const { type, target } = props.action;
-  // Only the permissions for a suggested fix depend on its value. Other values change with each
-  // keystroke.
+  // The value is sent only for a suggested fix, whose permissions depend on it. For other actions,
+  // it would trigger a new check on each keystroke.
   const asked = type === 'advice' ? props.action : { type, target };
   const refusal = useTopic('refusal', asked).data ?? undefined;
   return (

@@ -8,7 +8,10 @@ export function State({ tone, children }: { tone: Tone; children: string }) {
   return <span class={`state ${tone}`}>{children}</span>;
 }
 
-/** Messages are written for a terminal, with commands and names in backticks. */
+/**
+ * Renders the backticked parts of a message as code. Messages are written for a terminal, with
+ * commands and names in backticks.
+ */
 export function Prose({ text }: { text: string }) {
   const parts = text.split(/`([^`]+)`/);
   return <>{parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>;

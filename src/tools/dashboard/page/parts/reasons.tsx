@@ -5,7 +5,10 @@ import { durationText, sentence } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
 import { CommandLine, Prose } from './marks.tsx';
 
-/** With a `target`, commands that need nothing else can be run. */
+/**
+ * Shows one wait reason. If `target` is given, suggested commands that need no further input can be
+ * run.
+ */
 export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
   const { who, message, sinceMs, opensAtMs, byItself, waitsFor, advice } = wait;
   const nowMs = second.value;

@@ -50,7 +50,10 @@ function unseen(object: KubernetesObject): Reason {
   });
 }
 
-/** If the operator has also emitted a warning, the condition needs the user's attention. */
+/**
+ * Turns a condition that reports a problem into a reason. If the operator has also emitted a
+ * warning event for it, the reason needs the user's attention.
+ */
 function notReady(object: KubernetesObject, condition: Partial<Condition>, facts: Facts): Reason {
   const { reason = 'NotReady', message, lastTransitionTime: since } = condition;
   const isWarnedOf = facts.events?.some(

@@ -40,7 +40,10 @@ export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
   });
 }
 
-/** `a, b: the taint gpu is not tolerated`, once for each cause. */
+/**
+ * Describes the nodes on which the DaemonSet does not run, with one line for each cause, such as
+ * `it does not tolerate the taint gpu (a, b)`.
+ */
 function nodesLeftOut(set: DaemonSet, nodes: readonly Node[]): string[] {
   const byCause = new Map<string, string[]>();
   for (const node of nodes.filter((one) => !fitOf(set, one).runs)) {

@@ -147,7 +147,10 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
   });
 }
 
-/** For `ordinal plan`, which can't see the pods of other clusters. */
+/**
+ * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
+ * because it cannot see the pods of other clusters.
+ */
 export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string[] {
   const { division, cluster } = live?.status ?? {};
   const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];

@@ -225,7 +225,10 @@ function likeness(one: string, other: string | undefined): number {
   return (head + tail) / Math.max(one.length, other.length);
 }
 
-/** A container may listen on undeclared ports, so pods that declare none are assumed to match. */
+/**
+ * Returns a reason if the Service port's target matches no pod. A container may listen on
+ * undeclared ports, so pods that declare none are assumed to match.
+ */
 function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]): Reason[] {
   const target = port.targetPort ?? port.port;
   const isNumber = typeof target === 'number';

@@ -27,13 +27,15 @@ export interface ClusterOptions {
 }
 
 export class ClusterModel {
-  /** By `identityOf`. Objects that nothing has touched are missing. */
+  /** The outcome of each object, by `identityOf`. Untouched objects have no entry. */
   readonly outcomes = new Map<string, Outcome>();
   readonly refusals: Refusal[] = [];
   readonly #options: ClusterOptions;
   readonly #initial: ReadonlyMap<string, KubernetesObject>;
   readonly #objects = new Map<string, KubernetesObject>();
-  /** The identities of the objects that have named an owner, by its `ownerKey`. */
+  /**
+   * Maps an owner's `ownerKey` to the identities of the objects that have referred to that owner.
+   */
   readonly #dependents = new Map<string, string[]>();
 
   constructor(objects: Iterable<KubernetesObject>, options: ClusterOptions) {

@@ -15,7 +15,7 @@ export interface Deployer {
   /** The annotations that keep an object when it leaves the application. */
   readonly keepingAnnotations: Readonly<Record<string, string>>;
   keeps(object: KubernetesObject): boolean;
-  /** What an existing object needs before the deployer takes it over. */
+  /** The labels and annotations that an existing object needs before the deployer adopts it. */
   readonly ownership?: Record<'labels' | 'annotations', Readonly<Record<string, string>>>;
   install(cluster: ClusterModel, version: Version): void;
   /** Returns the version that the deployer has on record afterwards, even if it has failed. */

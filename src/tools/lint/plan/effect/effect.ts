@@ -13,7 +13,7 @@ import { kubectlDeployer } from './kubectl.ts';
 import { destroys, type Outcome, type Refusal } from './outcome.ts';
 
 export interface Effect {
-  /** By `identityOf`: of the objects of both versions, and of the PVCs of their sets. */
+  /** The outcomes by `identityOf`, for the objects of both versions and the PVCs of their sets. */
   readonly outcomes: ReadonlyMap<string, Outcome>;
   readonly refusals: readonly Refusal[];
   readonly storage: Storage;
@@ -44,7 +44,7 @@ export function installedObjects(deployer: Deployer, version: Version): Kubernet
   return cluster.objects.filter((object) => !expires(object));
 }
 
-/** Like `installedObjects`, from the objects of a real cluster. */
+/** Like `installedObjects`, but based on the live objects of a real cluster. */
 export function liveObjects(expected: readonly KubernetesObject[], renders: Renders) {
   const { live = [], liveClaims } = renders;
   const { objects } = applicationOf(live);

@@ -6,7 +6,10 @@ import { APPLY, SKIP, type Method } from './sync.ts';
 
 export const FLUX = 'Flux';
 
-/** Whether Flux leaves the object in the cluster as it is, whatever else this manifest says. */
+/**
+ * Whether an annotation or label tells Flux never to update the live object, whatever else changes
+ * in this manifest.
+ */
 export function isNeverUpdated(manifest: KubernetesObject, declaration?: KubernetesObject) {
   const group = markGroupOf(declaration);
   return isIgnoredByFlux(manifest, group) || hasFluxMark(manifest, `${group}/ssa`, 'ifnotpresent');
@@ -56,7 +59,10 @@ export interface TargetChange {
   readonly to: string;
 }
 
-/** What makes the helm-controller uninstall a release before it installs the new one. */
+/**
+ * Returns the change, such as a new release name, that makes the helm-controller uninstall the
+ * release before it installs the new one.
+ */
 export function targetChangeOf(old: ReleaseTarget, next: ReleaseTarget): TargetChange | undefined {
   const storageOf = ({ declaration }: ReleaseTarget) => {
     const given = fieldOf(declaration, 'spec.storageNamespace');

@@ -5,9 +5,15 @@ export type HelmVersion = readonly [major: number, minor: number];
 /** The Helm version that is assumed if the real one is unknown. */
 export const RECENT_HELM: HelmVersion = [4, 2];
 
-/** Before version 4.2, a rollback fails at an object that has left the release but still exists. */
+/**
+ * Whether a rollback can handle an object that has left the release but still exists. Before Helm
+ * 4.2, the rollback fails at such an object.
+ */
 export const rollsBackOverKept = ([major, minor]: HelmVersion) =>
   major > 4 || (major === 4 && minor >= 2);
 
-/** Helm 4 applies a hook on the server's side. Helm 3 creates it, which fails if it exists. */
+/**
+ * Whether Helm uses server-side apply for hooks, as Helm 4 does. Helm 3 creates a hook, which fails
+ * if the hook already exists.
+ */
 export const appliesHooks = ([major]: HelmVersion) => major >= 4;

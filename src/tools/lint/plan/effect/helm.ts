@@ -129,7 +129,10 @@ export function deletionPoliciesOf(hook: KubernetesObject): string[] {
   return text.split(',').map((policy) => policy.trim().toLowerCase());
 }
 
-/** Hooks are assumed to succeed. Their deletion ignores the annotation that keeps other objects. */
+/**
+ * Simulates the hooks of an event, which are assumed to succeed. Helm deletes hooks even if they
+ * have `helm.sh/resource-policy: keep`.
+ */
 function runHooks(
   event: string,
   { cluster, release, to }: Run,

@@ -89,7 +89,10 @@ function withoutFreeFields(object: KubernetesObject): JsonObject {
 
 const isLive = ({ metadata }: KubernetesObject) => metadata.uid !== undefined;
 
-/** Most upgrades change only labels, annotations and pod templates, which are not immutable. */
+/**
+ * Whether the update changes only labels, annotations and pod templates, which are all mutable.
+ * That is true of most upgrades.
+ */
 export const changesOnlyFreeFields = ({ wanted, stored }: Versions) =>
   !isLive(stored) && jsonEqual(withoutFreeFields(stored), withoutFreeFields(wanted));
 

@@ -4,9 +4,9 @@ import type { Growth } from './growth.ts';
 import type { Rejection, Versions } from './merged-update.ts';
 
 /**
- * `replace` deletes the object and creates an empty one of the same name. `leave` keeps an object
- * that the deployer does not manage, or no longer does. With `skip`, an object of the new version
- * exists neither before nor afterwards.
+ * What happens to an object. `replace` deletes it and creates an empty one of the same name.
+ * `leave` keeps an object that the deployer does not manage, or no longer manages. `skip` means
+ * that the new version contains the object, but it does not get created.
  */
 export type Action = 'create' | 'update' | 'replace' | 'delete' | 'leave' | 'skip';
 
@@ -14,7 +14,10 @@ export type Cause =
   /** The deployer no longer finds it among the objects that it manages. */
   | {
       readonly is: 'removed';
-      /** Where several deployers are at work: a clause that ends with "deletes it". */
+      /**
+       * Describes the deletion if several deployers are involved. It is a clause that ends with
+       * "deletes it".
+       */
       readonly text?: string;
       /** As in `Fate`. */
       readonly condition?: string | undefined;
@@ -60,7 +63,7 @@ export type Refusal = {
   | ({ readonly is: 'cannot-expand' } & Growth)
   /** The object exists, but does not belong to the deployer. */
   | { readonly is: 'foreign' }
-  /** The object exists, and the deployer can only create it. */
+  /** The object already exists, but the deployer tries to create it rather than update it. */
   | { readonly is: 'exists' }
   /** The object's CRD is a part of the application, but is not installed. */
   | { readonly is: 'undefined-kind'; readonly definition: KubernetesObject }

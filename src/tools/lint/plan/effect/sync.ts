@@ -1,12 +1,15 @@
 // What kubectl, Argo CD and Flux's kustomize-controller have in common: they apply objects one by
-// one, and prune those that have left. They differ in the marks that they heed.
+// one, and prune the objects that are no longer in the manifests. They differ in the annotations
+// and labels that they honour.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 /** How a tool updates an object that exists. */
 export type Method =
   | { readonly is: 'apply' | 'skip' }
-  /** `force` deletes it and creates it anew if the update is rejected, and `replace` always. */
+  /**
+   * `force` deletes and recreates the object if the update is rejected. `replace` always does so.
+   */
   | { readonly is: 'force' | 'replace'; readonly by: string; readonly setting: string };
 
 export const APPLY: Method = { is: 'apply' };

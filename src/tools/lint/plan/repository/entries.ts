@@ -57,7 +57,10 @@ export function unusedInRepository(options: AcceptOptions, { findings, changed, 
   const used = new Set(changed.map(({ entry }) => entry));
   const isFor = ({ application: name }: Entry, application: RenderedApplication) =>
     name === undefined || isNamed(application, name);
-  /** `isLasting`: other changes of its application need it too. */
+  /**
+   * Whether the entry is unused. `isLasting` means that future changes of its application will need
+   * the entry too.
+   */
   const isUnused = (entry: Entry, isLasting: boolean) => {
     const own = changed.filter(({ application }) => isFor(entry, application));
     if (used.has(entry) || own.some(({ reason }) => reason !== undefined)) return false;

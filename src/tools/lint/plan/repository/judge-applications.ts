@@ -99,7 +99,10 @@ function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
   return { current, repeated, upgraded };
 }
 
-/** Declarations are not counted, because each of them is an application. */
+/**
+ * Counts what was examined. Argo CD and Flux declarations are not counted as objects, because each
+ * of them is counted as an application.
+ */
 function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
   const { previous = [], current } = rendersOf(pairs, hasBase);
   const without = (objects: Renders['current']) =>

@@ -21,7 +21,10 @@ export interface Pair {
   parent?: Pair | undefined;
   /** The change affects it, or there is no base. */
   readonly isChanged: boolean;
-  /** Why it is not examined. Then it counts as unchanged, so that nothing seems to be removed. */
+  /**
+   * Why the application is not examined. It then counts as unchanged, so that its objects do not
+   * appear to be removed.
+   */
   readonly failure?: string;
 }
 
@@ -124,8 +127,9 @@ export const upgradedObjects = ({ old, next }: Pair) =>
   (old && next?.chart?.upgraded) ?? next?.objects ?? [];
 
 /**
- * The applications that are judged together: those of one cluster. Two that give the same PVC or
- * workload different manifests, as overlays do, cannot be in one cluster, and are kept apart.
+ * Groups the applications by cluster, so that each group is judged together. Two applications with
+ * different manifests for the same PVC or workload, such as two overlays, cannot share a cluster
+ * and go into separate groups.
  */
 export function groupsOf(pairs: readonly Pair[]): Pair[][] {
   type Group = { pairs: Pair[]; objects: Map<string, KubernetesObject> };

@@ -100,7 +100,10 @@ export function declarationPlace(application: RenderedApplication): Place | unde
   );
 }
 
-/** The version in a tag such as 17.1-bookworm is also a word, because it may be set by itself. */
+/**
+ * Splits a text into words. A tag such as 17.1-bookworm also yields its version, 17.1, because the
+ * version may be set separately.
+ */
 const wordsOf = (text: string) =>
   text
     .split(/[^\w.+-]+/)
@@ -189,7 +192,10 @@ export function lineWithValue(found: Case, pair = found.pair): ChangedLine | und
   return best;
 }
 
-/** The removal of the outermost application, from which this one follows. */
+/**
+ * Follows a chain of deleted applications up to the removal of the outermost one, which causes this
+ * removal.
+ */
 export function rootOf(removal: Removal): Removal {
   const through = removal.reason.is === 'ended' ? removal.reason.through : undefined;
   return through?.reason.is === 'ended' ? rootOf(through) : removal;

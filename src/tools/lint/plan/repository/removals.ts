@@ -14,7 +14,10 @@ import { engineOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from 
 export type Reason =
   /** The object is no longer a part of the application. */
   | { readonly is: 'pruned' }
-  /** The application is deleted, because of `through` if a parent deletes its declaration. */
+  /**
+   * The whole application is deleted. If its parent deletes its declaration, `through` is that
+   * removal.
+   */
   | { readonly is: 'ended'; readonly through?: Removal }
   /** Flux uninstalls the release, and installs another. */
   | { readonly is: 'retargeted'; readonly change: TargetChange }
@@ -94,7 +97,8 @@ export class Removals {
     const { object, pair, reason } = removal;
     const others = (this.#holders.get(identityOf(object)) ?? []).filter((one) => one !== pair);
     const newOwners = others.filter((one) => !has(one.old?.objects, object));
-    // Without a declaration, a folder that moves is the same application.
+    // For an application without a declaration, a moved folder is still the same application, so
+    // nothing is deleted if another application now has the object.
     if (!old.declaration && reason.is === 'ended')
       return newOwners.length > 0 ? undefined : removal;
     const isNear = ({ application }: Pair) => application.cluster === old.cluster;
@@ -134,7 +138,8 @@ export class Removals {
       this.#declared.get(identityOf(object))?.find((one) => one.parent === old.parent);
     const successor = next ?? alike(declaration);
     if (!generator) return successor ? undefined : ended;
-    // A generator deletes what it owns, even if something else now declares that.
+    // The application survives only if the same generator still generates it. A generator deletes
+    // what it owns, even if something else now declares the same application.
     if (successor?.generator && identityOf(successor.generator) === identityOf(generator))
       return undefined;
     // A generator that its parent does not prune keeps working as before.

@@ -34,7 +34,7 @@ export interface UnknownValue {
 export interface ValuesSource {
   /** `configmap/db`. */
   readonly name: string;
-  /** A digest of what can be read. Absent: all of it is encrypted or external. */
+  /** A digest of the readable values. Absent if all values are encrypted or external. */
   readonly known?: string | undefined;
   /** The placeholders of its unknown values. */
   readonly placeholders: readonly string[];
@@ -66,14 +66,17 @@ export interface RenderedChart extends Pick<
 
 export interface RenderedApplication {
   /**
-   * Unique in a revision, and the same in the next one exactly if the tool takes it for the same
-   * application. It has the cluster, and the kind, namespace and name of the declaration.
+   * The application's ID, made of the cluster and the declaration's kind, namespace and name. It is
+   * unique within a revision, and stays the same in the next revision exactly if the tool sees the
+   * same application.
    */
   readonly id: string;
   /** The display name, such as `shop/db`. */
   readonly name: string;
   readonly deployer: DeployerName;
-  /** Applications share objects only if this is the same. */
+  /**
+   * Identifies the cluster. Applications can share objects only if they have the same value here.
+   */
   readonly cluster?: string | undefined;
   /** The URL, name, kubeconfig or context of the cluster that gets its objects, if it names one. */
   readonly destination?: string | undefined;
@@ -92,7 +95,10 @@ export interface RenderedApplication {
   readonly leftBehind?: string | undefined;
   /** Where the declaration or its generator is written, or else the main file. */
   readonly place?: Place | undefined;
-  /** With their namespaces. They include the declarations of other applications. */
+  /**
+   * The rendered objects, with their namespaces filled in. They include the declarations of other
+   * applications.
+   */
   readonly objects: readonly KubernetesObject[];
   /** The manifests that Argo CD ignores, because a later one has the same name. */
   readonly shadowed?: readonly KubernetesObject[] | undefined;
@@ -105,11 +111,14 @@ export interface RenderedApplication {
   readonly variables?: readonly string[] | undefined;
   /** The files of the repository that went into the render. They are read only for findings. */
   readonly files?: (() => readonly SourceFile[]) | undefined;
-  /** Why it could not be rendered. Then it has no objects. */
+  /** Why the application could not be rendered. It then has no objects. */
   readonly failure?: string | undefined;
-  /** The failure is a fault of its files, so its tool cannot deploy it either. */
+  /** The failure is caused by the application's own files, so its tool cannot deploy it either. */
   readonly cannotBeBuilt?: boolean | undefined;
-  /** The base cannot build it, so it is compared with this earlier commit. */
+  /**
+   * The earlier commit with which the application is compared, because it cannot be built at the
+   * base revision.
+   */
   readonly comparedWith?: string | undefined;
   /** Why a part could not be rendered. Both revisions lack that part, and the rest is judged. */
   readonly gap?: string | undefined;
@@ -117,7 +126,10 @@ export interface RenderedApplication {
   readonly isBroken?: boolean | undefined;
   /** The releases, charts and namespaces that it names, which are known without a render. */
   readonly targets?: (() => readonly string[]) | undefined;
-  /** The change does not affect it. It is not judged, but others may use or take its objects. */
+  /**
+   * The change does not affect this application, so it is not judged. Other applications may still
+   * use or take over its objects.
+   */
   readonly isContext?: boolean | undefined;
 }
 

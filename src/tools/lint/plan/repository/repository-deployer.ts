@@ -53,7 +53,8 @@ export function repositoryDeployer(pairs: readonly Pair[], removals: Removals): 
         .flatMap((pair) => removals.of(pair))
         .toSorted((left, right) => rankOf(left) - rankOf(right));
       for (const removal of all) if (removal.condition === undefined) remove(cluster, removal);
-      // Conditional deletions may never happen, so they must not hide what the syncs do.
+      // Conditional deletions are simulated in a copy. They may never happen, so they must not hide
+      // the effects of the syncs.
       const possible = cluster.copy();
       for (const removal of all) if (removal.condition !== undefined) remove(possible, removal);
       for (const pair of pairs) {
@@ -90,7 +91,10 @@ const REINSTALLED = 'Flux then uninstalls the release, and installs it again.';
 const rankOf = ({ object }: Removal) =>
   Number(/^(Namespace|CustomResourceDefinition)$/.test(object.kind));
 
-/** Deletes what `other` has lost, and then creates again what an application still has. */
+/**
+ * Repeats in `cluster` the deletions that were simulated in `other`, and then recreates the objects
+ * that an application still contains.
+ */
 function addDeletions(cluster: ClusterModel, other: ClusterModel, wanted: Application): void {
   if (other.outcomes.size === 0) return;
   const staying = [...wanted.objects.values()].flatMap((one) => cluster.find(one) ?? []);
@@ -109,7 +113,10 @@ function helmOf({ chart, name, deployer, declaration }: RenderedApplication, act
   });
 }
 
-/** The manifests that were applied before: by any application, and under the name of this one. */
+/**
+ * The previously applied manifests: `from` has those of all applications, and `own` only those of
+ * this application.
+ */
 type Applied = Record<'from' | 'own', Application>;
 
 const NOTHING: Applied = { from: applicationOf([]), own: applicationOf([]) };
@@ -139,7 +146,7 @@ function sync(cluster: ClusterModel, next: RenderedApplication, { from, own }: A
   } else applyWithAnyTool(cluster, from, to);
 }
 
-/** Carries out the upgrade, without what it prunes. */
+/** Simulates the upgrade without pruning, and returns the changes that the API server rejects. */
 function rejectedInUpgrade(
   cluster: ClusterModel,
   pair: Pair,
@@ -157,7 +164,8 @@ function rejectedInUpgrade(
     }
     helmOf(next, 'upgrade').upgrade(cluster, from, to);
   } else if (old === next || !jsonEqual(old.objects, next.objects)) {
-    // With the same objects nothing is out of sync, so no hook runs and nothing is replaced.
+    // The sync is skipped if the objects are unchanged: nothing is out of sync then, so no hook
+    // runs and nothing is replaced.
     const own = applicationOf(old.objects);
     sync(cluster, next, { from: own, own });
   }

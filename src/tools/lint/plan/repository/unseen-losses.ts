@@ -4,7 +4,9 @@ import type { Pair } from './pairs.ts';
 import { Removals } from './removals.ts';
 import type { RenderedApplication, Revisions } from './rendered-application.ts';
 
-/** Returns a function that answers for the `id` of an application. */
+/**
+ * Returns a function that tells, for an application's `id`, whether the change may delete its data.
+ */
 export function unseenLosses({ previous = [], current }: Revisions): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
     new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
@@ -23,14 +25,18 @@ export function unseenLosses({ previous = [], current }: Revisions): (id: string
     // rules cannot see that their objects would be deleted.
     const isSet = old.declaration?.kind === 'ApplicationSet';
     if (!next) return isSet;
-    // The rules also cannot tell what a parent that is not rendered does to a child that leaves.
+    // The rules also cannot predict what an unrendered parent does to a child application that
+    // moves to another parent.
     const isUnpredictable = isSet || olds.get(old.parent ?? '')?.failure !== undefined;
     if (isUnpredictable && old.parent !== next.parent) return true;
     return old.isBroken === true || next.isBroken === true || losesTarget(old, next);
   };
 }
 
-/** Targets are counted, because two sources may name the same release. */
+/**
+ * Whether the new revision names a release, chart or namespace fewer times than the old one.
+ * Occurrences are counted, because two sources may name the same release.
+ */
 function losesTarget(old: RenderedApplication, next: RenderedApplication): boolean {
   const [before, after] = [old.targets?.() ?? [], next.targets?.() ?? []];
   const count = (target: string, list: readonly string[]) =>

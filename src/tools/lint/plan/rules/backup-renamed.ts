@@ -1,4 +1,5 @@
-// Finds a PVC whose backups by VolSync continue under another name, apart from the earlier ones.
+// Finds a PVC whose VolSync backups get another name, so that new backups are separated from the
+// earlier ones.
 import {
   isJsonObject,
   nameOf,

@@ -88,7 +88,10 @@ function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
   };
 }
 
-/** With another `ordinals.start`, a set keeps some of its PVCs, and exchanges the others. */
+/**
+ * Reports a change of `ordinals.start`, after which a set keeps some of its PVCs and uses other
+ * PVCs in place of the rest.
+ */
 function renumbered({ next, disk, change }: Case, kept: Disk): Problem | undefined {
   const without = ({ claims }: Disk, other: Disk) => {
     const others = new Set(other.claims);
@@ -122,7 +125,8 @@ function replaced(found: Case, replacement: Disk): Problem {
   if ((!replacement.template && (!claim || isPrepared)) || isInCluster(next, replacement, change)) {
     const message = `Its pods will use the PVC ${to}${where(next)} instead of ${from}${whose}${where(old)}, and the manifests do not show what is in it.`;
     const steps = [{ how: `Make sure that the PVC ${to}${where(next)} has the data.` }];
-    // The application that provides the PVC stays in the old namespace.
+    // It is an error if the workload moves to another namespace while the PVC that it needs stays
+    // in the old one.
     const isMissing =
       !claim && old.namespace !== next.namespace && objectNear(change.after, old, [KIND, to]);
     return { severity: isMissing ? 'error' : 'warning', object, message, steps };
@@ -149,7 +153,8 @@ function replaced(found: Case, replacement: Disk): Problem {
   if (obstacles.length === 0) {
     return { severity: 'error', object, message, ...reassignment({ ...found, replacement }) };
   }
-  // With an obstacle, the commands would stop the application for an upgrade that cannot work.
+  // No commands are given if there is an obstacle, because they would stop the application for an
+  // upgrade that cannot work.
   const rest = 'Then stop the old pods, and give each volume to its new PVC with ordinal reassign.';
   return {
     severity: 'error',
@@ -220,7 +225,10 @@ function dropped({ old, next, disk }: Case): Problem {
   };
 }
 
-/** The PVCs of a removed component. Those that are deleted with it are reported as such. */
+/**
+ * Reports the PVCs that a removed workload leaves unused. PVCs that are deleted with the workload
+ * are reported as deletions instead.
+ */
 function unused(old: Workload, disk: Disk, change: Change): Problem | undefined {
   const claim = objectNear(change.before, old, [KIND, disk.claims[0]]);
   const isGone = disk.template ? old.deletesClaims : claim && isDeleted(claim, change);

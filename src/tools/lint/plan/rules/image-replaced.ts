@@ -73,7 +73,10 @@ function otherFamily(pair: ContainerPair, database: Database): Danger | undefine
 
 const familyText = (family: Family | undefined) => family ?? 'other';
 
-/** Whether a container moves, copies or writes files, as the old one did not. */
+/**
+ * Whether the container has a command that moves, copies or creates files, and that the old version
+ * did not have.
+ */
 function isNewScript(running: Running, old: Running): boolean {
   const linesOf = (one: Running) =>
     settingsText(one).match(/^.*\b(mv|cp|rsync|touch)\s.*$/gm) ?? [];

@@ -22,7 +22,8 @@ export const majorVersion: Rule = (change) => {
     .flatMap(problemOf)
     .filter(({ message }) => !said.has(message) && said.add(message));
   const operated = operatedVersions(change);
-  // The previous version lacks its PVC if it was rendered with values that were renamed since.
+  // A workload that seems to gain a PVC gets only a warning. Its previous version may lack the PVC
+  // merely because it was rendered with values that have since been renamed.
   const doubtful = containersIn(change, gainsDisk)
     .flatMap(problemOf)
     .filter(({ severity }) => severity === 'error')

@@ -37,7 +37,8 @@ function problemOf(old: Workload, next: Workload, change: Change): Problem | und
   const isLeftAlone = [change.applied, change.after].every(
     (one) => typeof specIn(one)?.replicas !== 'number',
   );
-  // Zero members only pause a database, and an OrdinalSet's hook lets each member leave properly.
+  // Scaling to zero only pauses a database, and an OrdinalSet's `leave` hook removes each member
+  // properly.
   if (to >= from || to <= 0 || isLeftAlone || specIn(change.after)?.hooks?.leave) return undefined;
   if (!old.disks.some(({ template }) => template)) return undefined;
   const container = old.pod.containers?.find(databaseOf);
@@ -74,7 +75,10 @@ function isVoter(running: Running, { members }: Database): boolean {
 const LEAVING =
   /member.remove|rs\.remove|decommission|forget_cluster_node|remove-peer|voting_config|\bleave\b|pre-?(stop|upgrade)\.sh/i;
 
-/** What in the manifests may take the members out of the cluster before they stop. */
+/**
+ * Names a preStop hook or a Job that may remove the members from the database cluster before they
+ * stop.
+ */
 function leavingHelperOf(running: Running, { after }: Change): string | undefined {
   const preStop = running.container.lifecycle?.preStop;
   const script = `${preStop?.exec?.command?.join(' ')}\n${settingsText(running)}`;

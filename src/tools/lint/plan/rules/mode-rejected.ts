@@ -1,4 +1,5 @@
-// Finds databases that refuse the mode which fsGroup gives their files, once nothing corrects it.
+// Finds databases that refuse the group-writable mode that fsGroup gives their files, when the new
+// version drops the chmod that corrected it.
 import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
 import type { Running } from '../data-paths.ts';
@@ -20,7 +21,7 @@ function problemOf({ old, next }: ContainerPair): Problem | undefined {
   const database = hasPvc(next) ? databaseIn(next) : undefined;
   if (!database?.files?.mustOwn || !correctsMode(old) || correctsMode(next)) return undefined;
   return {
-    // The entry point of the image may correct the mode too.
+    // This is only a warning, because the image's entry point may correct the mode too.
     severity: 'warning',
     object: next.workload.object,
     message: `fsGroup makes the files group-writable at each start, which ${database.name} refuses. The previous version corrected their mode with chmod, and the new one does not.`,

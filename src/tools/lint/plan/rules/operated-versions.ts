@@ -76,7 +76,9 @@ function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict
   return `Convert the files with a ${operator.upgradeKind} first, and change the version when it has finished.`;
 }
 
-/** What in the manifests may get the data ready for the new version. */
+/**
+ * Returns a sentence about anything in the manifests that may prepare the data for the new version.
+ */
 function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
   const { name, prepares, upgradeKind } = operator ?? {};
   if (kind === 'unprepared' && prepares && holds(prepares, old))

@@ -47,7 +47,10 @@ function recreatedHooks({ before, after, effect, renders }: Change): Outcome[] {
     .map((object) => ({ action: 'replace', object, cause: { is: 'hook' } }));
 }
 
-/** Empty unless the data of all these PVCs stays, and then a sentence that starts with a space. */
+/**
+ * If all these PVCs have retained volumes, returns a sentence that says so, with a leading space.
+ * Otherwise returns an empty string.
+ */
 function retentionText(outcomes: readonly Outcome[]): string {
   const names = outcomes.flatMap(({ retained }) => (retained ? nameOf(retained) : []));
   if (names.length < outcomes.length) return '';
@@ -63,7 +66,7 @@ function deletedClaim(outcome: Outcome, change: Change): Problem {
   const message = retained
     ? `${deletionText(outcome, change)}.${retentionText([outcome])}`
     : `${deletionText(outcome, change)}, and with most storage classes also its data.`;
-  // A hook that only other hooks use is their scratch space.
+  // A PVC that is itself a hook, and that only other hooks use, is just scratch space.
   const wasHook = isDeletedAsHook(change.applied.objects.get(identityOf(object)) ?? object);
   const isScratch = cause?.is === 'hook' && wasHook && usersOf(object, change.before).length === 0;
   const severity = isScratch || retained ? 'warning' : severityOf(outcome, change);

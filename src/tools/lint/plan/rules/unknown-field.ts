@@ -58,7 +58,8 @@ function slipsIn(object: KubernetesObject): FieldMistake[] {
       object,
       served.map(({ kind }) => kind),
     );
-  // Another version of a kind, such as autoscaling/v1, was decoded as the usual one.
+  // Skip other API versions of a kind, such as autoscaling/v1. They were decoded with the schema of
+  // the usual version.
   if (resource.model !== object.kind) return [];
   return unknownFieldsOf(object)
     .filter((path) => !OF_TOOLS.test(pathText(path)) && valueAt(object, path) !== null)
@@ -84,7 +85,8 @@ function fieldSlip({ kind }: KubernetesObject, path: ValuePath): FieldMistake {
 
 function kindSlips(object: KubernetesObject, served: readonly string[]): FieldMistake[] {
   const { apiVersion, kind } = object;
-  // Whether a cluster has an add-on, or an alpha or beta version, is not in the manifests.
+  // The manifests cannot show whether the cluster has an add-on's API, or an alpha or beta version,
+  // so those are not reported.
   if (served.length === 0 && /\.|alpha|beta/.test(apiVersion)) return [];
   const meant = meantKind(object, served);
   const mistake = {

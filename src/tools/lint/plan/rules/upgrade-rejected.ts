@@ -185,9 +185,11 @@ function wayThrough(
 function needsNewPods(old: Workload, next: Workload, fields: readonly FieldChange[]): boolean {
   const claimsOf = ({ disks }: Workload) => disks.map(({ claims }) => claims[0] ?? '').sort();
   return (
-    // A pod keeps its DNS name for life, and a new serviceName alone does not replace it.
+    // A pod keeps its DNS name for life, and changing only `serviceName` does not make the set
+    // replace the pod.
     fields.some(({ field }) => field === 'spec.serviceName') ||
-    // A set cannot adopt pods that lack its volumes, or that no label can make match.
+    // A set cannot adopt pods that lack its volumes, or pods that cannot be relabelled to match its
+    // selector.
     !jsonEqual(claimsOf(old), claimsOf(next)) ||
     (!jsonEqual(old.selector, next.selector) && next.selector?.matchExpressions !== undefined)
   );

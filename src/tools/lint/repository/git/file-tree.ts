@@ -30,7 +30,7 @@ export interface FileTree {
   filesUnder(folder: string): string[];
   /** Differs between two revisions if reading the path gives something else. */
   idOf(path: string): string;
-  /** These throw an error that says why the file cannot be read. */
+  /** `read` and `text` throw an error that says why the file cannot be read. */
   read(path: string): Buffer;
   text(path: string): string;
   /** The error for a path that is neither a file nor a folder. */
@@ -62,7 +62,8 @@ export function fileTree(entries: ReadonlyMap<string, TreeEntry>, readEntry: Rea
   const folders = foldersOf(entries.keys());
   const destinations = new Map<string, Destination>();
   const hasOnlyFiles = [...entries.values()].every(({ type }) => type === 'file');
-  // Without links, a path without an empty name, `.` or `..` leads to itself.
+  // Fast path: in a tree without links, a path that has no empty, `.` or `..` component needs no
+  // resolving.
   const follow = (path: string): Destination =>
     hasOnlyFiles && !/(?:^|\/)\.{0,2}(?:\/|$)/.test(path)
       ? { path }

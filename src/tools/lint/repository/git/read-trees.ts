@@ -9,7 +9,7 @@ import { gitEnvironment, runGit, type Git } from './run-git.ts';
 
 /** The size limit of a file. The largest manifests, which are CRDs, have a few MiB. */
 const FILE_MIB_MAX = 32;
-/** One run of git also reads the neighbours of a file, up to this size. */
+/** When git is run to read a file, it also reads neighbouring files up to this total size. */
 const BATCH_BYTES_MAX = 8 * 2 ** 20;
 /**
  * Files up to this size are cached. Small files, such as kustomizations, are needed many times, and

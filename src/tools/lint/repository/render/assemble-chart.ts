@@ -68,7 +68,10 @@ export function chartInputs(tree: FileTree, path: string, parents: string[] = []
 }
 
 interface Options {
-  /** A placeholder for an unknown value would fail the schema, so this can turn that off. */
+  /**
+   * Whether the values are validated against the chart's schema. It can be turned off, because the
+   * placeholder for an unknown value would fail the validation.
+   */
   readonly checksValues?: boolean;
   /** Without the chart's values.yaml, because other files take its place. */
   readonly dropsDefaults?: boolean;

@@ -111,7 +111,7 @@ export async function copyKustomization(kustomization: Kustomization, step: Step
       copy.files.set(`${path}/kustomization.yaml`, OF_CHART);
     }),
   );
-  // kustomize refuses a kustomization without any field.
+  // `resources` is always written, because kustomize refuses a kustomization without any field.
   const resources = [...textsAt(content, 'resources'), ...charts];
   copy.files.set(`${prefix}kustomization.yaml`, jsonText({ ...content, resources }));
   for (const fill of pending) await fill();

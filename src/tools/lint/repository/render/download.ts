@@ -28,7 +28,10 @@ const EXACT_VERSION = /^v?\d+\.\d+\.\d+([-+_][\w.+-]+)?$/;
 
 interface Download {
   readonly what: string;
-  /** The content never changes. Anything else is taken from the cache only with --offline. */
+  /**
+   * The content never changes, so a cached copy is always used. Other downloads are taken from the
+   * cache only with --offline.
+   */
   readonly isFinal: boolean;
   readonly get: () => Promise<Buffer>;
 }
@@ -67,14 +70,17 @@ async function pull({ repository, name, version }: RemoteChart, workspace: Works
     : repository.startsWith('oci:')
       ? { chart: `${repository}/${name}` }
       : { chart: name, repo: repository };
-  // Helm would take a file of that name in the current folder for the chart.
+  // If a local file has the same name as the chart reference, Helm would use that file instead.
   if (login && existsSync(reference.chart)) throw inputError(`${reference.chart} is in the way`);
   const environment = { ...workspace.environment, ...login };
   const { chart } = await locateChart({ ...reference, version }, { ...workspace, environment });
   return readFileSync(chart);
 }
 
-/** Helm uses stored credentials only for a repository that is named, and whose index it has. */
+/**
+ * Returns the environment with which Helm logs in to a repository that the user has added. Helm
+ * uses stored credentials only if the repository is referred to by name and its index is cached.
+ */
 function loginFor(repository: string, workspace: Workspace) {
   return shared(workspace, `login ${repository}`, async () => {
     const added = await shared(workspace, 'repositories', () => addedRepositories(workspace));

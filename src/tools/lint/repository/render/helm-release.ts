@@ -55,7 +55,8 @@ export function helmTemplate(
   { workspace, isRepeat = false }: Revision,
 ): Promise<string> {
   const flags = [...(hasCrds ? ['--include-crds'] : []), ...(hasHooks ? [] : ['--no-hooks'])];
-  // Paths depend on content, so this key covers the chart and its values.
+  // The paths in `source` are derived from the files' contents, so this key covers the chart and
+  // its values.
   const key = `template ${jsonText([source, flags, isRepeat])}`;
   return shared(workspace, key, () => templateChart(source, flags, workspace));
 }

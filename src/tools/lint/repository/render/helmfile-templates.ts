@@ -1,6 +1,6 @@
-// Lets helmfile evaluate templates. It has no switch against hooks, `ref+` values or paths outside
-// the repository, so it never gets a state file of the repository: only single templates whose
-// functions were checked, and it returns their results encoded.
+// Uses helmfile to evaluate templates. helmfile has no option to disable hooks, `ref+` values or
+// paths outside the repository, so it never gets one of the repository's state files. It gets only
+// single templates whose functions we have checked, and returns their results encoded.
 import { chmodSync, writeFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join, posix } from 'node:path';
@@ -66,7 +66,10 @@ function helpersFor({ text, file }: HelmfileTemplate, { tree }: Revision): strin
   return files.map((one) => `${tree.text(one)}\n`).join('');
 }
 
-/** A template that replaces `readFile`, and fails with the name of a file that it lacks. */
+/**
+ * Defines the template that replaces `readFile`. If a file is not in `files`, the template fails
+ * with the name of that file.
+ */
 const readerOf = (files: Readonly<Record<string, string>>, template: string) =>
   template.includes('include "read"')
     ? `{{ define "read" }}{{ $all := fromYaml ${encoded(jsonText(files))} }}{{ if hasKey $all . }}` +

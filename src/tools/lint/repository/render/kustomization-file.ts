@@ -25,7 +25,7 @@ const RESOURCE_FIELDS = ['resources', 'bases', 'components', 'crds', 'configurat
 /** The fields whose entries are objects with paths. */
 const OBJECT_FIELDS = `patches patchesJson6902 replacements configMapGenerator secretGenerator
   openapi`.split(/\s+/);
-/** The fields whose entries have the configurations of plugins, or are such a configuration. */
+/** The fields whose entries configure plugins, either inline or through a path. */
 export const PLUGIN_FIELDS = ['generators', 'transformers', 'validators'];
 const OTHER_FIELDS = `apiVersion kind metadata namePrefix nameSuffix namespace commonLabels labels
   commonAnnotations patchesStrategicMerge images imageTags replicas vars sortOptions helmGlobals

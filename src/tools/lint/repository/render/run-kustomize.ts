@@ -60,8 +60,9 @@ export async function transformed(
 }
 
 /**
- * Starts kustomize for a kustomization that will probably be built, whose build then finds the
- * result. It may be switched off, so nothing is downloaded, no plugin runs, and errors are ignored.
+ * Starts kustomize early for a kustomization that will probably be built, so that the real build
+ * can reuse the result. The kustomization may turn out to be unused, so nothing is downloaded, no
+ * plugin runs, and errors are ignored.
  */
 export async function startBuild(kustomization: Kustomization, revision: Revision) {
   const local: Revision = {

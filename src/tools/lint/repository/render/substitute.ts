@@ -17,7 +17,10 @@ const QUOTED_LENGTH_MAX = 40;
 
 const NAME = /[\p{L}\p{Nd}_]+/uy;
 const OPERATOR = /:[-=+?]|[:=]|\/[/#%]?|##?|%%?|[,^]{1,2}/y;
-/** Each kind of argument ends where another expression starts. */
+/**
+ * The patterns for the arguments in an expression. Each of them stops at the `${` of a nested
+ * expression.
+ */
 const WORD = /(?:(?!\$\{)[^}])+/y;
 const OFFSET = /(?:(?!\$\{)[^:}])+/y;
 const SEARCHED = /(?:\$\$|\\[\\/]|(?!\$\{)[^/])+/y;
@@ -112,7 +115,7 @@ function trimmed(operator: string, value: string, pattern: string): string {
     .kept;
 }
 
-/** What Go's YAML library writes only between double quotes. */
+/** Matches the strings that Go's YAML library can write only in double quotes. */
 const SPECIAL = /[^\n -~\u00a0-\ud7ff\ue000-\ufffd]| \n|\n.* $/;
 /** Matches the texts that Go's YAML library writes between single quotes. */
 const NOT_PLAIN = /^([,[\]{}#&*!|>'"%@` ]|[-?:] |---|\.\.\.)|: | #|[: ]$/;

@@ -3,10 +3,16 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { textAt } from '../fields.ts';
 import type { ArgoSource } from './argo-source.ts';
 
-/** As in Go's `os.Expand`, where a digit or a sign is a name of its own. */
+/**
+ * Matches a variable as Go's `os.Expand` does, for which a single digit or a special character such
+ * as `*` is a complete name.
+ */
 const VARIABLE = /\$(?:\{([^}]*)\}|([\d*#$@!?-]|\w+))/g;
 
-/** Argo CD replaces any other variable with nothing, and `$$` with a dollar sign. */
+/**
+ * Expands the build environment variables in a text. Like Argo CD, it replaces unknown variables
+ * with an empty string, and `$$` with a dollar sign.
+ */
 export function withEnvironment(text: string, { fields, application }: ArgoSource): string {
   const variables = new Map([
     ['$', '$'],

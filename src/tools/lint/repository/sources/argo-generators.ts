@@ -48,7 +48,8 @@ export async function generate(generator: JsonObject, context: GeneratorContext)
   if (!run) throw inputError(`only Argo CD knows what its generator ${name} generates`);
   const fields = mappingAt(generator, name);
   const generated = await run(fields, context);
-  // Argo CD 3.4 gives `values` the generator's own parameters, and older versions the outer ones.
+  // Argo CD 3.4 fills `values` from the generator's own parameters, and older versions from the
+  // outer generator's. Both are provided here.
   const values =
     Object.keys(mappingAt(fields, 'values')).length > 0 &&
     (await context.fill(
@@ -262,7 +263,8 @@ async function merge(fields: JsonObject, context: GeneratorContext) {
   if (keys.length === 0 || generators.length < 2) {
     throw buildError('its merge generator must have mergeKeys and at least two generators');
   }
-  // With `goTemplate`, a key such as `path.basename` finds nothing.
+  // With `goTemplate` the parameters are nested, so a merge key such as `path.basename` matches
+  // nothing.
   const keyOf = ({ parameters }: Generated) => jsonText(keys.map((key) => at(parameters, key)));
   const lists = await Promise.all(generators.map((one) => generate(one, context)));
   if (lists.some((all) => new Set(all.map(keyOf)).size < all.length)) {

@@ -70,7 +70,7 @@ const escaped = (text: string) => text.replaceAll(/(?<!\\),/g, '\\,');
 
 function settingName(parameter: unknown): string {
   const name = textAt(parameter, 'name') ?? '';
-  // In `--set-file`, the rest would be taken for a path.
+  // In `--set-file`, whatever follows `=` or `,` in the name could be read as a path.
   if (/[=,]/.test(name)) throw inputError(`${name} is no name of a parameter`);
   return name;
 }

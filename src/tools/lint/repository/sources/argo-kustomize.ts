@@ -39,7 +39,10 @@ export const argoKustomize: SourceTool = {
   },
 };
 
-/** Argo CD makes most of these changes with `kustomize edit`, and fails where that does. */
+/**
+ * Returns the kustomization with the Application's changes. Argo CD makes most of them with
+ * `kustomize edit`, and fails wherever that command fails.
+ */
 function kustomizationOf(source: ArgoSource, tree: FileTree) {
   const kustomization = readKustomization(tree, placeOf(source.fields).path);
   const { content, folder } = kustomization;

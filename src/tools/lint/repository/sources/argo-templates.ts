@@ -8,7 +8,10 @@ import type { Workspace } from '../workspace.ts';
 /** Fills the templates in a value, once for each set of parameters. */
 export type Fill = (template: Json, parameters: readonly JsonObject[]) => Promise<Json[]>;
 
-/** While `isComplete` is false, a parameter may be missing only because we do not know it. */
+/**
+ * Returns the function that fills an ApplicationSet's templates. While `isComplete` returns false,
+ * a missing parameter is no error, because Argo CD may have parameters that we do not know.
+ */
 export function fillerOf(spec: JsonObject, workspace: Workspace, isComplete: () => boolean): Fill {
   const option = textsAt(spec, 'goTemplateOptions').findLast((one) =>
     one.startsWith('missingkey='),
@@ -67,7 +70,10 @@ function checked(code: string): string {
 
 const NORMALIZED = 'regexReplaceAll "[^a-z0-9.-]" (lower .) "-" | trunc 253 | trimAll "-."';
 
-/** `slugify [LENGTH [KEEPS_WORDS]] NAME` becomes one function for each pair of options. */
+/**
+ * Rewrites each call `slugify [LENGTH [KEEPS_WORDS]] NAME` to a generated function, one for each
+ * combination of the two options.
+ */
 function withSlugs(code: string, functions: Record<string, string>): string {
   const dashed = (text: string) => `regexReplaceAll "[^a-z0-9]+" (${text}) "-" | trimAll "-"`;
   return code.replaceAll(

@@ -22,7 +22,10 @@ interface Located {
 
 const isGlob = (path: string) => /[*?[]/.test(path);
 
-/** A URL, or a place. The schemes of helm-secrets lead to an encrypted file. */
+/**
+ * Resolves a values file to a URL or to a place in a git repository. A helm-secrets scheme is
+ * stripped, which leaves the path of the encrypted file.
+ */
 function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfRef?: true }) {
   const named = given.replace(/^secrets(\+[\w-]+)?:\/\/(.*\?)?/, '');
   const [, ref, inner = ''] = /^\$([^/]+)\/(.*)$/.exec(named) ?? [];
@@ -36,7 +39,8 @@ function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfR
 
 /** The files of a folder come before those of its subfolders. */
 function matching(pattern: string, files: Own): string[] {
-  // The end of a folder's path sorts before a slash, and a slash before any name.
+  // The sort key ends the folder's path with \0 and replaces its slashes with \u0001. A folder's
+  // files thus sort before its subfolders.
   const keyOf = (path: string) =>
     `${posix.dirname(`/${path}`).replace(/\/?$/, '/').replaceAll('/', '\u0001')}\0${path}`;
   return [...('entries' in files ? files.entries.keys() : files.paths)]
@@ -82,7 +86,10 @@ async function read({ files, path }: Located, { scope: { workspace } }: ArgoSour
 export const readFileParameter = async (file: string, source: ArgoSource, own: Own) =>
   await read(await locate(file, source, own), source);
 
-/** Each file counts once: where it is first named, or else where a glob first matches it. */
+/**
+ * Reads the source's values files. Each file is used once: at the position where it is first named,
+ * or else where a glob first matches it.
+ */
 export async function readValueFiles(source: ArgoSource, own: Own): Promise<string[]> {
   const isOptional = at(source.fields, 'helm', 'ignoreMissingValueFiles') === true;
   const named = await Promise.all(

@@ -33,7 +33,10 @@ export const fluxKustomization: DeclaredSource = {
   applications: (declaration, scope) => [applicationOf(declaration, scope)],
 };
 
-/** What Flux leaves out of every repository, as far as it can be a manifest. */
+/**
+ * The names that Flux ignores in every repository. Only those that could be mistaken for manifests
+ * are listed.
+ */
 const ALWAYS_IGNORED = new Set(
   `.github .circleci .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml cloudbuild.yaml
   codeship-services.yml codeship-steps.yml .goreleaser.yml .sops.yaml .flux.yaml`.split(/\s+/),

@@ -28,7 +28,8 @@ export async function locateInRegistry(
   }
   const byDigest = { repository, name: `${name}@${digest}` };
   if (version === undefined) return { place: byDigest };
-  // A mirror may have the chart with another digest.
+  // Fall back to the version if the pull by digest fails, because a mirror may have the chart under
+  // another digest.
   const isPulled = await downloadChart(byDigest, workspace).then(
     () => true,
     (error: unknown) => (error instanceof OrdinalError ? false : Promise.reject(error as Error)),

@@ -48,7 +48,8 @@ export function originOf(reference: Reference, path: string, { index, tree }: Sc
   );
   const origin = origins.at(-1) ?? { reference, path };
   if (origin.reference.kind === 'GitRepository' || tree.isFolder(origin.path)) return origin;
-  // An artifact is often built from one folder of the repository.
+  // An artifact is often built from one folder of the repository, so look for the path below each
+  // top-level folder.
   const [inner, ...others] = tree
     .list('.')
     .map((top) => `${top}/${origin.path}`)

@@ -67,7 +67,10 @@ export async function valuesOf(declaration: KubernetesObject, scope: Scope) {
   return { values, set: texts(false), setString: texts(true), unknown, sources };
 }
 
-/** Unless it is literal, commas, braces and backslashes mean what they mean for `--set`. */
+/**
+ * Converts a value with a `targetPath` into a `--set` argument. Unless `isLiteral` is set, commas,
+ * braces and backslashes keep their special meaning.
+ */
 function settingOf(path: string, value: string, isLiteral: boolean) {
   if (isLiteral) return { text: `${path}=${value.replaceAll(/[\\,{]/g, '\\$&')}`, isString: true };
   const isString = /^["']/.test(value) && value.endsWith(value.charAt(0));

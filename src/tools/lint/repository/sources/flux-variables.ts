@@ -13,7 +13,10 @@ type Objects = readonly KubernetesObject[];
 
 interface Substitution {
   readonly names: readonly string[];
-  /** The values that matter to these files. A change of any other does not affect them. */
+  /**
+   * Returns the values of the variables that these files use. A change of any other variable does
+   * not affect the files.
+   */
   usedBy(files: readonly string[]): unknown;
   apply(objects: Objects): Objects;
 }

@@ -28,7 +28,10 @@ export interface HelmfileState {
 /** Real helmfiles nest two or three deep. */
 const DEPTH_MAX = 8;
 const LISTS = ['releases', 'repositories', 'helmfiles', 'values'];
-/** Before version 1, helmfile read these sections first, even in the same part. */
+/**
+ * Matches the sections that helmfile before version 1 read first, even if they were in the same
+ * part of the file as the rest.
+ */
 const HEAD = /^(bases|environments|values):.*\n(?:(?:[ \t#-].*)?\r?\n)*/gm;
 
 export const contextOf = (values: JsonObject, { environment }: Reading): JsonObject => ({

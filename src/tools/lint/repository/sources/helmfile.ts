@@ -35,7 +35,8 @@ export const helmfile: FileSource = {
   matches: (file, { index }) =>
     /(^|\/)([^/]*helmfile[^/]*|helmfile\.d\/[^/]+)\.ya?ml(\.gotmpl)?$/.test(file) &&
     /^(releases|helmfiles|bases):/m.test(index.readText(file)),
-  // The main file of a folder comes before the others there.
+  // A folder's main helmfile claims all files there as inputs, so that it is considered before the
+  // folder's other helmfiles.
   inputs: (file, { tree }) =>
     /(^|\/)helmfile\.y[^/]+$/.test(file) ? tree.filesUnder(posix.dirname(file)) : [],
   leadsAnywhere: true,
@@ -129,7 +130,7 @@ async function filled(
     const context = releaseContext(result, state, reading);
     const entries = Object.entries(result).map(async ([field, value]) => {
       const texts = new Map<string, string>();
-      // Inline values are no templates, unlike the paths beside them.
+      // In `values`, only file paths are templates. Inline values are not.
       const templated = field === 'values' ? textsAt(result, field) : value;
       if (fields.test(field)) mapTexts(templated, (text) => (texts.set(text, text), text));
       await Promise.all(

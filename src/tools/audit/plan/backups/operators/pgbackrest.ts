@@ -13,7 +13,10 @@ const ONLY_FIRST: Doubt = {
   proof: 'absent',
 };
 
-/** Percona's operator for PostgreSQL has the same fields. */
+/**
+ * Reads the named pgBackRest repository from a cluster's spec. Crunchy Data's and Percona's
+ * PostgreSQL operators use the same fields.
+ */
 export function repositoryOf(cluster: KubernetesObject | undefined, name: unknown) {
   const repository = listAt(cluster, 'spec.backups.pgbackrest.repos').find(
     (one) => fieldOf(one, 'name') === name,

@@ -1,5 +1,5 @@
-// Zalando's operator dumps a database with a CronJob. Its pods archive WAL and base backups by
-// themselves, and no object reports on that.
+// Zalando's operator dumps a database with a CronJob. The database pods also archive WAL and base
+// backups, but no Kubernetes object reports on those.
 import type { CronJob } from '../../../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../../../core/api/meta/object.ts';
 import { OPERATED_KINDS } from '../../../../catalog/plan/operated-volumes.ts';

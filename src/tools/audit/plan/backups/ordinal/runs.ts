@@ -20,7 +20,10 @@ type Outcome = { readonly atMs: number; readonly startMs: number } | Doubt;
 export const callsOfCronJob = (cronJob: CronJob) =>
   backupCallsOf(cronJob.spec?.jobTemplate.spec?.template.spec, namespaceOf(cronJob));
 
-/** `jobs` are those of the CronJob. Each has the template with which it ran. */
+/**
+ * Returns a CronJob's successful runs. `jobs` are its Jobs, each of which keeps the pod template
+ * that it ran with.
+ */
 export function runsOf(cronJob: CronJob, jobs: readonly Job[]): Run[] {
   const successes = jobs.flatMap(({ spec, status = {}, metadata }) => {
     // Only a Job that has succeeded has this time.

@@ -1,5 +1,5 @@
-// CronJobs that run `ordinal backup`. The command fails unless it has stored every volume, and with
-// `--cronjob` it records those that it has stored.
+// Finds the CronJobs that run `ordinal backup`. A successful run means that every volume was
+// stored, and with `--cronjob` the command also records which volumes it stored.
 import type { Container, CronJob, Job, Pod } from '../../../../../core/api/generated/types.ts';
 import { controllerOf, keyOf, namespaceOf, uidOf } from '../../../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../../../core/api/storage/volume-disk.ts';
@@ -21,7 +21,7 @@ import { doubtOfTarget, targetVolumeOf, traceOfTarget } from './targets.ts';
 import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
-/** A backup finds the PVCs, and reads them through helper pods. */
+/** The permissions that a backup needs to find PVCs and to read them through helper pods. */
 const TO_READ_VOLUMES = [
   ['list', 'persistentvolumeclaims'],
   ['create', 'pods'],
@@ -80,7 +80,10 @@ export const ordinalSchedules: BackupSource = {
   },
 };
 
-/** The endpoint of a bucket is in an argument or in a variable. */
+/**
+ * Returns a container's arguments and environment values, any of which may hold a bucket's
+ * endpoint.
+ */
 const addressesOf = ({ command = [], args = [], env = [] }: Container) =>
   [
     ...command,
@@ -148,7 +151,8 @@ const resourcesForGroups = (inventory: Inventory) =>
 function snapshotsSeparately(call: BackupCall, volume: Volume, inventory: Inventory) {
   const driver = volume.persistent?.spec?.csi?.driver;
   if (driver === undefined || driver === LOCAL_PROVISIONER) return false;
-  // The backup also runs the hooks in Velero's annotations.
+  // `ordinal backup` also runs the hooks in Velero's annotations, so such a hook counts as
+  // quiescing too.
   if (call.quiesces || hasHook({}, volume)) return false;
   return !objectsOf(inventory, GROUP_CLASSES).some((one) => fieldOf(one, 'driver') === driver);
 }

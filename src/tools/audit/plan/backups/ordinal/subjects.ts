@@ -44,14 +44,20 @@ function operatorOf(workload: KubernetesObject): string[] {
   return owner ? [`${owner.kind.toLowerCase()}/${owner.name}`] : [];
 }
 
-/** A release of that name in another namespace is another release. */
+/**
+ * Returns the backup subject `release/NAME` for the object's Helm release. An object of a release
+ * in another namespace gets none, because the same name there means a different release.
+ */
 function releasesOf(object: KubernetesObject): string[] {
   const [name, own] = [releaseNameOf(object), namespaceOf(object)];
   const namespace = releaseNamespaceOf(object) ?? own;
   return name !== undefined && namespace === own ? [`release/${name}`] : [];
 }
 
-/** Returns why a backup of the workload that began at that time may lack the volume. */
+/**
+ * Returns a function that checks whether a workload already mounted the volume when a backup began
+ * at `startMs`. If that is uncertain, the function returns the reason.
+ */
 export function mountChecker(inventory: Inventory) {
   const revisions = new Map<string, KubernetesObject[]>();
   for (const one of objectsOf(inventory, ...REVISIONS)) {

@@ -12,7 +12,7 @@ import type { Run } from './runs.ts';
 import { isRestic } from '../../../../backup/plan/restic-names.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
-/** Stands for the node of a hostPath, if no pod tells which it is. */
+/** The placeholder for a hostPath volume's node, if no pod shows which node it is. */
 const SOME_NODE = 'a node';
 
 const isBucket = (target: string) => target.startsWith('s3://') || isRestic(target);

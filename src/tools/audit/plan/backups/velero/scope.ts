@@ -28,7 +28,10 @@ function matchesName(pattern: string, name: string): boolean {
   return new RegExp(`^${source}$`).test(name);
 }
 
-/** `spec` is that of a Backup or of one of its hooks. */
+/**
+ * Whether the namespace filters of `spec` select the namespace. `spec` is the spec of a Backup or
+ * of one of its hooks.
+ */
 export function includesNamespace(spec: unknown, namespace: string): boolean {
   const has = (patterns: string[]) => patterns.some((one) => matchesName(one, namespace));
   const included = textsAt(spec, 'includedNamespaces');

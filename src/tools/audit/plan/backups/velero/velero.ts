@@ -159,7 +159,8 @@ function snapshotFinder(
       const unconfirmed = isComplete
         ? undefined
         : `${took}, but perhaps not of all its volumes, and the cluster does not show of which.`;
-      // The snapshot itself is not in the storage location, so it has no address.
+      // The copy gets no address, because the snapshot itself is not in the Backup's storage
+      // location.
       const copy = {
         atMs: backup.startMs ?? 0,
         intervalMs: backup.common.intervalMs,

@@ -16,7 +16,8 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     const present = byId.get(next?.twin ?? '')?.next;
     if (old || !next?.declaration || !present) return undefined;
     const where = declarationPlace(present);
-    // One manifest may be rendered twice, as by a bootstrap and by the application that follows it.
+    // The same manifest is no duplicate. It may be rendered twice, for example by a bootstrap and
+    // by the application that takes over from it.
     if (jsonEqual(where, declarationPlace(next))) return undefined;
     const twice = `The repository also declares ${titleOf(next)} ${where ? `at ${where.file}:${where.line}` : 'elsewhere'}, with other content.`;
     const finding = { object: next.declaration, how: 'Give the new one a name of its own.' };

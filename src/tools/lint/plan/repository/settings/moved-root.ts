@@ -1,4 +1,5 @@
-// Finds an application that declares itself, and whose declaration leaves the folder that it reads.
+// Finds a self-managed root application whose own declaration is moved out of the folder that the
+// application reads.
 import { applicationOf } from '../../application.ts';
 import { prunesAutomatically } from '../../effect/argo-cd.ts';
 import { fieldOf } from '../../effect/fields.ts';

@@ -1,4 +1,5 @@
-// Finds the objects whose data a change protects. Later commits rely on that protection.
+// Finds the objects that a change newly protects from deletion. Later commits rely on that
+// protection.
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { fluxFate } from '../../../../owners/plan/deployers.ts';
 import { applicationOf } from '../../application.ts';

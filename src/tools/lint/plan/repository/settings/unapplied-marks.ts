@@ -1,4 +1,4 @@
-// Finds marks against deletion that Flux does not apply.
+// Finds new protections against deletion that Flux does not apply to the cluster.
 import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../effect/fields.ts';
@@ -38,7 +38,10 @@ export const unappliedMarks: SettingCheck = (pair) => {
   };
 };
 
-/** The declaration, if it gets the policy to keep its objects while its parent is suspended. */
+/**
+ * Returns the declaration if it gains `deletionPolicy: Orphan` while its parent is suspended, so
+ * that Flux does not apply the new policy.
+ */
 function newlyOrphaning({ old, next, parent }: Pair): KubernetesObject[] {
   const [did, does] = [old, next].map(
     (one) => fieldOf(one?.declaration, 'spec.deletionPolicy') === 'Orphan',
