@@ -17,7 +17,7 @@ export interface Acceptances {
   readonly acceptedInAudit: readonly AuditAcceptance[];
   /** The applications that need not be examined. */
   readonly acceptedUnexamined: readonly UnexaminedAcceptance[];
-  /** The reasons, by the resources that `audit` need not read. */
+  /** The resources that `audit` need not read, each with the reason that the user gave. */
   readonly acceptedUnread: ReadonlyMap<string, string>;
 }
 

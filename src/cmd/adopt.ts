@@ -1,4 +1,4 @@
-// `ordinal adopt`: a StatefulSet becomes an OrdinalSet, or back, without a restart.
+// `ordinal adopt`: converts a StatefulSet to an OrdinalSet, or back, without restarting its pods.
 import { helmReleaseOf } from '../core/api/meta/helm-release.ts';
 import { ordinalSets, type AnySet } from '../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../core/api/resource-definition.ts';

@@ -7,7 +7,10 @@ import { asCalledHere } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
 
-/** Ends the process. Hidden commands are those that ordinal calls itself. */
+/**
+ * Runs the command line and exits the process. The `hidden` commands are internal ones that only
+ * ordinal itself calls.
+ */
 export async function runCommandLine(
   commands: readonly Command[],
   hidden: readonly Command[] = [],

@@ -78,7 +78,7 @@ complete -o filenames -F _ordinal ordinal
 
 /** Makes text safe inside single quotes. */
 const zshText = (text: string) => text.replaceAll("'", '’');
-/** For zsh's _arguments, where colons and brackets mean something. */
+/** Escapes text for zsh's _arguments, in which colons and brackets are special characters. */
 const zshSpec = (text: string) => zshText(text).replace(/[[\]:\\]/g, (sign) => `\\${sign}`);
 
 function zsh(commands: readonly CompletedCommand[]): string {

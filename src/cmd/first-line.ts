@@ -1,4 +1,5 @@
-// The line with which a long command shows that it has started, also in a pipe or a CI log.
+// Prints the first line of a long-running command, so that users see that it has started, even in a
+// pipe or a CI log.
 import { terminalLine } from '../core/base/terminal-text.ts';
 
 /** Writes to standard error, because scripts parse the result on standard output. */

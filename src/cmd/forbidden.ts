@@ -1,4 +1,5 @@
-// Adds a code and a next step to the API server's refusal of a command that copies data.
+// When the API server answers Forbidden to a command that copies data, adds an error code and a
+// next step.
 import { isForbidden } from '../core/api/meta/status-error.ts';
 import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 

@@ -1,5 +1,5 @@
-// The command line: argv in, exit code out. Each command has its file in commands/; what it does is
-// loaded when it is called.
+// The entry point of the command line. Each command is declared in a file in commands/, and its
+// implementation is loaded only when the command runs.
 import type { Command } from 'commander';
 import type { ProgramHost } from '../cluster/host/run-program.ts';
 import { runCommandLine } from './command-line.ts';

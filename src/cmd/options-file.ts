@@ -112,7 +112,10 @@ export function applyOptionsFile(command: Command, reading: Reading = {}): Optio
   return { file, http: own['http'] ?? top['http'] ?? null, ...acceptancesOf(accept, file) };
 }
 
-/** Whether only another command knows the key, or its value, as with `output: sarif`. */
+/**
+ * True if an entry of the options file is meant for another command, because only that command
+ * knows the key or accepts the value, as with `output: sarif`.
+ */
 function isForOthers([key, value]: Entry, command: Command, partner: Command | undefined): boolean {
   if (!partner || key === 'http') return true;
   const [own, other] = [optionNamed(key, command), optionNamed(key, partner)];

@@ -140,8 +140,8 @@ export function versionOption(): Option {
 }
 
 /**
- * An option with a comma-separated list. If it is repeated, `parse` gets all lists as one. They
- * replace the default.
+ * An option that takes a comma-separated list. If the option is repeated, the lists are joined
+ * before `parse` gets them. Any given list replaces the default.
  */
 export function listOption(
   flags: string,

@@ -1,4 +1,5 @@
-// Programs that share most of their code, in one bundle: run-program.ts runs them.
+// The programs that are built into one bundle because they share most of their code. run-program.ts
+// runs them.
 import type { ProgramHost } from '../cluster/host/run-program.ts';
 
 export const programs = {

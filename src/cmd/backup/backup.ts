@@ -86,7 +86,8 @@ function checkScope(set: string | undefined, { namespace, allNamespaces }: Backu
     const message = `--all-namespaces backs up the whole cluster, and cannot be used with ${set}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
   }
-  // `-n` alone does not narrow the backup, because existing schedules may rely on that.
+  // `-n` alone does not limit the backup to a namespace, because existing schedules may rely on
+  // getting the whole cluster.
   if (set === undefined && namespace !== undefined && !allNamespaces) {
     warn(
       `-n ${namespace} does not limit this backup, which takes the whole cluster with all its Secrets; add namespace/${namespace} for that namespace only, or --all-namespaces to confirm`,

@@ -41,7 +41,10 @@ export interface ListOptions
   readonly excludeNamespace?: readonly string[] | undefined;
 }
 
-/** Needs no cluster. With a set: its own backups, and those that contain it. */
+/**
+ * Prints the backups in `from`, without needing a cluster. With `set`, prints only the backups of
+ * that set and the larger backups that contain it.
+ */
 export async function printBackups(
   from: string,
   set: string | undefined,

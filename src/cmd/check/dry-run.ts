@@ -14,7 +14,10 @@ import {
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 
-/** Throws the OrdinalError of the real run if an entry of `http` names no group of pods. */
+/**
+ * Summarizes the data stores that a real run would check. If an entry of `http` names no group of
+ * pods, throws the same OrdinalError as the real run.
+ */
 export function dryRunStores(
   objects: readonly KubernetesObject[],
   choice: WorkloadChoice,

@@ -79,7 +79,8 @@ export async function ownCluster(
 }
 
 /**
- * Returns the cluster-scoped objects, if they are allowed. Throws if any object is out of bounds.
+ * Returns the application's cluster-scoped objects. Throws if an object names another namespace, or
+ * if a cluster-scoped object already exists or is not permitted by --allow-cluster-scoped.
  */
 async function clusterScoped(
   client: Client,

@@ -1,5 +1,5 @@
-// Turns the flags of `ordinal check` into the workload and the work. Bad input is refused here,
-// before a cluster starts.
+// Reads the flags of `ordinal check` to determine the workload and what to run against it. Invalid
+// input is rejected here, before a cluster starts.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, systemErrorCode } from '../../core/base/errors.ts';

@@ -101,7 +101,9 @@ export function addRetentionOptions(command: Command, when: string): Command {
   return command;
 }
 
-/** Adds the retention options to a command that deletes nothing. */
+/**
+ * Adds the retention options to a command that only checks for expired backups and deletes none.
+ */
 export function addRetentionChecks(command: Command): Command {
   for (const option of addRetentionOptions(command.createCommand(), '').options) {
     option.description = `with --max-age, also exit with 1 if retention with this ${option.long} has left expired backups`;

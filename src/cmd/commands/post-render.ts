@@ -1,4 +1,5 @@
-// `ordinal post-render`: standard input to standard output. The rest is in integrations/helm.ts.
+// Declares `ordinal post-render`, which filters standard input to standard output. The
+// implementation is in integrations/helm.ts.
 import { Command } from 'commander';
 import { OrdinalError } from '../../core/base/errors.ts';
 

@@ -1,4 +1,5 @@
-// Forecasts for a terminal: what changes, then the pods in the order in which they are touched.
+// Formats forecasts for a terminal: first the changed fields, then the affected pods in rollout
+// order.
 import type { Json } from '../../core/api/meta/object.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Forecast } from '../../tools/explain/forecast.ts';

@@ -37,7 +37,8 @@ interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'nam
 type Foresight = Pick<ForecastOptions, 'foresee'>;
 
 /**
- * Forecasts the custom resources of the bundled operators, each of which is named after its kind.
+ * Forecasts a change to a custom resource of a bundled operator. The operator's name is the
+ * resource's kind in lower case.
  */
 const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
   if (!wanted.apiVersion.startsWith(`${DATABASES_GROUP}/`)) return undefined;

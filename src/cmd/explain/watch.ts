@@ -58,7 +58,7 @@ function lineOf(clusterEvent: ClusterEvent, atMs: number, options: WatchCommandO
     return JSON.stringify({ time: time.toISOString(), ...clusterEvent });
   const { namespace, message, isTrouble } = clusterEvent;
   const place = options.allNamespaces && namespace !== '' ? `${namespace}: ` : '';
-  // With tenths of a second: a whole set starts in less than one.
+  // Show tenths of a second, because a whole set can start in less than a second.
   const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;
   return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${message}`);
 }

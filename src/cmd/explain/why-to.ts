@@ -10,7 +10,10 @@ import type { Destination } from '../../tools/explain/why-connection.ts';
 const FORM = /^(?:([a-z]+)\/)?([a-z0-9][a-z0-9.-]*)(?::([a-z0-9-]+)(?:\/(tcp|udp|sctp))?)?$/;
 const PORT_MAX = 65_535;
 
-/** `svc/db:5432`, `svc/db`, `pod/db-0:53/udp`, `198.51.100.7:443`. Throws OrdinalError. */
+/**
+ * Parses a destination such as `svc/db:5432`, `svc/db`, `pod/db-0:53/udp` or `198.51.100.7:443`.
+ * Throws OrdinalError.
+ */
 export function destinationOf(text: string): Destination {
   const [, type, name = '', word, protocol] = FORM.exec(text.toLowerCase()) ?? [];
   const kind = kindOf(type, name);

@@ -1,4 +1,4 @@
-// `ordinal image ls`, and how images are found by what a user types.
+// Implements `ordinal image ls`, and finds the image that a user's argument refers to.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import {

@@ -1,5 +1,5 @@
-// `ordinal image load`: images of archives and folders, and of the Docker or Podman of this
-// machine.
+// `ordinal image load`: imports images from archives and folders, or from the local Docker or
+// Podman.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { canonicalName, loadSource, type Loaded } from '../../cluster/host/image/load-source.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';

@@ -52,8 +52,9 @@ async function pullOne(images: MachineImages, name: string, signal: AbortSignal)
 }
 
 /**
- * Runs work that cleans up after itself on Ctrl-C, which then determines the exit code. A second
- * Ctrl-C exits at once; the next process that opens the store removes the leftovers.
+ * Runs `work` with a signal that aborts on Ctrl-C, so that it can clean up. If `work` then throws,
+ * the exit code is INTERRUPTED. A second Ctrl-C exits at once, and the next process that opens the
+ * store removes the leftovers.
  */
 export async function interruptible(
   work: (signal: AbortSignal) => Promise<number>,

@@ -66,7 +66,10 @@ export async function pruneImages(dataDir: string, all: boolean): Promise<void> 
   process.stdout.write(`removed ${count}, ${formatBytes(freedBytes)}${more}\n`);
 }
 
-/** `app:dev` and `app@sha256:…` of `localhost:5001/app:dev@sha256:…`. */
+/**
+ * Returns an image's names within its registry. For `localhost:5001/app:dev@sha256:…`, they are
+ * `app:dev` and `app@sha256:…`.
+ */
 function namesInRegistry(image: string): string[] {
   const [, name, tag = ':latest', digest] = /^[^/]+\/([^:@]+)(:[^@]+)?(@.+)?$/.exec(image) ?? [];
   return name === undefined ? [] : [`${name}${tag}`, `${name}${digest ?? tag}`];

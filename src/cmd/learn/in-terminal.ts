@@ -27,7 +27,10 @@ interface Progress {
 
 const write = (text: string) => void process.stdout.write(text);
 
-/** The exit code. Throws OrdinalError: as `ordinal up` does, and `ORD_LESSON_UNTRUE`. */
+/**
+ * Runs the lesson and resolves with the exit code. Throws the same OrdinalErrors as `ordinal up`,
+ * and also `ORD_LESSON_UNTRUE`.
+ */
 export async function learnInTerminal({ step, runtime }: LearnOptions): Promise<number> {
   const signal = untilInterrupted();
   // Exits when the pipe closes, as with `head`. The cluster then stops by itself.

@@ -73,7 +73,10 @@ export async function lint(command: Command): Promise<number> {
   }
 }
 
-/** The options file of the repository, if this runs in a subfolder that has none. */
+/**
+ * Returns the options file at the repository's root, if the command runs in a subfolder without an
+ * options file of its own.
+ */
 async function fileAtRoot(command: Command, signal: AbortSignal): Promise<string | undefined> {
   const isGiven = ['config', 'filename', 'kustomize', 'chart'].some(
     (name) => command.getOptionValueSource(name) === 'cli',

@@ -51,7 +51,10 @@ export function eventText(event: MoveEvent): string {
   return `${who}: copied ${isLast ? 'the last ' : ''}${amount} in ${timeText(tookMs / 1000)}\n`;
 }
 
-/** `left` is the state of the cluster that the set has left, and `access` selects that cluster. */
+/**
+ * Returns the message for a finished move. `left` is the state of the source cluster, and `access`
+ * has the options that select the source cluster.
+ */
 export function arrivalText(
   { from, to, name }: MoveRequest,
   left: SideView | undefined,

@@ -1,4 +1,4 @@
-// `ordinal rollout`: finds the set, bounds the command in time, and prints.
+// `ordinal rollout`: finds the set, applies the timeout, and prints the result.
 import type { ControllerRevision } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -45,7 +45,10 @@ const STILL_RUNNING = 2;
 /** Node.js timers overflow above this. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-/** Resolves with the exit code. Throws OrdinalError `ORD_TIMEOUT` and those of the rollout. */
+/**
+ * Resolves with the exit code. Throws OrdinalError `ORD_TIMEOUT`, and passes on the errors of the
+ * rollout operation.
+ */
 export async function rollout(
   verb: RolloutVerb,
   words: readonly string[],
