@@ -118,10 +118,14 @@ for line in sys.stdin: page[:1] = line[:1].encode(); print(flush=True)`;
   };
   await stage.backUp({
     async copy({ volumes }, claims) {
-      await volumes.copyAhead!(shell, { claims }, work);
-      const before = changed();
-      await write('2');
-      expect(changed()).toBe(before);
+      // Any program's `sync` cleans the page, and the next write then does change the times.
+      const writesUnseen = async () => {
+        await volumes.copyAhead!(shell, { claims }, work);
+        const before = changed();
+        await write('2');
+        return changed() === before;
+      };
+      await until('a write leaves the times unchanged', writesUnseen, { seconds: 120 });
       await volumes.stopAndWrite!(shell, { claims, stop: async () => true }, work);
     },
   });
@@ -283,6 +287,30 @@ test.for(['lost', 'corrupt'])(
   },
 );
 
+test('the guide gives up a damaged volume that only an earlier backup had', async () => {
+  const stage = newStage();
+  stage.sh('head -c 3000000 /dev/urandom >large');
+  await stage.backUp();
+  const bucket = await bucketWith({});
+  const packs = await bucket.list(`${count}/volumes-shop/data/`);
+  await bucket.delete(packs.find((one) => one.bytes > 1e6)!.key);
+  const prune = async () =>
+    (await pruneBackups(await stage.open(), {}, stage.work)).repositories?.at(-1);
+  const run = (...words: string[]) => expect(stage.restic('/volumes-shop', words).status).toBe(0);
+  expect(await prune()).toMatchObject({ isDamaged: true });
+  run('repair', 'index');
+  const sum = stage.sh('head -c 3000000 /dev/urandom >large; md5sum large');
+  await stage.backUp();
+  expect(await prune()).toMatchObject({ isDamaged: true });
+
+  run('repair', 'snapshots', '--forget');
+  expect(await prune()).toEqual({ repository: `${stage.base}/volumes-shop`, share: '1/1' });
+  expect(snapshotsIn(stage)).toHaveLength(1);
+  stage.sh('rm large');
+  await stage.restoreInPlace();
+  expect(stage.sh('md5sum large')).toBe(sum);
+});
+
 test('a changed password is reported until it opens all repositories', async () => {
   const stage = newStage();
   stage.sh('echo text >file; echo second >../new-password');
@@ -292,14 +320,20 @@ test('a changed password is reported until it opens all repositories', async () 
     expect(
       stage.restic(below, ['key', 'passwd', '--new-password-file', 'new-password'], old).status,
     ).toBe(0);
+  const prune = async () => (await pruneBackups(await stage.open(), {}, stage.work)).repositories;
+  const names = (await prune())?.map(({ repository }) => repository);
+  expect(names).toEqual([stage.base, `${stage.base}/volumes-shop`]);
   change('');
   stage.environment['RESTIC_PASSWORD'] = 'second';
-  await stage.backUp();
-  expect(stage.warnings.splice(0)).toEqual([
-    expect.stringContaining(`your password does not open ${stage.base}/volumes-shop`),
-  ]);
+  for (const command of [() => stage.backUp(), prune]) {
+    await command();
+    expect(stage.warnings.splice(0)).toEqual([
+      expect.stringContaining(`your password does not open ${stage.base}/volumes-shop`),
+    ]);
+  }
   change('/volumes-shop');
   await stage.backUp();
+  await prune();
   expect(stage.warnings).toEqual([]);
   expect(stage.restic('/volumes-shop', ['dump', 'latest', '/file']).stdout).toBe('text\n');
   expect(stage.restic('/volumes-shop', ['snapshots'], old).status).toBe(12);
