@@ -163,7 +163,10 @@ export class TestNamespace {
     return until(what, look, { seconds: WAIT_SECONDS, everyMs });
   }
 
-  /** `succeeded/failed` and the log of a Job, which is then deleted. By default it may have two steps. */
+  /**
+   * `succeeded/failed` and the log of a Job, which is then deleted. The default time is enough for
+   * the two steps of an application's schedule.
+   */
   async jobResult(job: string, namespace = this.name, seconds = 2 * WAIT_SECONDS): Promise<string> {
     const kubectl = (...args: string[]) => this.cluster.api.kubectl(['-n', namespace, ...args]);
     const look = async () => {

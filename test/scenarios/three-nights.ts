@@ -272,7 +272,7 @@ async function restoreDeleted({ location, gone }: Story, second: Cluster, files:
   expect(await expiring()).toContain(held);
 }
 
-/** Where a sidecar keeps a Job active, its deadline ends it, and the CronJob starts the next one. */
+/** A Job that a sidecar keeps active ends at its deadline, and the next one starts. */
 async function expectNoJobBlocks({ cluster: { api }, schedule: { home } }: Story): Promise<void> {
   const kubectl = (...words: string[]) => api.kubectl(['-n', home, ...words]);
   const patch = (name: string, spec: object) =>

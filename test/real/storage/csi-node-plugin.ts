@@ -38,7 +38,7 @@ function usageOf(path: string) {
   ];
 }
 
-/** The driver's objection to one more mount of a volume. `modes` has `ro` or `rw` for each present one. */
+/** Why the driver refuses one more mount. `modes` has `ro` or `rw` for each existing one. */
 function refusalOf(driver: string, modes: readonly string[], mode: string): string | undefined {
   if (driver === EXCLUSIVE_DRIVER && modes.length > 0) return 'device already mounted';
   if (driver === ONE_MODE_DRIVER && modes.some((one) => one !== mode))

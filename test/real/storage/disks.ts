@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 export const CLOUD_DRIVER = 'disk.csi.cloud.test';
 /** Like OpenEBS LVM, it mounts a volume for only one pod. */
 export const EXCLUSIVE_DRIVER = 'exclusive.csi.cloud.test';
-/** Like Hetzner's, it mounts the device for each pod, which Linux does in only one mode at a time. */
+/** Like Hetzner's, it cannot mount a volume read-only for one pod and writable for another. */
 export const ONE_MODE_DRIVER = 'one-mode.csi.cloud.test';
 export const CSI_DRIVERS = [CLOUD_DRIVER, EXCLUSIVE_DRIVER, ONE_MODE_DRIVER];
 
