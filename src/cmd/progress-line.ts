@@ -2,7 +2,7 @@
 import { formatBytes } from '../core/api/meta/byte-size.ts';
 import { humanDuration } from '../core/api/meta/duration.ts';
 import { steadyMs, systemClock, type Clock } from '../core/base/clock.ts';
-import type { Progress, Work } from '../core/volume-copy/work.ts';
+import type { Progress, OperationContext } from '../core/volume-copy/operation-context.ts';
 
 const REDRAW_MS = 200;
 /** No estimate is shown before this, because the measured rate is still unreliable. */
@@ -15,7 +15,7 @@ type Terminal = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'> & { write(text: st
 export function progressLine(
   terminal: Terminal = process.stderr,
   clock: Clock = systemClock,
-): Work['onProgress'] {
+): OperationContext['onProgress'] {
   if (!terminal.isTTY) return undefined;
   let transfer:
     | { readonly startMs: number; readonly startBytes: number; drawnMs: number }

@@ -20,7 +20,7 @@ import { startS3Server } from '../../src/tools/backup/testing/s3-server.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { openCluster } from '../../src/index.ts';
-import { workOf } from '../../src/core/volume-copy/work.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { ordinal } from '../e2e/server.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
@@ -170,7 +170,11 @@ test('the Jobs name a retained copy, and delete it with --delete-retained', asyn
     const { client } = openCluster({ kubeconfig: await kubeconfigOf(namespace, 'db-backup') });
     const warnings: string[] = [];
     const backup = { claims: [claim], plan, volumes: ['disk'], contents: ['snapshot'] };
-    await deleteRetainedCopies(client, backup, workOf({ warn: (text) => warnings.push(text) }));
+    await deleteRetainedCopies(
+      client,
+      backup,
+      operationContextOf({ warn: (text) => warnings.push(text) }),
+    );
     return warnings;
   };
   expect(await cleanUp()).toEqual([

@@ -17,7 +17,7 @@ import { volumeNamesOf } from '../../src/tools/backup/create/retained-copies.ts'
 import { takeSnapshots, type SnapshotPlan } from '../../src/tools/backup/create/snapshots.ts';
 import { systemClock } from '../../src/core/base/clock.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
-import { workOf } from '../../src/core/volume-copy/work.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });
@@ -37,7 +37,7 @@ async function setUp() {
     classes: new Map([[claim, { name: 'kept', retains: true }]]),
   };
   const warnings: string[] = [];
-  const work = workOf({ warn: (text) => warnings.push(text) });
+  const work = operationContextOf({ warn: (text) => warnings.push(text) });
   return { namespace, claim, plan, warnings, work };
 }
 

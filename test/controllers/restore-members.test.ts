@@ -14,7 +14,7 @@ import {
   type PodHistory,
 } from '../../src/tools/backup/restore/in-place/unused-claims.ts';
 import { openCluster } from '../../src/index.ts';
-import { workOf } from '../../src/core/volume-copy/work.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { claimOf, podOf, useCluster } from './control-plane.ts';
 import { archiveReader } from '../../src/tools/backup/format/archive-reader.ts';
 
@@ -55,7 +55,7 @@ test('a restore in place warns of the Secrets that have changed since the backup
     planInPlace(
       openCluster({ kubeconfig: cluster.kubeconfig, namespace }),
       { backup, subject: { kind: 'StatefulSet', namespace, name: 'db' } },
-      workOf({ warn: (text) => warnings.push(text) }),
+      operationContextOf({ warn: (text) => warnings.push(text) }),
     );
   await plan();
   expect(warnings).toEqual([]);

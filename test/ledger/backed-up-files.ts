@@ -3,7 +3,7 @@ import { rmSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OrdinalError } from '../../src/core/base/errors.ts';
-import { workOf } from '../../src/core/volume-copy/work.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { openFiles, type FileSource } from '../../src/tools/backup/files/backup-files.ts';
 import { extractFiles } from '../../src/tools/backup/files/extract-files.ts';
 import { openPlace } from '../../src/tools/backup/storage/open-place.ts';
@@ -34,7 +34,7 @@ async function filesOf(source: FileSource): Promise<CountedFiles> {
   const decoded = (bytes: string) => Buffer.from(bytes, 'latin1').toString();
   // This reads all of the backup. An extraction refuses the links that lead out of a volume.
   await (
-    await openFiles(source, workOf({}))
+    await openFiles(source, operationContextOf({}))
   ).visit([], ({ type, path, root, linkName }) => {
     if (path !== root) roots.add(decoded(root));
     if (type === 'symlink')
@@ -43,7 +43,7 @@ async function filesOf(source: FileSource): Promise<CountedFiles> {
   });
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-ledger-'));
   try {
-    await extractFiles(source, folder, workOf({})).catch(unlessRefused);
+    await extractFiles(source, folder, operationContextOf({})).catch(unlessRefused);
     return [...links, ...[...roots].flatMap((root) => filesIn(join(folder, root)))];
   } finally {
     rmSync(folder, { recursive: true });

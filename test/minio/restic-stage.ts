@@ -10,7 +10,7 @@ import { statusError } from '../../src/core/api/meta/status-error.ts';
 import type { OpenCluster } from '../../src/core/client/open-cluster.ts';
 import type { Shell } from '../../src/core/volume-copy/helper-job.ts';
 import { localShell, scratch } from '../../src/core/volume-copy/local-shell.fixture.ts';
-import { workOf } from '../../src/core/volume-copy/work.ts';
+import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { writeBackup, type NewBackup } from '../../src/tools/backup/create/write-backup.ts';
 import { readBackup } from '../../src/tools/backup/format/read-backup.ts';
 import type { BackupOutput } from '../../src/tools/backup/create/part-writer.ts';
@@ -48,7 +48,7 @@ export class ResticStage {
   }
 
   get work() {
-    return workOf({
+    return operationContextOf({
       warn: (text) => this.warnings.push(text),
       shareCredentials: this.shareCredentials,
     });

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { workOf } from '../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { waysOn, unfinishedText } from '../../tools/backup/plan/unfinished-restore.ts';
 import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
@@ -24,7 +24,11 @@ export async function abort(
   const set = options.newName ?? second ?? (isSet ? first : undefined);
   const namespace = options.newNamespace ?? options.namespace;
   const cluster = openCluster({ ...options, ...(namespace && { namespace }) });
-  const restores = await abortRestores(cluster, set, workOf(withSource(first, set, options)));
+  const restores = await abortRestores(
+    cluster,
+    set,
+    operationContextOf(withSource(first, set, options)),
+  );
   const results = restores.map((restore) => {
     const aborted = restore.data === 'untouched';
     const steps = (aborted ? [] : waysOn(restore)).map(stepWriter(options));

@@ -4,7 +4,7 @@ import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.
 import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
 import { displayPath } from '../../tools/backup/files/file-paths.ts';
-import { workOf } from '../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
@@ -24,7 +24,7 @@ const sourceOf = (from: string, set: string | undefined, options: FileOptions) =
   environment: process.env,
 });
 
-const newWork = () => workOf({ signal: untilInterrupted(), warn });
+const newWork = () => operationContextOf({ signal: untilInterrupted(), warn });
 
 export async function extract(
   from: string,

@@ -2,7 +2,7 @@
 import { OrdinalError } from '../../core/base/errors.ts';
 import { counted } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
-import { workOf } from '../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
 import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
@@ -15,7 +15,7 @@ export async function prune(
   set: string | undefined,
   options: PruneOptions & OutputOption,
 ) {
-  const work = workOf({ signal: untilInterrupted(), warn });
+  const work = operationContextOf({ signal: untilInterrupted(), warn });
   const result = await pruneBackups(
     await openPlace(from, process.env, work),
     { ...options, set },

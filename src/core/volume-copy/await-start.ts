@@ -9,7 +9,7 @@ import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
-import { timeoutOf, type Work } from './work.ts';
+import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { claimNames } from '../api/core/volume/claims-of-pod.ts';
 import { BACKUP_MANAGER } from './leased-job.ts';
 import { SecondMountRefused } from './second-mount.ts';
@@ -45,7 +45,11 @@ export interface AwaitedHelper {
 }
 
 /** Throws OrdinalError `ORD_HELPER_POD` or `ORD_TIMEOUT`. */
-export async function awaitHelper(client: Client, helper: AwaitedHelper, work: Work): Promise<Pod> {
+export async function awaitHelper(
+  client: Client,
+  helper: AwaitedHelper,
+  work: OperationContext,
+): Promise<Pod> {
   const watch = new HelperWatch(client, helper, work);
   return await untilSeen(() => watch.look(), {
     what: `the helper pod for ${helper.member} is running in namespace ${helper.namespace}`,
@@ -61,13 +65,13 @@ class HelperWatch {
   obstacle: string | undefined;
   readonly #client: Client;
   readonly #helper: AwaitedHelper;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   readonly #reported = new Set<string>();
   #eventsReadMs = steadyMs(systemClock);
   #unschedulableSinceMs: number | undefined;
   #mayGrow: boolean | undefined;
 
-  constructor(client: Client, helper: AwaitedHelper, work: Work) {
+  constructor(client: Client, helper: AwaitedHelper, work: OperationContext) {
     this.#client = client;
     this.#helper = helper;
     this.#work = work;

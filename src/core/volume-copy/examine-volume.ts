@@ -28,7 +28,7 @@ import {
 } from './helper-job.ts';
 import { withoutPlacement } from './plan/placement.ts';
 import { listOf } from './plan/tar-messages.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 
 export async function lookAt(
   shell: Shell,
@@ -51,7 +51,7 @@ export type Examiner = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
 export async function examineClaim(
   cluster: OpenCluster,
   { claim, examiner }: { readonly claim: PersistentVolumeClaim; readonly examiner: Examiner },
-  work: Work,
+  work: OperationContext,
 ): Promise<Look> {
   // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
   // already have a volume.
@@ -90,7 +90,7 @@ export class NotEmpty extends OrdinalError {
 export async function reportStorageEntries(
   shell: Shell,
   { path, claim }: { readonly path: string; readonly claim: string },
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<string[]> {
   const names = STORAGE_ENTRIES.filter((name) => name !== 'lost+found');
   const tests = names.map((name) => `[ ! -e '${path}/${name}' ] || echo '${name}'`);

@@ -17,7 +17,7 @@ import { HELPER_CONTAINER, HelperShell, type Streams } from './helper-shell.ts';
 import { createLeasedJob, newJobName, type LeasedJob } from './leased-job.ts';
 import { dropMemberLabels } from './member-labels.ts';
 import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 import { refusalOfJob } from './job-refusal.ts';
 
 export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
@@ -87,7 +87,7 @@ export function mountAll(
 export async function planHelper(
   client: Client,
   request: HelperRequest,
-  work: Work,
+  work: OperationContext,
 ): Promise<PodTemplateSpec> {
   // On Ordinal's embedded cluster, default to the image `host`, which uses the machine's own
   // programs and needs no registry.
@@ -115,7 +115,7 @@ export async function planHelper(
 export async function createHelper(
   cluster: OpenCluster,
   request: HelperRequest,
-  work: Work,
+  work: OperationContext,
 ): Promise<Helper> {
   const { client } = cluster;
   const { namespace, name = newJobName(), member, labels, owner } = request;
@@ -170,7 +170,7 @@ export async function createHelper(
 /** Starts a helper, passes it to `use`, and removes it whatever happens. */
 export async function withHelper<T>(
   cluster: OpenCluster,
-  { request, work }: { readonly request: HelperRequest; readonly work: Work },
+  { request, work }: { readonly request: HelperRequest; readonly work: OperationContext },
   use: (helper: Helper) => Promise<T>,
 ): Promise<T> {
   const helper = await createHelper(cluster, request, work);

@@ -11,7 +11,7 @@ import { Outages, Unavailable } from '../client/outage.ts';
 import { BrokenScript, markedCommand, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
 import { progressOf } from './plan/pod-progress.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 
 export const HELPER_CONTAINER = 'volumes';
 /**
@@ -25,10 +25,10 @@ export type Streams = Pick<ExecCommand, 'stdin' | 'onStdout' | 'onStderr' | 'sig
 export class HelperShell {
   readonly #cluster: OpenCluster;
   readonly #pod: Pod;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   readonly #outages: Outages;
 
-  constructor(cluster: OpenCluster, pod: Pod, work: Work) {
+  constructor(cluster: OpenCluster, pod: Pod, work: OperationContext) {
     [this.#cluster, this.#pod, this.#work] = [cluster, pod, work];
     this.#outages = new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work);
   }

@@ -6,7 +6,7 @@ import { ignoring, isForbidden } from '../api/meta/status-error.ts';
 import { events, pods } from '../api/resources.ts';
 import type { Client } from '../client/client.ts';
 import { poll } from '../client/until-seen.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 
 /**
  * How long to wait for the Job controller to create the pod. If admission refuses the pod after
@@ -20,7 +20,7 @@ const UNRELATED = /quota|failed calling webhook|serviceaccount "[^"]*" not found
 export async function refusalOfJob(
   client: Client,
   { namespace, owner }: { readonly namespace: string; readonly owner: OwnerReference },
-  { signal }: Work,
+  { signal }: OperationContext,
 ): Promise<Error | undefined> {
   const labelSelector = `batch.kubernetes.io/job-name=${owner.name}`;
   const failures = {

@@ -10,7 +10,7 @@ import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
 import { untilSeen } from '../client/until-seen.ts';
 import { HelperLost } from './start-again.ts';
-import { timeoutOf, type Work } from './work.ts';
+import { timeoutOf, type OperationContext } from './operation-context.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const BACKUP_MANAGER = 'ordinal-backup';
@@ -54,7 +54,7 @@ export const newJobName = () => `${BACKUP_MANAGER}-${nameSuffix(systemRandom)}`;
 export async function createLeasedJob(
   client: Client,
   request: LeasedJobRequest,
-  work: Work,
+  work: OperationContext,
 ): Promise<LeasedJob> {
   const { namespace, name } = request;
   const api = client.resource(jobs);
@@ -101,7 +101,7 @@ export async function createLeasedJob(
  */
 export const interruptionsWithoutKubelet = new WeakSet<Error>();
 
-function removalWait(work: Work) {
+function removalWait(work: OperationContext) {
   const reason = work.signal.reason as Error;
   // Waits longer after an outage: controllers take a while to recover, and this Job's pod must be
   // gone before the next attempt starts.

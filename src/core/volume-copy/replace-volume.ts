@@ -10,7 +10,7 @@ import { freeSpaceScript, stagedPathOf, stageScript, swapScript } from './replac
 import { unstageScript, usedSpaceScript } from './replace-scripts.ts';
 import { emptyVolume, inspectArchive, writeArchive, type Writing } from './volume-archive.ts';
 import type { IncomingArchive } from './volume-archive.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 
 /**
  * The factor added to the estimated size, because file systems need extra space for large
@@ -36,7 +36,7 @@ export interface CheckedReplacement extends Replacement {
 export async function checkReplacement(
   shell: Shell,
   volume: Replacement,
-  work: Work,
+  work: OperationContext,
 ): Promise<CheckedReplacement> {
   await checkWritable(shell, volume);
   if (volume.kind === 'raw') return await checkRaw(shell, volume, work);
@@ -57,7 +57,7 @@ export async function checkReplacement(
   return { ...volume, needed: size };
 }
 
-async function checkRaw(shell: Shell, volume: Replacement, work: Work) {
+async function checkRaw(shell: Shell, volume: Replacement, work: OperationContext) {
   let printed = '';
   const onStdout = (piece: Buffer) => void (printed += piece.toString());
   await repeatIfBroken(async () => {
@@ -73,7 +73,7 @@ async function checkRaw(shell: Shell, volume: Replacement, work: Work) {
 export async function stage(
   shell: Shell,
   volume: CheckedReplacement,
-  work: Work,
+  work: OperationContext,
 ): Promise<boolean> {
   if (volume.kind === 'raw') return false;
   await unstage(shell, volume);
@@ -98,7 +98,7 @@ export async function unstage(shell: Shell, { kind, path }: Replacement): Promis
 export async function replace(
   shell: Shell,
   volume: Writing<CheckedReplacement> & { readonly isStaged: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   await repeatIfBroken(async (isRepeated) => {
     // On a retry, unpack the archive again instead of repeating the swap. A second swap would

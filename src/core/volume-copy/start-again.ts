@@ -2,7 +2,7 @@
 // removes the operation's snapshots and half-filled PVCs, and releases a member that the operation
 // kept stopped.
 import { OrdinalError } from '../base/errors.ts';
-import type { Work } from './work.ts';
+import type { OperationContext } from './operation-context.ts';
 
 /** Each attempt may stop members again. */
 const ATTEMPTS_MAX = 3;
@@ -28,8 +28,8 @@ export class HelperLost extends OrdinalError {
  * it must be safe to run again after an interruption.
  */
 export async function startingAgain<T>(
-  work: Work,
-  attempt: (work: Work) => Promise<T>,
+  work: OperationContext,
+  attempt: (work: OperationContext) => Promise<T>,
 ): Promise<T> {
   for (let count = 1; ; count++) {
     const loss = new AbortController();

@@ -19,12 +19,12 @@ import { localShell, WITHOUT_CHOWN, scratch } from './local-shell.fixture.ts';
 import { checkReplacement, replace, stage, unstage } from './replace-volume.ts';
 import { checkTools, emptyVolume, readArchive } from './volume-archive.ts';
 import { writeArchive } from './volume-archive.ts';
-import { workOf } from './work.ts';
+import { operationContextOf } from './operation-context.ts';
 
 let root: string;
 let warnings: string[];
 const at = (path: string) => scratch(join(root, path));
-const work = workOf({ warn: (text) => warnings.push(text) });
+const work = operationContextOf({ warn: (text) => warnings.push(text) });
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ordinal-archive-'));
   chmodSync(root, 0o755);

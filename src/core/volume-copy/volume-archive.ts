@@ -15,7 +15,7 @@ import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
 import { OutputReceipt } from './output-receipt.ts';
 import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
-import { timeoutOf, type Work } from './work.ts';
+import { timeoutOf, type OperationContext } from './operation-context.ts';
 
 export interface MountedVolume extends Packing {
   readonly path: string;
@@ -64,7 +64,11 @@ export interface VolumeReader extends MountedVolume {
   readonly onRead?: (bytes: number) => void;
 }
 
-export async function readArchive(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
+export async function readArchive(
+  shell: Shell,
+  volume: VolumeReader,
+  work: OperationContext,
+): Promise<void> {
   await readOutput(
     shell,
     { ...volume, script: packScript(volume.path, volume) },
@@ -73,7 +77,11 @@ export async function readArchive(shell: Shell, volume: VolumeReader, work: Work
 }
 
 /** Passes the records of `listScript` to `onData`. */
-export async function listFiles(shell: Shell, volume: VolumeReader, work: Work): Promise<void> {
+export async function listFiles(
+  shell: Shell,
+  volume: VolumeReader,
+  work: OperationContext,
+): Promise<void> {
   await readOutput(
     shell,
     { ...volume, script: listScript(volume.path, volume.excluded) },
@@ -96,7 +104,7 @@ export interface PreparedSelection {
 export function prepareSelection(
   shell: Shell,
   volume: VolumeReader & Selection & SelectionOutput,
-  work: Work,
+  work: OperationContext,
 ): PreparedSelection {
   const { script, input } = packSelection(volume.path, volume, volume);
   let decide = (_isWanted: boolean) => {};
@@ -128,7 +136,7 @@ export function prepareSelection(
 }
 
 const ignore = () => {};
-const watchReading = ({ claim }: MountedVolume, work: Work) =>
+const watchReading = ({ claim }: MountedVolume, work: OperationContext) =>
   watchTransfer(`reading PVC ${claim}`, work);
 
 interface ScriptReader extends VolumeReader {
@@ -190,7 +198,7 @@ const EARLY_FLUSH_BYTES = 16 * 2 ** 20;
 export async function writeArchive(
   shell: Shell,
   volume: Writing<IncomingArchive>,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { path, claim, tools } = volume;
   const flushesEarly = (volume.bytes ?? 0) > EARLY_FLUSH_BYTES;
@@ -210,7 +218,7 @@ export async function writeArchive(
 export async function inspectArchive(
   shell: Shell,
   volume: IncomingArchive & { readonly onStdout: (piece: Buffer) => void },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const what = `checking the backup of PVC ${volume.claim}`;
   const sending = { ...volume, scriptFor: inspectScript, what };
@@ -225,7 +233,7 @@ interface Sending extends IncomingArchive {
   readonly onStdout?: (piece: Buffer) => void;
 }
 
-async function sendArchive(shell: Shell, sending: Sending, work: Work) {
+async function sendArchive(shell: Shell, sending: Sending, work: OperationContext) {
   const { what, kind, compression, tools, onStdout } = sending;
   const transfer = watchTransfer(what, work);
   // The backup may be compressed in a format for which this helper image has no tool.
@@ -287,7 +295,7 @@ function reportOf({ exitCode, stderr }: ExecOutcome): Report {
 }
 
 /** Computes the digest of a stream, and aborts it when no data passes for too long. */
-function watchTransfer(what: string, work: Work) {
+function watchTransfer(what: string, work: OperationContext) {
   const hash = createHash('sha1');
   const stall = new AbortController();
   const timeoutMs = timeoutOf(work);

@@ -27,7 +27,7 @@ import { userOf } from '../../core/volume-copy/plan/member.ts';
 import { listOf, ownersWarning } from '../../core/volume-copy/plan/tar-messages.ts';
 import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
-import { timeoutOf, type Work } from '../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
 import type { Copy, CopyOrder, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR } from './plan/claim-users.ts';
@@ -36,7 +36,7 @@ import { checkTarget } from './target-admission.ts';
 import { humanDuration } from '../../core/api/meta/duration.ts';
 import { systemClock } from '../../core/base/clock.ts';
 
-export interface HelperPodOptions extends Work {
+export interface HelperPodOptions extends OperationContext {
   readonly clusterOf: (site: Site) => OpenCluster;
   readonly set: SetName;
   /** The text of the bundled agent. */
@@ -178,7 +178,7 @@ async function openCopy(
 function warnOfOwners(
   { unowned = [] }: PassResult,
   { claims, isRoot }: { claims: readonly string[]; isRoot: boolean },
-  { warn }: Work,
+  { warn }: OperationContext,
 ) {
   if (unowned.length === 0) return;
   const files = unowned.map((path) => path.replace(/^\d+/, (index) => claims[Number(index)] ?? ''));
@@ -255,7 +255,7 @@ function connect(
  * Fails a copy whose streams pass no data for too long, which can happen while both API servers
  * still answer.
  */
-function watchSilence(what: string, work: Work) {
+function watchSilence(what: string, work: OperationContext) {
   const timeoutMs = timeoutOf(work);
   let timer: { cancel(): void } | undefined;
   let fail: ((error: Error) => void) | undefined;

@@ -11,7 +11,7 @@ import {
 import { StatusError } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
-import type { Work } from '../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { variantsOf } from '../backup/objects/set-objects.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
@@ -50,7 +50,7 @@ export type MoveEvent =
   | { readonly type: 'updated'; readonly fields: readonly string[]; readonly at: string }
   | { readonly type: 'starts'; readonly pods: string[]; readonly at: string };
 
-export interface MoveOptions extends Work, MoveSettings {
+export interface MoveOptions extends OperationContext, MoveSettings {
   readonly operations: PodOperations;
   readonly clock: Clock;
   /** A unique ID of this command. */

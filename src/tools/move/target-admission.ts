@@ -7,7 +7,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { refusalOf } from '../../core/volume-copy/admission.ts';
 import { planHelper, type HelperRequest } from '../../core/volume-copy/helper-job.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
-import type { Work } from '../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
 import type { CopyEnd } from './pod-operations.ts';
 
 /**
@@ -20,7 +20,7 @@ const LACKS_ACCOUNT = /serviceaccount ".*" not found/;
 export async function checkTarget(
   { site, member, isActive }: CopyEnd,
   { namespace, helper }: { namespace: string; helper: HelperRequest | undefined },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { client } = site;
   const refuse = (reason: string, cause?: unknown) => {

@@ -38,7 +38,7 @@ const STEP_CHARACTERS = 16;
 /** The validation exceeded STEPS_MAX. */
 class TooMuchWork extends Error {}
 
-class Work {
+class StepBudget {
   #steps = 0;
 
   add(steps: number): void {
@@ -54,7 +54,7 @@ export function validateValue(
   { base = '', pair }: ValueValidation = {},
 ): StatusCause[] {
   try {
-    return validateAt(value, schema, { path: '', base, pair, work: new Work() }).causes;
+    return validateAt(value, schema, { path: '', base, pair, work: new StepBudget() }).causes;
   } catch (error) {
     if (!(error instanceof TooMuchWork)) throw error;
     return [invalidValue(fieldOf({ path: '', base }), '', 'validation takes too long')];
@@ -63,7 +63,7 @@ export function validateValue(
 
 interface Place extends Where {
   readonly pair: Correlation | undefined;
-  readonly work: Work;
+  readonly work: StepBudget;
 }
 
 function validateAt(value: Json, schema: Schema, place: Place): Findings {

@@ -13,7 +13,7 @@ import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { begunWriting } from '../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
@@ -56,7 +56,7 @@ export interface ClaimsBackup extends Pick<
 export async function backUpClaims(
   cluster: OpenCluster,
   wanted: ClaimsBackup,
-  work: Work,
+  work: OperationContext,
 ): Promise<Map<string, string>> {
   const { objects, output, withoutSnapshots, continuesAfterFailure } = wanted;
   const missing = new Map<string, string>();
@@ -203,7 +203,7 @@ const concernsVolume = (error: unknown) =>
 async function backUpRunning(
   cluster: OpenCluster,
   namespace: NamespaceBackup & Pick<ClaimsBackup, 'allowDowntime'>,
-  work: Work,
+  work: OperationContext,
 ) {
   const { claims, objects, output, onFailure, hooks } = namespace;
   const classes = snapshotClasses(cluster.client);

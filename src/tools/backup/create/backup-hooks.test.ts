@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { createClient } from '../../../core/client/create-client.ts';
 import type { Transport } from '../../../core/client/transport.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { withHooks } from './backup-hooks.ts';
 
 it('a hook waits for the kubelet, but is not repeated once it has started', async () => {
@@ -24,7 +24,7 @@ it('a hook waits for the kubelet, but is not repeated once it has started', asyn
   const client = createClient({ request: async () => list } as unknown as Transport);
   const connection = { server: `http://127.0.0.1:${(api.address() as AddressInfo).port}` };
   const claims = [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata }];
-  const wanted = { claims, hooks: { before: 'lock' }, work: workOf({}) };
+  const wanted = { claims, hooks: { before: 'lock' }, work: operationContextOf({}) };
   const running = withHooks({ client, connection, namespace: 'shop' }, wanted, async () => {});
   await expect(running).rejects.toThrow('broke before the command had finished');
   expect([requests, starts]).toEqual([3, 1]);

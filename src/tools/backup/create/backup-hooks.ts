@@ -7,7 +7,7 @@ import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { markedProgram, stopScript } from '../../../core/volume-copy/broken-script.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { hookFailure, runOver } from '../../../core/workload/run-hook.ts';
 import { allOrFirstError } from '../all-or-first-error.ts';
 import { podsUsing } from '../objects/claim-users.ts';
@@ -41,7 +41,7 @@ const KILL_MS_MAX = 5000;
  */
 export async function withHooks<T>(
   cluster: OpenCluster,
-  { claims, hooks, work, stopsPods = false }: HookedClaims & { readonly work: Work },
+  { claims, hooks, work, stopsPods = false }: HookedClaims & { readonly work: OperationContext },
   action: (end: (() => Promise<void>) | undefined) => Promise<T>,
 ): Promise<T> {
   const pods = podsUsing(
@@ -116,7 +116,11 @@ const shellOf = ({
  * Waits for a `before` hook that has timed out or was interrupted, and then kills it. Returns false
  * if it may still be running.
  */
-async function awaitEnd({ connection }: OpenCluster, call: Call, work: Work): Promise<boolean> {
+async function awaitEnd(
+  { connection }: OpenCluster,
+  call: Call,
+  work: OperationContext,
+): Promise<boolean> {
   const {
     pod,
     hook: { container },
@@ -172,7 +176,7 @@ function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> 
   });
 }
 
-async function run(cluster: OpenCluster, call: Call, work: Work) {
+async function run(cluster: OpenCluster, call: Call, work: OperationContext) {
   const { pod, hook, phase } = call;
   const failure = await new Outages(`the kubelet of node ${pod.spec?.nodeName}`, work)
     .outlast(() => tryHook(cluster, call, work))
@@ -192,7 +196,7 @@ async function run(cluster: OpenCluster, call: Call, work: Work) {
 const NOT_STARTED = /\(HTTP 50[03]\)$|pod does not exist|^connect E|before secure TLS connection/;
 
 /** Returns why the hook has failed, or false. */
-async function tryHook({ client, connection }: OpenCluster, call: Call, work: Work) {
+async function tryHook({ client, connection }: OpenCluster, call: Call, work: OperationContext) {
   const { command, container, timeoutMs = timeoutOf(work) } = call.hook;
   // This request waits for an API server that is down, and is safe to repeat.
   await client.transport.request({ method: 'GET', path: '/version' }).catch(() => {});

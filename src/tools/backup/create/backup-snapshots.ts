@@ -13,7 +13,7 @@ import {
   newJobName,
   type LeasedJob,
 } from '../../../core/volume-copy/leased-job.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { withHooks } from './backup-hooks.ts';
 import { claimGroups } from './claim-groups.ts';
@@ -57,7 +57,7 @@ export interface Cleanup {
 export async function backUpFromSnapshots(
   cluster: OpenCluster,
   { claims, objects, output, onFailure, mayOmit, hooks }: NamespaceBackup,
-  work: Work,
+  work: OperationContext,
 ): Promise<Cleanup | undefined> {
   const { client } = cluster;
   const namespace = namespaceOf(claims[0] ?? {});
@@ -138,7 +138,11 @@ interface MemberSnapshots extends Pick<SnapshotClaims, 'volumes' | 'template'> {
   readonly temporary: Temporary;
 }
 
-async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work: Work) {
+async function readSnapshots(
+  cluster: OpenCluster,
+  member: MemberSnapshots,
+  work: OperationContext,
+) {
   const { user, snapshots, readers, job, omitsUnchangedSince, output, temporary } = member;
   const namespace = namespaceOf(user.claims[0] ?? {});
   const helper = await readers.next(user);
@@ -158,7 +162,7 @@ async function readSnapshots(cluster: OpenCluster, member: MemberSnapshots, work
 function warnOfMoments(
   users: readonly ClaimUser[],
   snapshots: readonly ClaimSnapshot[],
-  { warn }: Work,
+  { warn }: OperationContext,
 ): void {
   const momentOf = new Map(snapshots.map(({ claim, moment }) => [claim, moment]));
   const moments = new Map<string, Set<string | undefined>>();

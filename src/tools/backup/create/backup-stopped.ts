@@ -5,7 +5,7 @@ import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -43,7 +43,7 @@ const OF_ONE_MEMBER = ['ORD_HELPER_POD', 'ORD_TIMEOUT', 'ORD_BACKUP_STOP'];
 export async function backUpWithoutSnapshots(
   cluster: OpenCluster,
   backup: NamespaceBackup,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { claims, objects, output, onFailure, hooks } = backup;
   const users = await currentUsers(cluster, backup, claims);
@@ -90,7 +90,11 @@ interface ApplicationBackup {
   readonly backup: NamespaceBackup;
 }
 
-async function copyApplication(cluster: OpenCluster, wanted: ApplicationBackup, work: Work) {
+async function copyApplication(
+  cluster: OpenCluster,
+  wanted: ApplicationBackup,
+  work: OperationContext,
+) {
   const { application, backup } = wanted;
   const { title, sets, members } = application;
   const writtenBefore = { ...backup.output.written };
@@ -132,7 +136,11 @@ class MemberLeftOut extends OrdinalError {
   }
 }
 
-async function copyMembers(cluster: OpenCluster, wanted: MembersBackup, work: Work): Promise<void> {
+async function copyMembers(
+  cluster: OpenCluster,
+  wanted: MembersBackup,
+  work: OperationContext,
+): Promise<void> {
   const { application, backup, leadership } = wanted;
   const leftOut = new Map<SetMember, MemberLeftOut>();
   for (const user of inCopyOrder(application.members, leadership.leaders)) {
@@ -161,7 +169,7 @@ async function copyMember(
     backup,
     leadership,
   }: MembersBackup & { readonly user: SetMember },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { output, hooks } = backup;
   // Reads the member again, because its pod may have moved while the other members were copied.

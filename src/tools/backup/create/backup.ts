@@ -4,7 +4,10 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { hasGapIn } from '../format/gaps.ts';
 import { backUpClaims } from './backup-claims.ts';
 import type { LeftOut } from '../format/backup-format.ts';
@@ -27,7 +30,7 @@ import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
 
 export interface BackupOptions
-  extends Partial<Work>, EncryptionOptions, RetentionPolicy, BackupHooks {
+  extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {
   /** A file, a folder, `s3://bucket/prefix` or `restic:REPOSITORY`. */
   readonly to: string;
   /** `sts/web`, `mongodb/shop`, `deploy/web`, `release/shop` or `ns/shop`. Default: everything. */
@@ -65,15 +68,19 @@ export async function backup(given: OpenCluster, options: BackupOptions): Promis
     const message = `--exclude-namespace is for the whole cluster, and cannot be used with ${options.set}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
   }
-  const work = withoutRepeatedWarnings(workOf(options));
-  const cluster = patientCluster(given, workOf(options));
+  const work = withoutRepeatedWarnings(operationContextOf(options));
+  const cluster = patientCluster(given, operationContextOf(options));
   return await startingAgain(work, (attempt) => backUpOnce(cluster, options, attempt));
 }
 
-async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Work) {
+async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: OperationContext) {
   const { to: target, set: words, environment = {} } = options;
   const set = words === undefined ? undefined : await readSubject(words, cluster);
-  const { place, backup: named } = await openPlace(target, environment, workOf(options));
+  const { place, backup: named } = await openPlace(
+    target,
+    environment,
+    operationContextOf(options),
+  );
   if (named !== undefined) {
     const action =
       'name the folder or bucket that contains it; a new backup gets a name of its own';
@@ -135,7 +142,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Wo
 }
 
 /** Wraps `work` so that each warning is printed only once, even if the backup restarts. */
-function withoutRepeatedWarnings(work: Work): Work {
+function withoutRepeatedWarnings(work: OperationContext): OperationContext {
   const printed = new Set<string>();
   const warn = (message: string) => {
     if (!printed.has(message)) work.warn(message);

@@ -12,7 +12,7 @@ import type { HelperRequest, Shell } from '../../../core/volume-copy/helper-job.
 import { trySecondMount } from '../../../core/volume-copy/second-mount.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import { HelperLost } from '../../../core/volume-copy/start-again.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { isOfBackup } from '../objects/stored-objects.ts';
@@ -41,7 +41,11 @@ function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): He
  * Copies the volumes while the member still runs, so that less is left to copy once it stops. This
  * may take hours, so the helper pod does not block the member from restarting.
  */
-export async function copyAhead(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
+export async function copyAhead(
+  cluster: OpenCluster,
+  copying: Copying,
+  work: OperationContext,
+): Promise<void> {
   const { member, claims, output } = copying;
   if (!output.volumes.copyAhead || !member.pod) return;
   await trySecondMount(claims, () =>
@@ -54,7 +58,7 @@ export async function copyAhead(cluster: OpenCluster, copying: Copying, work: Wo
 export async function copyStopped(
   cluster: OpenCluster,
   { stoppable, ...copying }: Copying & { readonly stoppable: Stoppable },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { claims, output } = copying;
   const reader = readerOf(cluster, copying);
@@ -128,7 +132,11 @@ async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<vo
  * Copies volumes without stopping their pods. tar fails by itself if a file changes while it is
  * being read.
  */
-export async function copyInUse(cluster: OpenCluster, copying: Copying, work: Work): Promise<void> {
+export async function copyInUse(
+  cluster: OpenCluster,
+  copying: Copying,
+  work: OperationContext,
+): Promise<void> {
   const { claims, output, hooks } = copying;
   const isInUse = await warnOfWriters(cluster, copying, work);
   await withHelper(cluster, { request: readerOf(cluster, copying), work }, async (helper) => {
@@ -154,7 +162,7 @@ const KEEPS_CHANGING =
 export async function copyDeployment(
   cluster: OpenCluster,
   copying: Copying & { readonly stoppable: Stoppable },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   if (await copyIfQuiet(cluster, copying, work)) await warnOfWriters(cluster, copying, work);
   else await copyStopped(cluster, copying, work);
@@ -164,7 +172,7 @@ export async function copyDeployment(
 export async function copyIfQuiet(
   cluster: OpenCluster,
   copying: Copying,
-  work: Work,
+  work: OperationContext,
 ): Promise<boolean> {
   const { claims, output, hooks } = copying;
   const writeWatched = async (helper: Shell) => {
@@ -192,7 +200,11 @@ export async function copyIfQuiet(
 }
 
 /** Returns true if a pod uses one of the PVCs. */
-async function warnOfWriters({ client }: OpenCluster, { claims }: ClaimUser, { warn }: Work) {
+async function warnOfWriters(
+  { client }: OpenCluster,
+  { claims }: ClaimUser,
+  { warn }: OperationContext,
+) {
   const pods = await listPods(client, namespaceOf(claims[0] ?? {}));
   const others = pods.filter((pod: Pod) => !isOfBackup(pod));
   for (const claim of claims) {

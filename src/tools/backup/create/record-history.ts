@@ -1,6 +1,6 @@
 // Adds the volumes of a new backup and the breaks in their history to its description.
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo, namespaceScope } from '../format/backup-format.ts';
 import { mayLack } from '../format/gaps.ts';
@@ -46,7 +46,7 @@ const containedScopes = (objects: readonly KubernetesObject[]) =>
  */
 export function warnOfBreaks(
   { name, info, earlier }: Pick<NewDescription, 'name' | 'info' | 'earlier'>,
-  { warn }: Work,
+  { warn }: OperationContext,
 ): void {
   for (const one of info.breaks ?? []) {
     if (one.state !== 'total' && one.after !== name) continue;

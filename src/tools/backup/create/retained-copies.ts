@@ -33,7 +33,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
 import type { SnapshotClass } from './snapshot-classes.ts';
 
@@ -148,7 +148,7 @@ async function setPolicyDelete<T extends Content>(
 export async function deleteRetainedCopies(
   client: Client,
   backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { claims, plan, volumes, contents } = backup;
   const namespace = namespaceOf(claims[0] ?? {});
@@ -214,7 +214,7 @@ async function deleteRetainedContents(
 async function warnOfEarlierCopies(
   client: Client,
   { namespace, found }: { namespace: string; found: { name: string; job: string | undefined }[] },
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<void> {
   const left: string[] = [];
   for (const { name, job } of found) {
@@ -245,7 +245,7 @@ export interface TemporaryVolumes {
 export async function deleteRetainedVolumes(
   client: Client,
   { claims, volumes, isTemporary }: TemporaryVolumes,
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<PersistentVolume[]> {
   try {
     const names = new Set(claims.flatMap(({ spec }) => spec?.storageClassName || []));

@@ -16,7 +16,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { Helper } from '../../../core/volume-copy/helper-job.ts';
 import { MANAGED_BY, BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { leftBoundText } from '../../../core/volume-guard/give-back.ts';
 import { keepVolume } from '../../../core/volume-guard/guard.ts';
 import { neverBound, isProvisioned, deletedWith } from '../../../core/volume-guard/plan/reason.ts';
@@ -46,7 +46,7 @@ export interface SnapshotClaims {
 export async function mountSnapshots(
   client: Client,
   wanted: SnapshotClaims,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { snapshots, names, helper, template, volumes } = wanted;
   const namespace = namespaceOf(snapshots[0]!.claim);
@@ -101,7 +101,7 @@ async function createKeeper(
 async function removeKeepers(
   client: Client,
   { namespace, names }: { namespace: string; names: readonly string[] },
-  { warn }: Work,
+  { warn }: OperationContext,
 ) {
   const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
   const isLeft = ({ metadata: { name, ownerReferences = [] } }: PersistentVolumeClaim) =>

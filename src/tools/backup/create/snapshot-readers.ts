@@ -5,7 +5,7 @@ import { createHelper, mountAll } from '../../../core/volume-copy/helper-job.ts'
 import type { Helper, HelperNeeds, HelperRequest } from '../../../core/volume-copy/helper-job.ts';
 import type { LeasedJob } from '../../../core/volume-copy/leased-job.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { mountsOf, type ClaimUser } from '../objects/claim-users.ts';
 
 /** The name of a PVC that the helper of this Job mounts. */
@@ -31,7 +31,7 @@ export class Readers {
   readonly #cluster: OpenCluster;
   readonly #job: LeasedJob;
   readonly #needs: HelperNeeds;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   #current: { readonly user: ClaimUser; readonly helper: Promise<Helper | undefined> } | undefined;
   #count = 0;
 
@@ -39,7 +39,7 @@ export class Readers {
   constructor(
     cluster: OpenCluster,
     { job, needs }: { job: LeasedJob; needs: HelperNeeds },
-    work: Work,
+    work: OperationContext,
   ) {
     this.#needs = needs;
     this.#cluster = cluster;

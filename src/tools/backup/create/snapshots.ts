@@ -33,7 +33,7 @@ import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { stopRetaining } from './retained-copies.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
@@ -120,7 +120,7 @@ interface SnapshotRequest {
 export async function takeSnapshots(
   client: Client,
   request: SnapshotRequest,
-  work: Work,
+  work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
   const { onFailure, onCut } = request;
   const created: AnySnapshot[] = [];
@@ -143,7 +143,7 @@ type AnySnapshot = VolumeSnapshot | VolumeGroupSnapshot;
 async function requestAll(
   client: Client,
   request: SnapshotRequest & { readonly created: AnySnapshot[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
   const { plan, owner, omitsUnchangedSince, onFailure, created } = request;
   const namespace = namespaceOf(plan.groups[0]?.claims[0] ?? {});
@@ -194,7 +194,7 @@ async function requestAll(
 async function awaitAll(
   client: Client,
   wanted: { taken: readonly ClaimSnapshot[]; onFailure: OnFailure; isCutEnough: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<ClaimSnapshot[]> {
   const ready: ClaimSnapshot[] = [];
   for (const one of wanted.taken) {
@@ -238,7 +238,7 @@ async function createGroup(client: Client, group: VolumeGroupSnapshot) {
 async function snapshotsOfGroup(
   client: Client,
   { group, claims }: Pick<ClaimGroup, 'claims'> & { readonly group: VolumeGroupSnapshot },
-  work: Work,
+  work: OperationContext,
 ): Promise<VolumeSnapshot[]> {
   const namespace = namespaceOf(group);
   const read = async () =>
@@ -257,7 +257,7 @@ async function untilReady<T extends AnySnapshot>(
     claim,
     isCutEnough,
   }: { source: string; claim: PersistentVolumeClaim; isCutEnough?: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<T> {
   const { signal, timeoutMs = SNAPSHOT_MS_MAX } = work;
   let message: string | undefined;

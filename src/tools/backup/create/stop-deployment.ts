@@ -8,7 +8,7 @@ import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { untilSeen, poll } from '../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -42,7 +42,7 @@ function deploymentsToStop({ claims, objects }: Wanted): Deployment[] {
 export async function stoppableDeployments(
   cluster: OpenCluster,
   { claims, objects }: Wanted,
-  work: Work,
+  work: OperationContext,
 ): Promise<Stoppable | undefined> {
   const namespace = namespaceOf(claims[0] ?? {});
   const deployments = deploymentsToStop({ claims, objects });
@@ -130,7 +130,11 @@ function cannotStop(title: string, obstacle: string): OrdinalError {
  * Checks that the PodDisruptionBudgets allow evicting all pods. Otherwise the first pods would be
  * stopped for a copy that cannot happen.
  */
-async function awaitBudgets({ client }: OpenCluster, { title, pods }: Evictions, { signal }: Work) {
+async function awaitBudgets(
+  { client }: OpenCluster,
+  { title, pods }: Evictions,
+  { signal }: OperationContext,
+) {
   if (pods.length < 2) return;
   const findRefusing = async () => {
     const { items } = await client
@@ -148,7 +152,7 @@ async function awaitBudgets({ client }: OpenCluster, { title, pods }: Evictions,
 async function evictAll(
   cluster: OpenCluster,
   { title, pods }: Evictions,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   for (const pod of pods) {
     const startMs = steadyMs(systemClock);

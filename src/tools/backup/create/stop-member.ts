@@ -20,7 +20,7 @@ import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
 import { untilSeen, poll } from '../../../core/client/until-seen.ts';
 import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
@@ -84,7 +84,7 @@ export async function markOutgoing({ client }: OpenCluster, pod: Pod, isOutgoing
 export function stoppableMember(
   cluster: OpenCluster,
   { set, member, leadership }: Stopping,
-  work: Work,
+  work: OperationContext,
 ): Stoppable {
   const api = cluster.client.resource(pods);
   const name = { namespace: namespaceOf(set), name: member.name };
@@ -157,7 +157,7 @@ export function stoppableMember(
 export async function awaitOtherMembers(
   { client }: OpenCluster,
   { set, member: { pod }, leadership }: Stopping,
-  work: Work,
+  work: OperationContext,
 ): Promise<string[]> {
   if (!pod || activeOrdinalsOf(set).length < 2) return [];
   const [namespace, isLeader] = [namespaceOf(set), leadership.leaders.includes(nameOf(pod))];
@@ -183,7 +183,7 @@ const isRepelled = (pod: Pod | undefined) =>
 async function evict(
   cluster: OpenCluster,
   { set, member, leadership }: Stopping,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { client } = cluster;
   const { namespace = '', name = '', uid } = member.pod?.metadata ?? {};

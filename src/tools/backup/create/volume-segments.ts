@@ -126,8 +126,8 @@ class SegmentFiller {
 }
 
 function segmentOf(entries: readonly Entry[]): Segment {
-  const joined = (textOf: (entry: Entry) => string) =>
-    Buffer.from(entries.map(textOf).join(''), 'latin1');
+  const joined = (format: (entry: Entry) => string) =>
+    Buffer.from(entries.map(format).join(''), 'latin1');
   const digest = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
   return {
     names: joined(({ name }) => `${name}\0`),

@@ -13,7 +13,7 @@ import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
 import { localShell, scratch } from '../../../core/volume-copy/local-shell.fixture.ts';
 import { checkTools, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { folderPlace } from '../storage/folder-place.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { openPlace } from '../storage/open-place.ts';
@@ -27,7 +27,7 @@ let root: string;
 let warnings: string[];
 /** The large files that the last backup compressed, and those that it only computed a digest of. */
 let seen: { sent: string[]; hashed: string[] };
-const work = workOf({ warn: (text) => warnings.push(text) });
+const work = operationContextOf({ warn: (text) => warnings.push(text) });
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: root }).toString();
 const place = () => folderPlace(join(root, 'backups'), Date.now);
 

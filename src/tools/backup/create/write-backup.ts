@@ -11,7 +11,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
   bytesMaxOf,
@@ -71,7 +71,7 @@ export interface NewBackup extends EncryptionOptions, RetentionPolicy {
 export async function writeBackup(
   place: BackupPlace,
   wanted: NewBackup,
-  work: Work,
+  work: OperationContext,
 ): Promise<Tally['written'] & { readonly name: string }> {
   const { cluster, set } = wanted;
   const encryption = await encryptionFor(place, wanted);

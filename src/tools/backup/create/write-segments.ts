@@ -6,7 +6,7 @@ import type {
   PreparedSelection,
   VolumeReader,
 } from '../../../core/volume-copy/volume-archive.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
@@ -52,7 +52,10 @@ export interface WrittenVolume {
   readonly contents?: VolumeContents;
 }
 
-export async function writeSegments(source: VolumeSource, work: Work): Promise<WrittenVolume> {
+export async function writeSegments(
+  source: VolumeSource,
+  work: OperationContext,
+): Promise<WrittenVolume> {
   const { segments, contents } = await planSegments(source, work);
   if (segments.some((one) => one.isOmitted && !one.isUnchanged)) throw new OmittedFileNeeded();
   const sizeOf = ({ isUnchanged, bytes }: PlannedSegment) => (isUnchanged ? 0 : bytes);
@@ -112,7 +115,7 @@ const isCertainToBeRead = ({ isUnchanged, earlier }: PlannedSegment) =>
 export async function listVolume(
   shell: Shell,
   volume: MountedVolume,
-  work: Work,
+  work: OperationContext,
 ): Promise<SegmentPlanner> {
   return await repeatIfBroken(async () => {
     const planner = new SegmentPlanner();
@@ -121,7 +124,7 @@ export async function listVolume(
   });
 }
 
-async function planSegments(source: VolumeSource, work: Work) {
+async function planSegments(source: VolumeSource, work: OperationContext) {
   const { fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
   const planner = await (source.listing ?? listVolume(source.shell, source.mounted, work));
   const settledSeconds = settledSecondsAt(frozenMs);
@@ -147,7 +150,7 @@ async function planSegments(source: VolumeSource, work: Work) {
 async function reuseSegment(
   { shell, writer, fingerprint }: VolumeSource,
   reader: PlannedSegment & VolumeReader,
-  work: Work,
+  work: OperationContext,
 ): Promise<Pick<IndexedSegment, 'content' | 'parts'> | undefined> {
   const { earlier } = reader;
   if (!earlier || isCertainToBeRead(reader)) return undefined;

@@ -4,7 +4,7 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import { mountPathOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { checkTools, readArchive } from '../../../core/volume-copy/volume-archive.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { PartWriter, type BackupOutput, type PartWriterOptions } from './part-writer.ts';
@@ -33,7 +33,7 @@ export const archiveWriter = (output: PartWriterOptions): VolumeWriter => ({
 export async function writeVolumes(
   shell: Shell,
   wanted: MountedClaims & { readonly output: PartWriterOptions },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { claims, snapshotMs, omitsUnchangedSince, output } = wanted;
   const { earlier, encryption } = output;
@@ -126,7 +126,7 @@ async function discardArchives(
 
 async function writeWhole(
   { shell, mounted, writer, omitsUnchangedSince }: VolumeSource,
-  work: Work,
+  work: OperationContext,
 ): Promise<WrittenVolume> {
   if (mounted.kind === 'tar' && omitsUnchangedSince !== undefined) throw new OmittedFileNeeded();
   let bytes = 0;

@@ -2,7 +2,7 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
@@ -33,7 +33,7 @@ export interface BackupFiles {
   visit(paths: readonly string[], visitor: Visitor): Promise<string[]>;
 }
 
-export async function openFiles(source: FileSource, work: Work): Promise<BackupFiles> {
+export async function openFiles(source: FileSource, work: OperationContext): Promise<BackupFiles> {
   const subject = otherSubject(source.set ?? '', '');
   if (subject?.kind === CLAIM_SUBJECT) {
     const action = `name its workload, or nothing, and add --path ${subject.name}`;

@@ -9,7 +9,7 @@ import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar
 import type { TarEntryType } from '../../../core/archive/tar-entry.ts';
 import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
 import { packScript, type Compression } from '../../../core/volume-copy/archive-scripts.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { formatSums, sha256 } from '../format/backup-format.ts';
 import { openPlace } from '../storage/open-place.ts';
 import { startS3Server } from '../testing/s3-server.ts';
@@ -18,7 +18,7 @@ import { extractFiles } from './extract-files.ts';
 
 let root: string;
 let warnings: string[];
-const work = workOf({ warn: (text) => warnings.push(text) });
+const work = operationContextOf({ warn: (text) => warnings.push(text) });
 const sh = (script: string) => execFileSync('sh', ['-c', script], { cwd: root, stdio: 'pipe' });
 const out = (path = '') => join(root, 'out', path);
 const extract = (source: Partial<FileSource> = {}) =>

@@ -1,6 +1,6 @@
 // `backup extract --to`: copies files from a backup into a folder of this machine.
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { openFiles, visitSelected } from './backup-files.ts';
 import type { BackupFiles, FileSource } from './backup-files.ts';
 import type { StoredEntry, Visitor } from './visit-archive.ts';
@@ -20,7 +20,7 @@ export interface Extracted {
 export async function extractFiles(
   source: FileSource,
   folder: string,
-  work: Work,
+  work: OperationContext,
 ): Promise<Extracted> {
   const files = await openFiles(source, work);
   let extraction: Extraction | undefined;
@@ -50,12 +50,12 @@ class Extraction {
   created = 0;
   refused = 0;
   readonly target: TargetFolder;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   readonly #files = new Set<string>();
   /** Maps the path of each file that was not extracted to the hard links that point to it. */
   readonly #orphans = new Map<string, string[]>();
 
-  constructor(target: TargetFolder, work: Work) {
+  constructor(target: TargetFolder, work: OperationContext) {
     this.target = target;
     this.#work = work;
   }

@@ -3,7 +3,7 @@ import type { TarEntry } from '../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { damaged, type VolumeFiles } from '../format/backup-format.ts';
 import { tidyPath } from './file-paths.ts';
 
@@ -78,7 +78,7 @@ interface StoredArchive {
 export async function visitArchive(
   { backup, volume, parts }: StoredArchive,
   visit: Visit,
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const asDamage = (error: unknown) =>
     damaged(backup, `the data of PVC ${volume.claim}`, `cannot be read: ${errorMessage(error)}`);

@@ -9,7 +9,7 @@ import {
 } from '../../../core/volume-copy/replace-volume.ts';
 import { checkTools, emptyVolume, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
 import type { ImageTools } from '../../../core/volume-copy/volume-archive.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { visitArchive } from '../files/visit-archive.ts';
 import { ownerOfArchive } from './archive-owner.ts';
@@ -36,13 +36,13 @@ export function archiveReader(backup: string, data: Data): VolumeReader {
   };
 }
 
-async function readAll(parts: AsyncIterable<Buffer>, { signal }: Work): Promise<void> {
+async function readAll(parts: AsyncIterable<Buffer>, { signal }: OperationContext): Promise<void> {
   for await (const _part of parts) signal.throwIfAborted();
 }
 
 function targetOf(
   { shell, tools, data }: { shell: Shell; tools: ImageTools; data: Data },
-  work: Work,
+  work: OperationContext,
 ): VolumeTarget {
   return {
     check: (volume) => readAll(data(volume), work),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, it, onTestFinished } from 'vitest';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { originOf } from './cluster-id.ts';
 import { folderPlace } from '../storage/folder-place.ts';
 import { readBackup } from './read-backup.ts';
@@ -37,7 +37,7 @@ it.for([
     recipients: row.encrypts ? [await identityToRecipient(identity)] : undefined,
     collect: async () => ({ objects, leftOut: [], details: DETAILS[row.what] }),
   };
-  const { name } = await writeBackup(place, wanted, workOf({}));
+  const { name } = await writeBackup(place, wanted, operationContextOf({}));
   const read = await readBackup({ place, backup: name }, undefined, { identityFiles: [keyFile] });
   expect([read.info.format, read.info.cluster]).toEqual([row.format, row.cluster]);
   expect(originOf(read.info, { system: 'here' })).toBe('own');

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { openPlace } from '../storage/open-place.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import {
@@ -29,7 +29,7 @@ beforeEach(async () => {
 it('a result replaces the earlier one of the same set only', async () => {
   expect(await storeFailure(subject, 'no rows', failed)).toBe(failed);
   await storeFailure({ ...subject, scope: 'shop.db' }, 'no rows', failed);
-  await storeSuccess(subject, workOf({}));
+  await storeSuccess(subject, operationContextOf({}));
   const stored = await readVerifications(subject.place, backup);
   expect(stored.map(({ scope, failure }) => [scope, failure])).toEqual([
     ['shop.db', 'no rows'],
@@ -38,7 +38,7 @@ it('a result replaces the earlier one of the same set only', async () => {
 });
 
 it('a failure that cannot be stored names the cause, the consequence and the way around', async () => {
-  await storeSuccess(subject, workOf({}));
+  await storeSuccess(subject, operationContextOf({}));
   refuseWrites();
   const { code, message, action } = await storeFailure(subject, 'no rows', failed);
   expect(code).toBe('ORD_VERIFY');
@@ -51,7 +51,7 @@ it('a backup stays marked as failed if a later result cannot be stored', async (
   refuseWrites();
   expect(await storeFailure(subject, 'no rows', failed)).toBe(failed);
   const warn = vi.fn<(message: string) => void>();
-  await storeSuccess(subject, workOf({ warn }));
+  await storeSuccess(subject, operationContextOf({ warn }));
   expect(warn.mock.calls).toEqual([[expect.stringContaining('it still counts as failed')]]);
 });
 
@@ -63,7 +63,7 @@ it('the failure of a namespace counts for its crashed set until the namespace pa
     );
   await storeFailure({ ...whole, affected: ['shop.db', whole.scope] }, 'it crashed', failed);
   expect(await failedScopes()).toEqual(['shop.db', whole.scope]);
-  await storeSuccess(whole, workOf({}));
+  await storeSuccess(whole, operationContextOf({}));
   expect(await failedScopes()).toEqual([]);
 });
 

@@ -2,7 +2,7 @@
 // inconclusive one is never stored: earlier releases take an entry without `failure` for a pass.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { unlessDamaged, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
@@ -61,7 +61,7 @@ export async function storeFailure(
   return new OrdinalError(error.code, message, { action, cause: error });
 }
 
-export async function storeSuccess(subject: Subject, { warn }: Work): Promise<void> {
+export async function storeSuccess(subject: Subject, { warn }: OperationContext): Promise<void> {
   const refusal = await store(subject);
   if (refusal === undefined) return;
   const consequence = (await isMarkedFailed(subject))

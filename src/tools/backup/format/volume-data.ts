@@ -6,7 +6,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { Writing } from '../../../core/volume-copy/volume-archive.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { Visit } from '../files/visit-archive.ts';
 import type { BackupInfo, LeftOut, VolumeFiles } from './backup-format.ts';
@@ -40,19 +40,19 @@ export interface StoppableClaims {
 export interface VolumeWriter {
   readonly helper: HelperNeeds;
   /** Throws if this helper pod could not store the volumes. They need not be mounted. */
-  check(shell: Shell, claims: Claims, work: Work): Promise<void>;
+  check(shell: Shell, claims: Claims, work: OperationContext): Promise<void>;
   /**
    * Copies the volumes while they are still in use, so that `write` has less to do. This copy does
    * not count as a backup.
    */
-  copyAhead?(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  copyAhead?(shell: Shell, mounted: MountedClaims, work: OperationContext): Promise<void>;
   /** A volume that fails leaves nothing in the backup. */
-  write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void>;
+  write(shell: Shell, mounted: MountedClaims, work: OperationContext): Promise<void>;
   /**
    * Stops the member and writes its volumes like `write`. All work that is possible while the
    * member runs is done first.
    */
-  stopAndWrite?(shell: Shell, stopping: StoppableClaims, work: Work): Promise<void>;
+  stopAndWrite?(shell: Shell, stopping: StoppableClaims, work: OperationContext): Promise<void>;
   discard(claims: Claims): Promise<void>;
   /** After all writes: throws unless the storage has the volume of the PVC `namespace/name`. */
   confirm?(claim: string): Promise<void>;
@@ -81,10 +81,10 @@ export interface VolumeReader {
    */
   ownerOf(volume: VolumeFiles, fsGroup: number | undefined): Promise<UserIds | undefined>;
   /** Reads all of the volume on this machine. */
-  check(volume: VolumeFiles, work: Work): Promise<void>;
-  visit(volume: VolumeFiles, visit: Visit, work: Work): Promise<void>;
+  check(volume: VolumeFiles, work: OperationContext): Promise<void>;
+  visit(volume: VolumeFiles, visit: Visit, work: OperationContext): Promise<void>;
   /** Throws if this helper pod could not write the volumes. They need not be mounted. */
-  open(helper: OpenedHelper, work: Work): Promise<VolumeTarget>;
+  open(helper: OpenedHelper, work: OperationContext): Promise<VolumeTarget>;
 }
 
 interface OpenedHelper {

@@ -3,7 +3,7 @@
 // mark is a small snapshot in the main repository, where no tenant can remove it and earlier
 // versions ignore it.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { timeoutOf } from '../../../core/volume-copy/work.ts';
+import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { complaintsOf, outlastingLocks, succeeded, type Snapshot } from './outcome.ts';
 import { readingAll, type LocalRestic, Repositories } from './repositories.ts';
 

@@ -4,7 +4,7 @@
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { timeoutOf } from '../../../core/volume-copy/work.ts';
+import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import {
   AMENDED_FILES,
   damaged,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { HelperKeys } from './helper-keys.ts';
 import { helperRestic } from './helper-restic.ts';
 
@@ -23,7 +23,7 @@ function stage({ isRenewable = true, minutes = [] as number[] }) {
     await clock.advance(minutes.shift()! * MINUTE_MS);
     return { exitCode: keys.remainingMs > 0 ? 0 : 124, stdout: Buffer.of(), stderr: Buffer.of() };
   };
-  return { keys, used, restic: helperRestic({ exec }, keys, workOf({})) };
+  return { keys, used, restic: helperRestic({ exec }, keys, operationContextOf({})) };
 }
 
 test('keys are renewed between runs, and a restore that outlasts them continues', async () => {

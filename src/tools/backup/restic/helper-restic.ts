@@ -5,7 +5,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { gatedScript } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
@@ -100,7 +100,7 @@ code=$?; { ${report.join('; ')}; } >&2; rm "$errors"; exit $code`;
  * Returns a function that runs restic in the helper pod. When the keys expire, restic is stopped
  * and rerun with new ones, because it would otherwise keep retrying for 15 minutes.
  */
-export function helperRestic(shell: Shell, keys: HelperKeys, work: Work): HelperRestic {
+export function helperRestic(shell: Shell, keys: HelperKeys, work: OperationContext): HelperRestic {
   return async (words, call = {}) => {
     const transfer = words.find((word) => TRANSFERS.includes(word));
     for (let runs = 1; ; runs++) {
@@ -117,7 +117,7 @@ export function helperRestic(shell: Shell, keys: HelperKeys, work: Work): Helper
   };
 }
 
-function resticWith(shell: Shell, variables: Variables, work: Work): HelperRestic {
+function resticWith(shell: Shell, variables: Variables, work: OperationContext): HelperRestic {
   return async (words, call = {}) => {
     const script = resticScript(variables, words, call);
     const { what } = call;
@@ -144,7 +144,7 @@ function resticWith(shell: Shell, variables: Variables, work: Work): HelperResti
 export async function connectHelper(
   repositories: Repositories,
   { shell, writes, ...access }: Access & { readonly shell: Shell; readonly writes: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<HelperKeys> {
   // The pods of the embedded cluster run this machine's programs, but have a PATH of their own.
   const { PATH: own } = repositories.environment;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import { startStsServer } from '../testing/sts-server.ts';
 import { withContents, withFiles } from './file-variables.ts';
@@ -18,7 +18,12 @@ function variablesFor(
     get: () =>
       kind === existing ? Promise.resolve({}) : Promise.reject(statusError('NotFound', kind)),
   });
-  const location = { base, environment, work: workOf({ shareCredentials }), keyOf: () => 'key' };
+  const location = {
+    base,
+    environment,
+    work: operationContextOf({ shareCredentials }),
+    keyOf: () => 'key',
+  };
   return helperVariables(location, {
     client: { resource } as unknown as Client,
     namespace: 'shop',

@@ -1,7 +1,7 @@
 // Frees the space of forgotten snapshots, and checks a share of the data, in each repository.
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { timeoutOf } from '../../../core/volume-copy/work.ts';
+import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import type { Maintained } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
 import { outlastingLocks, succeeded, summaryOf } from './outcome.ts';

@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
 import { checkVersion, complaintsOf, EXIT, succeeded, summaryOf } from './outcome.ts';
@@ -30,7 +30,7 @@ const without = (environment: Environment, names: readonly string[]) =>
 export class Repositories {
   readonly base: string;
   readonly environment: Environment;
-  readonly work: Work;
+  readonly work: OperationContext;
   /**
    * The main repository, which holds the backup descriptions and the objects. Its password never
    * leaves this machine.
@@ -40,7 +40,7 @@ export class Repositories {
   readonly #keyIds = new Map<string, Record<KeyHolder, string | undefined>>();
   readonly #withOtherPassword = new Set<string>();
 
-  constructor(base: string, environment: Environment, work: Work) {
+  constructor(base: string, environment: Environment, work: OperationContext) {
     [this.base, this.environment, this.work] = [base, environment, work];
     this.main = this.#restic(base);
   }

@@ -1,7 +1,7 @@
 // Backups in restic repositories. A backup exists once its description has been stored.
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
@@ -17,7 +17,7 @@ import { ResticWriter } from './restic-writer.ts';
 export async function resticPlace(
   base: string,
   environment: Environment,
-  work: Work,
+  work: OperationContext,
 ): Promise<BackupPlace> {
   const repositories = new Repositories(base, environment, work);
   const descriptions = new Descriptions(repositories, { exists: await repositories.open() });

@@ -8,7 +8,7 @@ import { checkWritable, reportStorageEntries } from '../../../core/volume-copy/e
 import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { ownersWarning, listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { Writing } from '../../../core/volume-copy/volume-archive.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { damaged, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
 import { RAW_FILE, type ResticSnapshot } from '../format/restic-snapshot.ts';
@@ -76,7 +76,7 @@ interface Connection {
  */
 const REPLACEMENT_READS = 2;
 
-function targetOf(connection: Connection, work: Work): VolumeTarget {
+function targetOf(connection: Connection, work: OperationContext): VolumeTarget {
   const { shell, resticIn, snapshotOf, judge } = connection;
   const check = async (volume: VolumeFiles) => {
     const startMs = steadyMs(systemClock);
@@ -124,7 +124,7 @@ function targetOf(connection: Connection, work: Work): VolumeTarget {
 async function write(
   { shell, resticIn, snapshotOf, judge }: Connection,
   { volume, path, claim, mayEmpty }: Writing<Destination> & { readonly mayEmpty: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const [restic, snapshot] = [resticIn(shell), snapshotOf(volume)];
   const { id, bytes, diskBytes, root } = snapshot;

@@ -9,7 +9,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pruning, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, successOf } from '../../../core/volume-copy/helper-job.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
 import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
 import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
@@ -86,21 +86,29 @@ export class ResticWriter implements VolumeWriter {
     this.helper = helperNeeds(store.repositories);
   }
 
-  async check(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work): Promise<void> {
+  async check(
+    shell: Shell,
+    claims: readonly PersistentVolumeClaim[],
+    work: OperationContext,
+  ): Promise<void> {
     await this.#connect(shell, claims, work);
   }
 
-  async copyAhead(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
+  async copyAhead(shell: Shell, mounted: MountedClaims, work: OperationContext): Promise<void> {
     for (const volume of await this.#volumesOf(shell, mounted, work))
       await this.#pass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
   }
 
-  async write(shell: Shell, mounted: MountedClaims, work: Work): Promise<void> {
+  async write(shell: Shell, mounted: MountedClaims, work: OperationContext): Promise<void> {
     for (const volume of await this.#volumesOf(shell, mounted, work))
       await this.#finalPass({ ...mounted, volume, ...(await this.#prepare(volume, work)) }, work);
   }
 
-  async stopAndWrite(shell: Shell, { claims, stop }: StoppableClaims, work: Work): Promise<void> {
+  async stopAndWrite(
+    shell: Shell,
+    { claims, stop }: StoppableClaims,
+    work: OperationContext,
+  ): Promise<void> {
     const passes: Pass[] = [];
     for (const volume of await this.#volumesOf(shell, { claims }, work))
       passes.push({ volume, ...(await this.#prepare(volume, work)) });
@@ -160,7 +168,7 @@ export class ResticWriter implements VolumeWriter {
     return listing;
   }
 
-  #connect(shell: Shell, claims: readonly PersistentVolumeClaim[], work: Work) {
+  #connect(shell: Shell, claims: readonly PersistentVolumeClaim[], work: OperationContext) {
     const namespace = namespaceOf(claims[0] ?? {});
     const access = { client: this.#wanted.cluster.client, namespace, owner: namespace };
     const connection =
@@ -170,7 +178,11 @@ export class ResticWriter implements VolumeWriter {
     return connection;
   }
 
-  async #volumesOf(shell: Shell, { claims, ignoresExclusions }: MountedClaims, work: Work) {
+  async #volumesOf(
+    shell: Shell,
+    { claims, ignoresExclusions }: MountedClaims,
+    work: OperationContext,
+  ) {
     const restic = helperRestic(shell, await this.#connect(shell, claims, work), work);
     return claims.map((claim, index): Volume => {
       const own = ignoresExclusions ? [] : excludedPaths(claim);
@@ -181,7 +193,7 @@ export class ResticWriter implements VolumeWriter {
 
   async #prepare(
     { shell, restic, claim, path, excluded }: Volume,
-    work: Work,
+    work: OperationContext,
   ): Promise<Preparation> {
     if (dataKindOf(claim) === 'raw') return {};
     const isDamaged = this.#store.descriptions.damage.has(namespaceOf(claim));
@@ -214,7 +226,7 @@ export class ResticWriter implements VolumeWriter {
     return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
   }
 
-  async #finalPass(pass: Pass, work: Work): Promise<void> {
+  async #finalPass(pass: Pass, work: OperationContext): Promise<void> {
     const { measures, written, gaps } = this.#wanted.tally;
     const { snapshot, contents, unread } = await this.#pass(pass, work);
     const { claim, bytes } = snapshot;
@@ -224,7 +236,10 @@ export class ResticWriter implements VolumeWriter {
     if (unread) gaps.set(claim, { what: `some files of PVC ${claim}`, reason: unread });
   }
 
-  async #pass({ volume, survey, parent, snapshotMs, isStopped, stop }: Pass, work: Work) {
+  async #pass(
+    { volume, survey, parent, snapshotMs, isStopped, stop }: Pass,
+    work: OperationContext,
+  ) {
     const { shell, claim, path } = volume;
     const key = keyOf(claim);
     const clock = async (then = ':') => Number(await outputOf(shell, `date +%s && ${then}`));
@@ -274,7 +289,7 @@ export class ResticWriter implements VolumeWriter {
       waitMs,
       gate,
     }: Pick<Preparation, 'parent'> & Pick<HelperCall, 'gate'> & { readonly waitMs: number },
-    work: Work,
+    work: OperationContext,
   ) {
     const isRaw = dataKindOf(claim) === 'raw';
     const what = `reading PVC ${keyOf(claim)}`;

@@ -10,7 +10,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { leads } from '../create/plan-stop.ts';
@@ -28,7 +28,7 @@ import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 export async function awaitWorkloads(
   cluster: OpenCluster,
   { subject, workloads }: { subject: SetName; workloads: readonly KubernetesObject[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<readonly Pod[]> {
   const podsOf = (workload: KubernetesObject, pods: readonly Pod[]) =>
     isSet(workload)
@@ -63,7 +63,7 @@ const memberNames = (set: AnySet) =>
 export async function awaitApplication(
   cluster: OpenCluster,
   { subject, members }: { readonly subject: SetName; readonly members: readonly RestoredMember[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<readonly Pod[]> {
   const { client } = cluster;
   const { workloads = [] } = members[0] ?? {};

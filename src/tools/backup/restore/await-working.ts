@@ -10,7 +10,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { type Work, timeoutOf } from '../../../core/volume-copy/work.ts';
+import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import {
   isUp,
   MIN_READY_MS,
@@ -36,7 +36,7 @@ interface Awaited {
 export async function awaitWorking(
   { client }: OpenCluster,
   { subject, find }: Awaited,
-  work: Work,
+  work: OperationContext,
 ): Promise<readonly Pod[]> {
   const { minReadyMs = MIN_READY_MS, signal } = work;
   const deadlineMs = steadyMs(systemClock) + timeoutOf(work);
@@ -88,7 +88,7 @@ export function weakProofOf(pods: readonly Pod[]): string | undefined {
   return `there is no readiness probe in ${listOf(names)}, so this shows only that the process keeps running, not that it can read the data`;
 }
 
-function obstacleReporter({ warn }: Work) {
+function obstacleReporter({ warn }: OperationContext) {
   let last = { obstacles: '', atMs: steadyMs(systemClock) };
   return (obstacles: string, atMs: number) => {
     if (obstacles === last.obstacles || atMs - last.atMs < REPORT_INTERVAL_MS) return;

@@ -6,7 +6,7 @@ import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -26,7 +26,7 @@ interface Restore {
 export async function warnOfFewerMembers(
   client: Client,
   { backup, subject, options }: Restore,
-  { warn }: Work,
+  { warn }: OperationContext,
 ) {
   const objects = subject
     ? subjectObjects(backup.objects, storedSubject(backup, subject))

@@ -5,7 +5,10 @@ import { secrets } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
   scopeName,
@@ -32,7 +35,7 @@ import type { VolumeRecord } from '../format/volume-record.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
 
-export interface BackupSource extends Partial<Work>, DecryptionOptions {
+export interface BackupSource extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
   readonly from: string;
   /** `sts/web`, or nothing for all that the backup contains. */
@@ -63,7 +66,7 @@ export async function openBackup(
   source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
-  const open = await openPlace(source.from, source.environment ?? {}, workOf(source));
+  const open = await openPlace(source.from, source.environment ?? {}, operationContextOf(source));
   if (!set && open.backup === undefined && !source.isRehearsal) {
     const isCluster =
       source.allNamespaces || scopeOf((await open.place.list()).at(-1) ?? '') === 'all';
@@ -202,7 +205,11 @@ async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> 
 }
 
 /** A partial backup is never restored silently. */
-export function warnOfGaps({ name, info }: ReadBackup, set: SetName | undefined, { warn }: Work) {
+export function warnOfGaps(
+  { name, info }: ReadBackup,
+  set: SetName | undefined,
+  { warn }: OperationContext,
+) {
   const scope =
     set && (set.kind === CLAIM_SUBJECT ? namespaceScope(set.namespace) : scopeName(setKeyOf(set)));
   for (const { what, reason } of scope ? gapsOf(info, scope) : (info.leftOut ?? [])) {

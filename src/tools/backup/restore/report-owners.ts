@@ -3,7 +3,7 @@ import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { findOwners } from '../../owners/find-owners.ts';
 import { isSuspended } from '../../owners/plan/suspension.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -13,7 +13,7 @@ import { claimWorkloads, blockerObstacle, listWorkloads } from './blockers/claim
 export async function reportOwners(
   client: Client,
   { backup, set }: { readonly backup: ReadBackup; readonly set: SetName | undefined },
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<void> {
   const stored = set ? subjectObjects(backup.objects, set) : backup.objects;
   const claims = stored.filter(isClaim);

@@ -18,7 +18,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -54,7 +54,7 @@ export async function previewRestore(
   cluster: OpenCluster,
   options: RestoreOptions,
 ): Promise<RestorePreview> {
-  const work = workOf(options);
+  const work = operationContextOf(options);
   const { backup, set, parts } = await openForRestore(cluster, options);
   if (set && options.ordinal !== undefined) {
     const { ordinal } = options;
@@ -88,7 +88,7 @@ async function previewMissing(
     options,
   }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
 ): Promise<PlannedObject[]> {
-  const work = workOf(options);
+  const work = operationContextOf(options);
   const all = await withExistingClasses(
     cluster.client,
     forOperators(selectObjects(backup, { ...options, set })),
@@ -178,7 +178,7 @@ async function verdictOnData(
   claim: PersistentVolumeClaim,
   newClasses: readonly StorageClass[],
 ): Promise<Verdict> {
-  const { spec } = await bindingOf(client, claim, { ...workOf({}), newClasses });
+  const { spec } = await bindingOf(client, claim, { ...operationContextOf({}), newClasses });
   const { storageClassName: name, volumeName } = spec;
   if (volumeName)
     return {

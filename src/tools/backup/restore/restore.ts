@@ -5,7 +5,10 @@ import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { missingFrom } from '../objects/namespace-facts.ts';
 import { warnOfFewerMembers } from './fewer-members.ts';
@@ -64,7 +67,7 @@ export interface RestoreResult {
  * OrdinalError. Calling it again continues with what is missing.
  */
 export async function restore(given: OpenCluster, options: RestoreOptions): Promise<RestoreResult> {
-  const work = workOf(options);
+  const work = operationContextOf(options);
   const cluster = patientCluster(given, work);
   const { claims, ...result } = await restoreAsAsked(cluster, options, work);
   await checkStillThere(cluster.client, claims);
@@ -80,7 +83,7 @@ type Unchecked = RestoreResult & { readonly claims: readonly PersistentVolumeCla
 async function restoreAsAsked(
   cluster: OpenCluster,
   options: RestoreOptions,
-  work: Work,
+  work: OperationContext,
 ): Promise<Unchecked> {
   const { ordinal } = options;
   const { backup, set, parts, refusals } = await openForRestore(cluster, options);
@@ -141,7 +144,7 @@ const withOlder = (sum: Unchecked, older: Unchecked): Unchecked => ({
 
 /** Checks the options, and reports what the user should know before anything is changed. */
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
-  const work = workOf(options);
+  const work = operationContextOf(options);
   refuseMemberElsewhere(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
   const {
@@ -162,7 +165,11 @@ export async function openForRestore(cluster: OpenCluster, options: RestoreOptio
   return { set, backup, parts, refusals };
 }
 
-function warnOfFinishedJobs({ info, objects }: ReadBackup, set: SetName | undefined, work: Work) {
+function warnOfFinishedJobs(
+  { info, objects }: ReadBackup,
+  set: SetName | undefined,
+  work: OperationContext,
+) {
   const near = new Set((set ? [set.namespace] : objects.map(namespaceOf)).map(finishedJobsOf));
   for (const { what, reason } of info.notes ?? [])
     if (near.has(what)) work.warn(`${what}: ${reason}`);
@@ -175,7 +182,7 @@ async function restoreMissing(
     set,
     options,
   }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
-  work: Work,
+  work: OperationContext,
 ): Promise<Unchecked> {
   const selected = selectObjects(backup, { ...options, set });
   const isCopy = options.newName !== undefined || options.newNamespace !== undefined;

@@ -1,7 +1,7 @@
 // Applies a retention policy to a location, for each application and cluster separately.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups, isGood } from '../format/backup-description.ts';
 import { type BackupInfo, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
@@ -22,7 +22,7 @@ export interface PruneOptions extends RetentionPolicy {
 export async function pruneBackups(
   { place, backup }: OpenPlace,
   options: PruneOptions,
-  work: Work,
+  work: OperationContext,
 ) {
   if (backup !== undefined || !(hasRules(options) || place.engine)) {
     const message = 'prune needs a whole folder or bucket, and at least one --keep option';

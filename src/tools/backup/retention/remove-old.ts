@@ -2,7 +2,10 @@
 import { ignoring } from '../../../core/api/meta/status-error.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
 import {
   scopeOf,
@@ -22,7 +25,7 @@ import { hasRules, PREVIOUS_DAYS } from './retention.ts';
 export async function removeOld(
   place: BackupPlace,
   retention: Retention & { readonly isDryRun?: boolean | undefined },
-  work: Work,
+  work: OperationContext,
 ) {
   const [deleted, refused]: [string[], string[]] = [[], []];
   const { policy, isDryRun } = retention;
@@ -47,7 +50,11 @@ export async function removeOld(
 const isUnreachable = (error: unknown) =>
   error instanceof OrdinalError && error.code === 'ORD_RESTIC';
 
-async function removable(place: BackupPlace, retention: Retention, { warn, signal }: Work) {
+async function removable(
+  place: BackupPlace,
+  retention: Retention,
+  { warn, signal }: OperationContext,
+) {
   const plan = await planRemoval(retention, {
     related: await describeRelated(place, scopeOf(retention.name), await place.list()),
     nowMs: systemClock.now(),
@@ -75,7 +82,9 @@ export async function isIntact(
   }
   const reader = place.engine?.reader({ name: backup, info: description.info });
   for (const volume of reader ? all.filter(isWanted) : []) {
-    const isRead = await reader?.check(volume, workOf({ signal })).then(() => true, unlessDamaged);
+    const isRead = await reader
+      ?.check(volume, operationContextOf({ signal }))
+      .then(() => true, unlessDamaged);
     if (!isRead) return false;
   }
   return true;

@@ -9,7 +9,10 @@ import { isBackupName } from '../format/backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { folderPlace } from './folder-place.ts';
 import { sparingFilePlace } from './spared-files.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { isRestic } from '../plan/restic-names.ts';
 import { parseLocation } from '../restic/location.ts';
 
@@ -28,13 +31,16 @@ export interface OpenPlace {
 export async function openPlace(
   words: string,
   environment: Environment,
-  work?: Work,
+  work?: OperationContext,
 ): Promise<OpenPlace> {
   if (words.startsWith('s3:')) return await openBucket(words, environment, work);
   if (isRestic(words)) {
     const { base, ...named } = parseLocation(words);
     const { resticPlace } = await import('../restic/restic-place.ts');
-    return { place: await resticPlace(base, environment, work ?? workOf({})), ...named };
+    return {
+      place: await resticPlace(base, environment, work ?? operationContextOf({})),
+      ...named,
+    };
   }
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {

@@ -18,7 +18,7 @@ import {
 } from '../../../core/volume-copy/helper-job.ts';
 import { createLeasedJob, newJobName } from '../../../core/volume-copy/leased-job.ts';
 import { unstageScript } from '../../../core/volume-copy/replace-scripts.ts';
-import { type Work, timeoutOf } from '../../../core/volume-copy/work.ts';
+import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { resumeOwners } from '../../owners/suspend-owners.ts';
 import { claimUsers, type ClaimUser, dataKindOf, mountsOf } from '../objects/claim-users.ts';
 import { otherSubject } from '../objects/set-name.ts';
@@ -42,7 +42,7 @@ import { purposeOf, readUnfinished } from './read-unfinished.ts';
 export async function abortRestores(
   cluster: OpenCluster,
   set: string | undefined,
-  work: Work,
+  work: OperationContext,
 ): Promise<UnfinishedRestore[]> {
   const { client } = cluster;
   const { kind, namespace = cluster.namespace } = otherSubject(set ?? '', cluster.namespace) ?? {};
@@ -67,7 +67,11 @@ export async function abortRestores(
  * Waits until the Jobs of the restores have expired. Throws if a Job's deadline is extended,
  * because its restore command is then still running.
  */
-async function onceEnded(client: Client, read: () => Promise<UnfinishedRestore[]>, work: Work) {
+async function onceEnded(
+  client: Client,
+  read: () => Promise<UnfinishedRestore[]>,
+  work: OperationContext,
+) {
   const deadlines = new Map<string, number | undefined>();
   const look = async () => {
     const restores = await read();
@@ -103,7 +107,7 @@ async function onceEnded(client: Client, read: () => Promise<UnfinishedRestore[]
   });
 }
 
-async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: Work) {
+async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: OperationContext) {
   const { client } = cluster;
   const { namespace, suspended: owners } = restore;
   const objects = await listWorkloads(client, namespace);
@@ -150,7 +154,11 @@ async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
  * Removes the staging directories. They take up space, and some databases treat every directory in
  * their data directory as a schema.
  */
-async function removeUnpacked(cluster: OpenCluster, { member, claims }: ClaimUser, work: Work) {
+async function removeUnpacked(
+  cluster: OpenCluster,
+  { member, claims }: ClaimUser,
+  work: OperationContext,
+) {
   const withFiles = claims.filter((claim) => dataKindOf(claim) === 'tar');
   if (!withFiles[0]) return;
   const volumes = mountAll(mountsOf(withFiles), { readOnly: false });

@@ -3,7 +3,7 @@
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { classOf, findMatchingVolume } from '../../../core/api/storage/match-volume.ts';
 import type { Client } from '../../../core/client/client.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { handWrittenError } from '../restore/claims/new-volumes.ts';
@@ -21,7 +21,7 @@ import type { Wanted } from '../restore/objects/restore-selection.ts';
 export async function onFreshVolumes(
   client: Client,
   all: readonly Wanted[],
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<Wanted[]> {
   const fallback = await defaultClassOf(client);
   const claims = all.map(({ object }) => object).filter(isClaim);

@@ -14,7 +14,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
 import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { Scratch } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
@@ -137,7 +137,7 @@ interface Probe {
 export async function isolateAndCheck(
   cluster: OpenCluster,
   isolation: Isolation,
-  work: Work,
+  work: OperationContext,
 ): Promise<string | undefined> {
   const { scratch, member } = isolation;
   const request = { namespace: scratch.name, member, volumes: [], owner: scratch.owner, count: 2 };
@@ -201,7 +201,11 @@ async function connects({ helper }: Probe, { address, port }: Probe): Promise<bo
 }
 
 /** Waits until both directions work, or until both have failed twice in a row. */
-async function becomes([one, other]: [Probe, Probe], isOpen: boolean, { signal }: Work) {
+async function becomes(
+  [one, other]: [Probe, Probe],
+  isOpen: boolean,
+  { signal }: OperationContext,
+) {
   const isSo = async () =>
     (await Promise.all([connects(one, other), connects(other, one)])).every((is) => is === isOpen);
   const look = async () => ((await isSo()) && (isOpen || (await isSo()))) || undefined;

@@ -10,7 +10,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { execInPod, type ExecCommand } from '../../../core/client/exec.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -40,7 +40,7 @@ export interface Copy extends TrialParts {
 export async function observeCopy(
   cluster: OpenCluster,
   copy: Copy,
-  work: Work,
+  work: OperationContext,
 ): Promise<Observation> {
   const { original, namespace, workloads, checked, run } = copy;
   let obstacle: string | undefined;
@@ -63,7 +63,11 @@ export async function observeCopy(
   return { ...seen, obstacle, working, members };
 }
 
-async function runIn(cluster: OpenCluster, { pod, run }: { pod: Pod; run: string }, work: Work) {
+async function runIn(
+  cluster: OpenCluster,
+  { pod, run }: { pod: Pod; run: string },
+  work: OperationContext,
+) {
   const exec = cluster.exec ?? ((call: ExecCommand) => execInPod(cluster.connection, call));
   const container = containerWithData(pod)?.name ?? '';
   const target = { namespace: namespaceOf(pod), pod: nameOf(pod), container };

@@ -48,7 +48,7 @@ import {
   createLeasedJob,
   MANAGED_BY,
 } from '../../../core/volume-copy/leased-job.ts';
-import { timeoutOf, type Work } from '../../../core/volume-copy/work.ts';
+import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { deleteNamespace, deleteClaim } from '../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { titleOf } from '../objects/stored-objects.ts';
@@ -118,7 +118,7 @@ export const newScratchName = () => `ordinal-verify-${nameSuffix(systemRandom)}`
 /** Passes an empty namespace to `use`, and empties or deletes it however that ends. */
 export async function withScratchNamespace<T>(
   client: Client,
-  { request, work }: { readonly request: ScratchRequest; readonly work: Work },
+  { request, work }: { readonly request: ScratchRequest; readonly work: OperationContext },
   use: (scratch: Scratch) => Promise<T>,
 ): Promise<T> {
   const { name } = request;
@@ -178,7 +178,7 @@ async function openNamespace(client: Client, { name, original }: ScratchRequest)
   return { isNew: true, isTemporary: true };
 }
 
-async function takeLock(client: Client, namespace: string, work: Work) {
+async function takeLock(client: Client, namespace: string, work: OperationContext) {
   // The Job has no pod, but its template has to be valid.
   const template = { spec: { containers: [{ name: 'lock', image: 'none' }] } };
   const request = { namespace, name: LOCK, template, parallelism: 0 };
@@ -220,7 +220,11 @@ async function disposeOfUnexamined(
 }
 
 /** The NetworkPolicies are deleted last, when no pod of the copy runs any more. */
-async function emptyNamespace(client: Client, request: ScratchRequest, work: Work): Promise<void> {
+async function emptyNamespace(
+  client: Client,
+  request: ScratchRequest,
+  work: OperationContext,
+): Promise<void> {
   const { name: namespace, custom } = request;
   const ours = { namespace, labelSelector: `${MANAGED_BY}=${BACKUP_MANAGER}` };
   const data = [persistentVolumeClaims, services, secrets, configMaps];
@@ -262,7 +266,7 @@ async function emptyNamespace(client: Client, request: ScratchRequest, work: Wor
 async function remove(
   client: Client,
   { kind, object }: { kind: ResourceDefinition; object: KubernetesObject },
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<void> {
   const { namespace = '', name = '', deletionGracePeriodSeconds = 0 } = object.metadata;
   if (isTerminating(object) && deletionGracePeriodSeconds <= 1) return;
@@ -285,7 +289,11 @@ async function remove(
   await client.resource(kind).delete({ namespace, name }, options).catch(ignoring(isNotFound));
 }
 
-async function removeNamespace(client: Client, name: string, { warn }: Work): Promise<void> {
+async function removeNamespace(
+  client: Client,
+  name: string,
+  { warn }: OperationContext,
+): Promise<void> {
   const api = client.resource(namespaces);
   const look = async () => void (await api.get({ name }));
   const waiting = { what: `namespace ${name} is deleted`, timeoutMs: NAMESPACE_DELETION_MS_MAX };

@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { memberOf, type Member } from '../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../core/volume-copy/plan/placement.ts';
-import type { Work } from '../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { REFUSED } from '../../../core/volume-guard/give-back.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { deleteRetainedVolumes, isProvisionedFor } from '../create/retained-copies.ts';
@@ -35,7 +35,11 @@ interface Attempt extends Copy {
   readonly onSeen: (seen: Observation) => void;
 }
 
-export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work): Promise<void> {
+export async function tryCopy(
+  cluster: OpenCluster,
+  attempt: Attempt,
+  work: OperationContext,
+): Promise<void> {
   const { backup, original: set, namespace: name, withoutIsolation, apiUsers } = attempt;
   const leak = leakOf(attempt.wanted);
   if (leak && !withoutIsolation) throw notIsolated(leak);
@@ -94,7 +98,7 @@ export async function tryCopy(cluster: OpenCluster, attempt: Attempt, work: Work
 /**
  * Returns a function that removes a PVC that a failed or killed verification has left unexamined.
  */
-function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Work) {
+function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: OperationContext) {
   const [member = { name: 'the copy', template: {} }] = workloads.flatMap(membersOf);
   const findUser = async () =>
     backup.volumes[0] && (await backup.reader.ownerOf(backup.volumes[0], undefined));
@@ -111,7 +115,7 @@ const membersOf = (workload: KubernetesObject): Member[] =>
 async function cutOff(
   cluster: OpenCluster,
   { isChecked, ...isolation }: Isolation & { readonly isChecked: boolean },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   if (!isChecked) {
     work.warn('the isolation is not checked: the copy may be able to reach the original');
@@ -128,7 +132,7 @@ async function cutOff(
 async function dropVolumesAfterwards(
   { client }: OpenCluster,
   { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const list = await client
     .resource(persistentVolumeClaims)

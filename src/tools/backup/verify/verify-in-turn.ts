@@ -1,7 +1,7 @@
 // `backup verify --all-namespaces`: verifies the next namespace in the last backup of a cluster.
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { workOf } from '../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeOf } from '../format/backup-format.ts';
 import { identityOf, originOf } from '../format/cluster-id.ts';
@@ -17,7 +17,7 @@ import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts
  * unless all namespaces that were tried have passed.
  */
 export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions): Promise<void> {
-  const work = workOf(options);
+  const work = operationContextOf(options);
   const { from, order } = await planTurn(cluster, options);
   const inconclusive: string[] = [];
   for (const namespace of order) {
@@ -56,7 +56,7 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
   const { place, backup } = await openPlace(
     options.from,
     options.environment ?? {},
-    workOf(options),
+    operationContextOf(options),
   );
   const names = (await place.list()).filter((name) => scopeOf(name) === 'all');
   const [all, here] = [await describeBackups(place, names), await identityOf(client, undefined)];

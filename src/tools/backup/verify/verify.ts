@@ -6,7 +6,10 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { patientCluster } from '../../../core/client/patient-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
-import { workOf, type Work } from '../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
 import { DamagedBackup, scopeName, scopeOf, unlessDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
@@ -84,7 +87,7 @@ export async function verifyBackup(
     throw new OrdinalError('ORD_VERIFY', '--run-in needs a command', { action: 'add --run' });
   const report: VerifyResult = { result: 'inconclusive', members: [], volumes: 0, notExamined: [] };
   try {
-    await verifyAndStore(patientCluster(cluster, workOf(options)), options, {
+    await verifyAndStore(patientCluster(cluster, operationContextOf(options)), options, {
       report,
       failedClaims: [],
     });
@@ -102,7 +105,7 @@ const isDamage = (error: unknown): error is OrdinalError =>
   error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
 
 async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, findings: Findings) {
-  const [work, { report }] = [workOf(options), findings];
+  const [work, { report }] = [operationContextOf(options), findings];
   const source = { ...options, allowFailed: true, isRehearsal: true };
   const opened = await openBackup(cluster, source).catch(async (error: unknown) => {
     if (!(error instanceof DamagedBackup)) throw error;
@@ -124,7 +127,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
     const affected = records?.flatMap(({ scopes }) => scopes).filter(isCovered) ?? info.covers;
     return { ...subject, affected };
   };
-  const attempt = (own: Work) =>
+  const attempt = (own: OperationContext) =>
     examine(cluster, { ...options, backup, original: set, findings }, own);
   await startingAgain(work, attempt).catch(async (error: unknown) => {
     if (isDamage(error)) {
@@ -152,7 +155,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
 async function examine(
   cluster: OpenCluster,
   options: VerifyOptions & { backup: ReadBackup; original: SetName; findings: Findings },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { backup, original, findings, newNamespace: namespace = newScratchName() } = options;
   const { report } = findings;
@@ -213,7 +216,11 @@ function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
  */
 async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
   const { backup } = error;
-  const { place } = await openPlace(options.from, options.environment ?? {}, workOf(options));
+  const { place } = await openPlace(
+    options.from,
+    options.environment ?? {},
+    operationContextOf(options),
+  );
   const { info } = (await readDescription(place, backup).catch(unlessDamaged)) ?? {};
   const affected = info?.set ? info.covers : info?.volumes?.flatMap(({ scopes }) => scopes);
   return await storeFailure(

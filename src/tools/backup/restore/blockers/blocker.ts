@@ -30,7 +30,10 @@ import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
 import { waitsForKubelet } from '../../../../core/volume-copy/plan/pod-progress.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -84,7 +87,7 @@ export interface WantedBlocker {
 export async function raiseBlocker(
   client: Client,
   wanted: WantedBlocker,
-  work: Work,
+  work: OperationContext,
 ): Promise<Pod> {
   const { workload } = wanted;
   const [namespace, name] = [namespaceOf(workload.object), blockerNameOf(workload)];
@@ -135,7 +138,7 @@ export async function raiseBlocker(
 async function takeBlocker(
   client: Client,
   wanted: WantedBlocker,
-  work: Work,
+  work: OperationContext,
 ): Promise<Pod | undefined> {
   const { workload, holder } = wanted;
   const name = { namespace: namespaceOf(workload.object), name: blockerNameOf(workload) };
@@ -171,7 +174,11 @@ async function takeBlocker(
     });
 }
 
-async function plannedBlocker(client: Client, workload: ClaimWorkload, work: Work): Promise<Pod> {
+async function plannedBlocker(
+  client: Client,
+  workload: ClaimWorkload,
+  work: OperationContext,
+): Promise<Pod> {
   const { object, template, selector = {} } = workload;
   const namespace = namespaceOf(object);
   const member = withoutPlacement({ name: `${object.kind} ${nameOf(object)}`, template });

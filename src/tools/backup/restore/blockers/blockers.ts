@@ -9,7 +9,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { isSuspendedFor, resumeCommands } from '../../../owners/plan/suspension.ts';
 import { resumeOwners } from '../../../owners/suspend-owners.ts';
-import { type Work } from '../../../../core/volume-copy/work.ts';
+import { type OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import { listPods } from '../../objects/list-pods.ts';
@@ -51,14 +51,14 @@ export interface BlockerScope extends BlockerOptions {
 export class Blockers {
   readonly #client: Client;
   readonly #scope: BlockerScope;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   /** The blocker pods by PVC name. A PVC has none if its workloads are stopped in another way. */
   readonly #raised = new Map<string, Pod[]>();
   readonly #unused = new Set<string>();
   /** The UIDs of the pods that had ended before anything was written. */
   #ended = new Set<string>();
 
-  constructor(client: Client, scope: BlockerScope, work: Work) {
+  constructor(client: Client, scope: BlockerScope, work: OperationContext) {
     [this.#client, this.#scope, this.#work] = [client, scope, work];
   }
 

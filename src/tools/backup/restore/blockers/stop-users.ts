@@ -6,7 +6,10 @@ import { pods } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 import { refuseSilentNode } from '../in-place/lost-claims.ts';
@@ -27,7 +30,7 @@ export function stopAdvice(pod: Pod): string {
 export async function stopUsers(
   client: Client,
   { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<readonly Pod[]> {
   let users: Pod[] = [];
   const look = async () => {

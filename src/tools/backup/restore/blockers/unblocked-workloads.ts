@@ -9,7 +9,7 @@ import { apiOf, asOwner, findOwners } from '../../../owners/find-owners.ts';
 import { canSuspend, isSuspended, isSuspendedByOrdinal } from '../../../owners/plan/suspension.ts';
 import { resumeCommands, suspendCommands, type Owner } from '../../../owners/plan/suspension.ts';
 import { refuseHarmfulSuspension, suspendOwners } from '../../../owners/suspend-owners.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ClaimWorkload } from './claim-workloads.ts';
 
 /** The owners of the workloads, and then the workloads themselves, which own their pods. */
@@ -44,7 +44,7 @@ const SUSPENSIONS_MAX = 5;
 export async function stopUnblocked(
   client: Client,
   { workloads, suspend, isDryRun }: Unblocked,
-  work: Work,
+  work: OperationContext,
 ) {
   const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);
   if (!first) return;

@@ -30,7 +30,10 @@ import {
 import type { HelperRequest } from '../../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { finishReturns } from '../../../../core/volume-guard/give-back.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { notEmptyText } from '../../../../core/volume-guard/plan/look.ts';
@@ -116,7 +119,7 @@ export async function fillClaims(
     readonly missing: readonly PersistentVolumeClaim[];
     readonly pods: readonly Pod[];
   },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { objects, pods, missing, ignorePlacement } = restore;
   const fillings = claimUsers([...restore.claims, ...(restore.beside ?? [])], {
@@ -147,7 +150,7 @@ export async function fillClaims(
 async function fillTogether(
   cluster: OpenCluster,
   restore: ClaimsRestore & { readonly fillings: readonly Filling[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { fillings } = restore;
   const started = new Map<Filling, Started>();
@@ -193,7 +196,7 @@ async function fillTogether(
 async function clearNames(
   cluster: OpenCluster,
   restore: ClaimsRestore & { readonly filling: Filling },
-  work: Work,
+  work: OperationContext,
 ) {
   const { filling, blockers, backup } = restore;
   const view = await viewNamespace(cluster.client, namespaceOf(filling.claims[0] ?? {}));
@@ -251,7 +254,7 @@ async function createClaim(
     readonly helper: Helper;
     readonly filling: Filling;
   },
-  work: Work,
+  work: OperationContext,
 ): Promise<PersistentVolumeClaim> {
   const { client } = cluster;
   const { claim, helper, backup, blockers, filling } = restore;
@@ -301,7 +304,7 @@ async function createClaim(
 async function fill(
   { client }: OpenCluster,
   restore: ClaimsRestore & Started & { readonly filling: Filling },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { filling, helper, created, backup, volumes, blockers, volumeUse } = restore;
   const wanted = filling.missing.map((claim) => volumes.get(claim)!);

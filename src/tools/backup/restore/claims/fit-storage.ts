@@ -15,7 +15,7 @@ import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
@@ -25,7 +25,7 @@ import { namedVolumeOf } from '../plan/own-volume.ts';
 import { planClasses } from '../plan/plan-classes.ts';
 import { parseClassMapping, withMappedClasses, type ClassMapping } from './class-mapping.ts';
 
-interface Fitting extends Pick<Work, 'warn'> {
+interface Fitting extends Pick<OperationContext, 'warn'> {
   readonly storageClass?: string | readonly string[] | undefined;
   readonly set: SetName | undefined;
 }
@@ -89,7 +89,7 @@ async function checkClasses(
     own,
     mapping,
   }: { backup: ReadBackup; own: readonly KubernetesObject[]; mapping: ClassMapping },
-  warn: Work['warn'],
+  warn: OperationContext['warn'],
 ): Promise<{ unusable: ReadonlySet<KubernetesObject>; fallbacks: ClassMapping }> {
   const storage = await readStorage(client);
   if (!storage) return { unusable: new Set(), fallbacks: new Map() };

@@ -21,7 +21,10 @@ import {
   lookAt,
 } from '../../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
-import { workOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { giveBack, leftBoundText } from '../../../../core/volume-guard/give-back.ts';
 import { volumeOfClaim, deleteClaim, patchVolume } from '../../../../core/volume-guard/guard.ts';
 import {
@@ -182,7 +185,7 @@ interface Disposal {
 export async function disposeOf(
   cluster: OpenCluster,
   disposal: Disposal,
-  work: Work,
+  work: OperationContext,
 ): Promise<boolean> {
   const { client } = cluster;
   const claim = await readAgain(client, disposal.claim);
@@ -206,7 +209,7 @@ export async function disposeOf(
 async function reasonToDelete(
   cluster: OpenCluster,
   disposal: Disposal,
-  work: Work,
+  work: OperationContext,
 ): Promise<LossReason | undefined> {
   // A statically provisioned volume is made available again rather than deleted, even if it is
   // empty.
@@ -217,11 +220,11 @@ async function reasonToDelete(
 }
 
 /**
- * The `Work` for examining a volume during cleanup. It has a short timeout and no abort signal,
+ * The `OperationContext` for examining a volume during cleanup. It has a short timeout and no abort signal,
  * because cleanup also runs after an interruption.
  */
-export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: Work) =>
-  workOf({ warn, image, timeoutMs: Math.min(timeoutMs, LAST_LOOK_MS_MAX) });
+export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: OperationContext) =>
+  operationContextOf({ warn, image, timeoutMs: Math.min(timeoutMs, LAST_LOOK_MS_MAX) });
 
 /**
  * Creates those of the missing PVCs that have a volume of their own, without writing to it. Returns
@@ -230,11 +233,11 @@ export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: Work) =>
 export async function bindOwnVolumes(
   client: Client,
   claims: readonly PersistentVolumeClaim[],
-  work: Work,
+  work: OperationContext,
 ): Promise<boolean> {
   let hasBound = false;
   for (const claim of claims.filter(namedVolumeOf)) {
-    const binding = await bindingOf(client, claim, workOf({}));
+    const binding = await bindingOf(client, claim, operationContextOf({}));
     if (!binding.spec.volumeName || (binding.own && hasUnfinishedCopy(binding.own))) continue;
     if (!(await createBound(client, claim, { ...binding, marks: {} }))) continue;
     work.warn(

@@ -4,7 +4,7 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
 import { nextStep, type ClaimProgress } from '../plan/next-step.ts';
@@ -19,7 +19,7 @@ const FILLING_MS_MAX = 24 * 3600 * 1000;
 export async function restoreClaims(
   cluster: OpenCluster,
   restore: ClaimsRestore & { readonly claims: readonly PersistentVolumeClaim[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<PersistentVolumeClaim[]> {
   const { claims, blockers, backup } = restore;
   const namespace = namespaceOf(claims[0] ?? {});

@@ -18,7 +18,7 @@ import { classOf } from '../../../../core/api/storage/match-volume.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
@@ -55,7 +55,7 @@ export interface Binding {
 export async function bindingOf(
   client: Client,
   claim: PersistentVolumeClaim,
-  { warn, newClasses = [] }: Work & { readonly newClasses?: readonly StorageClass[] },
+  { warn, newClasses = [] }: OperationContext & { readonly newClasses?: readonly StorageClass[] },
 ): Promise<Binding> {
   const { spec = {} } = claim;
   const { storageClassName: name, selector: _selector, ...rest } = spec;
@@ -108,7 +108,7 @@ function isOffered({ metadata, spec, status }: PersistentVolume, claim: Persiste
 export async function withExistingClasses(
   client: Client,
   all: readonly Wanted[],
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<Wanted[]> {
   const objects = all.map(({ object }) => object);
   const sets = objects.filter(isSet);

@@ -12,7 +12,7 @@ import { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { hasKeptData } from '../../../../core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
@@ -50,7 +50,7 @@ interface Outcome {
 export async function restoreData(
   cluster: OpenCluster,
   { backup, all, ignorePlacement, volumeUse, queue, suspend }: DataRestore,
-  work: Work,
+  work: OperationContext,
 ): Promise<Outcome> {
   const objects = all.map(({ object }) => object);
   const volumes = new Map(
@@ -94,7 +94,11 @@ type Attempt = Omit<ClaimsRestore, 'failed'> &
   Outcome & { readonly claims: readonly PersistentVolumeClaim[] };
 
 /** If the PVCs of a namespace cannot be filled together, each application is tried by itself. */
-async function restoreTogether(cluster: OpenCluster, attempt: Attempt, work: Work): Promise<void> {
+async function restoreTogether(
+  cluster: OpenCluster,
+  attempt: Attempt,
+  work: OperationContext,
+): Promise<void> {
   const { claims, objects, filled, failures, restored } = attempt;
   const failed = new Map<PersistentVolumeClaim, unknown>();
   try {

@@ -17,7 +17,7 @@ import {
 } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { keepVolume } from '../../../../core/volume-guard/guard.ts';
 import { usersOf, viewNamespace } from '../claims/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
@@ -25,11 +25,11 @@ import type { RestoredVolume } from './restored-members.ts';
 export class DoomedVolumes {
   readonly #client: Client;
   readonly #volumes: readonly RestoredVolume[];
-  readonly #work: Work;
+  readonly #work: OperationContext;
   /** The UIDs of the PVCs whose volumes are retained. */
   readonly #kept = new Set<string>();
 
-  constructor(client: Client, volumes: readonly RestoredVolume[], work: Work) {
+  constructor(client: Client, volumes: readonly RestoredVolume[], work: OperationContext) {
     [this.#client, this.#volumes, this.#work] = [client, volumes, work];
   }
 

@@ -6,7 +6,7 @@ import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { Refill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
@@ -38,7 +38,7 @@ export function excessOf(
 export async function foreseeSpace(
   cluster: OpenCluster,
   { backup, members }: { backup: ReadBackup; members: readonly RestoredMember[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const isInDoubt = ({ live, stored, loss }: RestoredVolume) =>
     !!live &&

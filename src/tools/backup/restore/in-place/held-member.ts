@@ -10,7 +10,10 @@ import { pods } from '../../../../core/api/resources.ts';
 import type { Client, ObjectName } from '../../../../core/client/client.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { FILLED_FROM, RESTORE_RECORD } from '../../plan/restore-record.ts';
 import { isHeldByOther, patchPod } from '../blockers/blocker.ts';
@@ -21,7 +24,7 @@ const WRITE_MS_MAX = 60_000;
 
 export interface HeldMember {
   /** Resolves when nothing of the member runs any more. */
-  stop(work: Work): Promise<Pod>;
+  stop(work: OperationContext): Promise<Pod>;
   /** The pods that `stop` has stopped, with their final status. */
   readonly stopped: readonly Pod[];
   /**

@@ -15,7 +15,7 @@ import { RESTORING, restoredFromOf } from '../../../../core/api/ordinal/restore-
 import { secrets } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { moveObstacle } from '../../create/backup-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
@@ -57,7 +57,7 @@ export function storedSubject({ objects }: ReadBackup, subject: SetName): SetNam
 export async function planInPlace(
   cluster: OpenCluster,
   { backup, subject }: { readonly backup: ReadBackup; readonly subject: SetName },
-  work: Work,
+  work: OperationContext,
 ): Promise<InPlacePlan> {
   const { client } = cluster;
   const { namespace } = subject;
@@ -157,7 +157,11 @@ const restoredNames = ({ members }: InPlacePlan) =>
  * Refuses the restore if an active member has a PVC that is not in the backup. That member would
  * replicate its newer data back to the restored members.
  */
-function refuseNewerData(plan: Surroundings, { info }: ReadBackup, { warn }: Work): void {
+function refuseNewerData(
+  plan: Surroundings,
+  { info }: ReadBackup,
+  { warn }: OperationContext,
+): void {
   const { workloads, view, refuse } = plan;
   const [sets, restored] = [workloads.filter(isSet), restoredNames(plan)];
   const rest = view.claims.filter((claim) => !restored.includes(nameOf(claim)));
@@ -231,7 +235,11 @@ function refuseOtherPods(
  * Warns about Secrets that have changed since the backup. Most databases store their passwords with
  * their data, so the restored passwords would not match those Secrets.
  */
-async function warnOfSecrets({ client }: OpenCluster, stored: KubernetesObject[], { warn }: Work) {
+async function warnOfSecrets(
+  { client }: OpenCluster,
+  stored: KubernetesObject[],
+  { warn }: OperationContext,
+) {
   const changed = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = namespacedName(secret);

@@ -19,7 +19,10 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { poll, untilSeen } from '../../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
 
@@ -67,7 +70,7 @@ export async function isVolumeLost(
 export async function refuseSilentNode(
   client: Client,
   pod: Pod | undefined,
-  { signal }: Work,
+  { signal }: OperationContext,
 ): Promise<void> {
   const name = pod?.spec?.nodeName;
   if (!pod || !name) return;
@@ -91,7 +94,7 @@ export async function refuseSilentNode(
 export async function awaitPodsOfDeletedNodes(
   client: Client,
   { namespace, claims }: { readonly namespace: string; readonly claims: readonly string[] },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const isDeleted = async (name: string) => {
     const reading = client.resource(nodes).get({ name });

@@ -6,7 +6,10 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { workOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  operationContextOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { describeBackups } from '../../format/backup-description.ts';
 import { scopeName, scopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
@@ -76,7 +79,7 @@ interface Replaced {
 export async function previousData(
   cluster: OpenCluster,
   replaced: Replaced,
-  work: Work,
+  work: OperationContext,
 ): Promise<PreviousData> {
   const { options, backup, subject, members } = replaced;
   const record = recordFor(replaced);
@@ -88,7 +91,7 @@ export async function previousData(
     throw new OrdinalError('ORD_RESTORE', message, { action });
   }
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
-  const { signal } = workOf(options);
+  const { signal } = operationContextOf(options);
   const { place } = await openPlace(target, options.environment ?? {}, { ...work, signal });
   let saved: string | undefined;
   return {

@@ -4,7 +4,10 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict } from '../../../../core/api/meta/status-error.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { isUnexamined } from '../../../../core/volume-guard/plan/reason.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
@@ -59,7 +62,7 @@ interface Recreation {
 export async function recreateLost(
   cluster: OpenCluster,
   { backup, steps, blockers }: Recreation,
-  work: Work,
+  work: OperationContext,
 ): Promise<PersistentVolumeClaim[]> {
   const affected = steps.filter(({ target }) => target.volumes.some(({ loss }) => loss));
   if (affected.length === 0) return [];
@@ -88,7 +91,7 @@ const HALF_FILLED = { is: 'own-copy', of: 'an interrupted restore' } as const;
 async function deleteLost(
   { client }: OpenCluster,
   { target, held, backup }: StoppedMember & { readonly backup: ReadBackup },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   // Only lost and half-filled PVCs are deleted here. `restoreClaims` deletes the others after it
   // has examined their volumes.

@@ -11,7 +11,7 @@ import {
 } from '../../../../core/volume-copy/helper-job.ts';
 import type { Helper, HelperRequest, Shell } from '../../../../core/volume-copy/helper-job.ts';
 import { trySecondMount } from '../../../../core/volume-copy/second-mount.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../../core/volume-guard/plan/reason.ts';
 import { mountsOf } from '../../objects/claim-users.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
@@ -47,13 +47,13 @@ interface RefillOptions {
 
 export class Refill {
   readonly #options: RefillOptions;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   readonly #volumes: readonly RestoredVolume[];
   /** By the name of the PVC. */
   readonly #checked = new Map<string, PlannedReplacement>();
   #helper: Helper | undefined;
 
-  constructor(options: RefillOptions, work: Work) {
+  constructor(options: RefillOptions, work: OperationContext) {
     [this.#options, this.#work] = [options, work];
     this.#volumes = options.target.volumes.filter(({ loss }) => !loss);
   }

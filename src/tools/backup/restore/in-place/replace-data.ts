@@ -21,7 +21,7 @@ import {
   newJobName,
   type LeasedJob,
 } from '../../../../core/volume-copy/leased-job.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import {
   neverBound,
   type LossReason,
@@ -80,7 +80,11 @@ interface Run extends Replacement {
 }
 
 /** Resolves with the restored PVCs when the application may start. */
-export async function replaceData(cluster: OpenCluster, wanted: Replacement, work: Work) {
+export async function replaceData(
+  cluster: OpenCluster,
+  wanted: Replacement,
+  work: OperationContext,
+) {
   const { backup, members, suspend, kept } = wanted;
   const { client } = cluster;
   for (const { member } of members) await refuseSilentNode(client, member.pod, work);
@@ -139,7 +143,7 @@ export async function replaceData(cluster: OpenCluster, wanted: Replacement, wor
 async function carryOut(
   cluster: OpenCluster,
   { run, job }: { run: Run; job: LeasedJob },
-  work: Work,
+  work: OperationContext,
 ) {
   const { steps } = run;
   try {
@@ -164,7 +168,7 @@ async function carryOut(
 async function stopApplication(
   cluster: OpenCluster,
   { steps, blockers, members, doomed }: Run,
-  work: Work,
+  work: OperationContext,
 ) {
   const refills = steps.map(({ refill }) => refill);
   await blockers.check();
@@ -179,7 +183,7 @@ async function stopApplication(
   await transferAll(refills, (refill) => refill.check());
 }
 
-async function writeData(cluster: OpenCluster, run: Run, work: Work) {
+async function writeData(cluster: OpenCluster, run: Run, work: OperationContext) {
   const { backup, steps, blockers } = run;
   const { client } = cluster;
   const refills = steps.map(({ refill }) => refill);
@@ -272,7 +276,7 @@ async function annotateHeld(
 async function letStart(
   { isIncomplete, hasLeftovers, members, steps, blockers }: Run,
   job: LeasedJob,
-  work: Work,
+  work: OperationContext,
 ) {
   const names = members.map(({ member }) => member.name).join(', ');
   if (isIncomplete)
@@ -301,7 +305,11 @@ async function letStart(
  * Unpacks the new data beside the old in every volume that has room for both, before any old data
  * is deleted.
  */
-async function stageAll(run: Run, check: () => Promise<void>, work: Work): Promise<void> {
+async function stageAll(
+  run: Run,
+  check: () => Promise<void>,
+  work: OperationContext,
+): Promise<void> {
   const refills = run.steps.map(({ refill }) => refill);
   try {
     await transferAll(refills, (refill) => refill.stage());
@@ -321,7 +329,7 @@ async function replaceAll(
     refills,
     reason,
   }: { backup: ReadBackup; refills: readonly Refill[]; reason: LossReason },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const explain = () =>
     work.warn('the old data is already being replaced, so the restore continues');

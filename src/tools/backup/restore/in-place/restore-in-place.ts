@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { startingAgain } from '../../../../core/volume-copy/start-again.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
@@ -34,7 +34,7 @@ interface InPlace {
 export async function restoreInPlace(
   cluster: OpenCluster,
   { backup, subject, options }: InPlace,
-  work: Work,
+  work: OperationContext,
 ): Promise<{ members: string[]; made: number; claims: PersistentVolumeClaim[] }> {
   const { client } = cluster;
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
@@ -75,7 +75,7 @@ export async function restoreInPlace(
 async function planAndReplace(
   cluster: OpenCluster,
   { backup, subject, options, all }: InPlace & { readonly all: readonly Wanted[] },
-  work: Work,
+  work: OperationContext,
 ) {
   const { client } = cluster;
   const { namespace } = subject;

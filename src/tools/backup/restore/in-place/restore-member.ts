@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
 import { lackingMembers } from '../plan/claim-state.ts';
@@ -48,7 +48,7 @@ export async function planMember(
 export async function restoreMember(
   cluster: OpenCluster,
   { backup, options, ...member }: MemberName & { backup: ReadBackup; options: ReplaceOptions },
-  work: Work,
+  work: OperationContext,
 ): Promise<{ name: string; claims: PersistentVolumeClaim[] }> {
   const { set: subject, ordinal } = member;
   const claims = backup.volumes

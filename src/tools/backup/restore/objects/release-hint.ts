@@ -4,7 +4,7 @@ import { releaseRecordSelector } from '../../../../core/api/meta/helm-release.ts
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { isRecordOf, releaseOf } from '../../objects/helm-release.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { ownerOfSets } from '../../objects/operated-objects.ts';
@@ -18,7 +18,7 @@ import { isSet } from '../../objects/set-objects.ts';
 export async function warnOfMissingRelease(
   client: Client,
   { backup, restored }: { backup: ReadBackup; restored: readonly KubernetesObject[] },
-  { warn }: Work,
+  { warn }: OperationContext,
 ): Promise<void> {
   const subject = ownerOfSets(restored) ?? restored.find(isWorkload);
   const release = subject && releaseOf(subject);

@@ -16,7 +16,7 @@ import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { neverBound } from '../../../../core/volume-guard/plan/reason.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
@@ -65,7 +65,7 @@ interface RestoredObjects {
 export async function restoreObjects(
   cluster: OpenCluster,
   restore: ObjectsRestore,
-  work: Work,
+  work: OperationContext,
 ): Promise<RestoredObjects> {
   const { backup, wanted: selected, owners = [], isOriginal } = restore;
   const { client } = cluster;
@@ -114,7 +114,7 @@ export async function restoreObjects(
 async function bindWithoutData(
   cluster: OpenCluster,
   { wanted, queue, backup }: { wanted: readonly Wanted[]; queue: RestoreQueue; backup: ReadBackup },
-  work: Work,
+  work: OperationContext,
 ): Promise<void> {
   const { client } = cluster;
   for (const { object, volume, obstacle } of wanted) {
@@ -165,7 +165,7 @@ async function liveClaim({ client }: OpenCluster, object: KubernetesObject) {
 async function createNamespaces(
   { client }: OpenCluster,
   { backup, objects }: { backup: ReadBackup; objects: readonly KubernetesObject[] },
-  { warn }: Work,
+  { warn }: OperationContext,
 ) {
   const known = objects.filter((object) => groupKindOf(object) === '/Namespace').map(nameOf);
   for (const name of new Set(objects.map(namespaceOf))) {
@@ -200,7 +200,7 @@ function storedLabelsOf(backup: ReadBackup, name: string) {
 function reportOmissions(
   all: readonly Wanted[],
   { created, differing }: ObjectMaker,
-  { warn }: Work,
+  { warn }: OperationContext,
 ): void {
   for (const { object, skipped, caveat } of all) {
     if (caveat && created.has(object)) warn(`${titleOf(object)} was created, but ${caveat}`);

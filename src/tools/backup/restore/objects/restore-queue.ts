@@ -5,7 +5,7 @@ import { isInvalid, StatusError } from '../../../../core/api/meta/status-error.t
 import { sleep, steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import type { Work } from '../../../../core/volume-copy/work.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectMaker } from './create-objects.ts';
 import { needs } from './object-needs.ts';
@@ -36,13 +36,13 @@ export class RestoreQueue {
   readonly #maker: ObjectMaker;
   readonly #all: readonly KubernetesObject[];
   readonly #wanted: ReadonlyMap<KubernetesObject, Wanted>;
-  readonly #work: Work;
+  readonly #work: OperationContext;
   readonly #rejected = new Map<KubernetesObject, Rejection>();
 
   constructor(
     { client, maker }: { client: Client; maker: ObjectMaker },
     wanted: readonly Wanted[],
-    work: Work,
+    work: OperationContext,
   ) {
     this.#client = client;
     this.#maker = maker;

@@ -5,7 +5,10 @@ import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
 import { untilSeen } from '../../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { isPastAction, recoveryOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isOperated } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
@@ -54,7 +57,7 @@ async function readLive(
 export async function awaitOperators(
   client: Client,
   { objects, before }: { objects: readonly KubernetesObject[]; before?: Operated | undefined },
-  work: Work,
+  work: OperationContext,
 ): Promise<string[]> {
   const earlier = new Map(operatedAmong(objects).map((one) => [one, before?.get(one) ?? one]));
   const kinds = new KindFinder(client);

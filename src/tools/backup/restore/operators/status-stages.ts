@@ -4,7 +4,10 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { poll } from '../../../../core/client/until-seen.ts';
-import { timeoutOf, type Work } from '../../../../core/volume-copy/work.ts';
+import {
+  timeoutOf,
+  type OperationContext,
+} from '../../../../core/volume-copy/operation-context.ts';
 import { keptStatusOf, statusOf } from '../../../catalog/plan/judge-recovery.ts';
 import { pauseOf } from '../../../owners/plan/suspension.ts';
 import type { Stages } from '../objects/create-objects.ts';
@@ -23,7 +26,7 @@ const FIRST_STATUS_MS_MAX = 5000;
 export function statusStages(
   { transport }: Client,
   object: KubernetesObject,
-  work: Work,
+  work: OperationContext,
 ): Stages | undefined {
   if (!statusOf(object)) return undefined;
   const bare = patched(object, { status: null });

@@ -15,7 +15,7 @@ import {
 import { readUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
-import { workOf } from '../../../../core/volume-copy/work.ts';
+import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -114,7 +114,7 @@ const reached = new Set<string>();
  * provided that the bucket has responded before.
  */
 export function s3Client(bucket: string, settings: S3Settings, patience?: Patience): S3Client {
-  const outages = new Outages(`the bucket ${bucket}`, patience ?? workOf({}));
+  const outages = new Outages(`the bucket ${bucket}`, patience ?? operationContextOf({}));
   const { environment } = settings;
   let { region } = settings;
   let endpoint = endpointOf(bucket, settings);

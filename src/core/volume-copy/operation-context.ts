@@ -1,6 +1,6 @@
-// What the caller of a backup, a restore or a move controls.
+// The signal, callbacks and limits that each step of a backup, a restore or a move receives.
 
-export interface Work {
+export interface OperationContext {
   /** Stops the operation and removes its temporary objects. */
   readonly signal: AbortSignal;
   /** Receives problems that do not stop the operation. */
@@ -32,10 +32,10 @@ export interface Progress {
 
 const DEFAULT_TIMEOUT_MS = 600_000;
 
-export const timeoutOf = ({ timeoutMs }: Work) => timeoutMs ?? DEFAULT_TIMEOUT_MS;
+export const timeoutOf = ({ timeoutMs }: OperationContext) => timeoutMs ?? DEFAULT_TIMEOUT_MS;
 
 /** Picks the fields from the options of a call, and fills in the defaults. */
-export function workOf(options: Partial<Work>): Work {
+export function operationContextOf(options: Partial<OperationContext>): OperationContext {
   const { signal = new AbortController().signal, warn = () => {}, image, timeoutMs } = options;
   const { minReadyMs, onProgress, onHelperLost, shareCredentials } = options;
   return { signal, warn, image, timeoutMs, minReadyMs, onProgress, onHelperLost, shareCredentials };
