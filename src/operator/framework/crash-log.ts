@@ -18,13 +18,18 @@ export async function withCrashLogs(client: Client, pod: Pod): Promise<Pod> {
     const field = status.state?.waiting ? 'lastState' : 'state';
     const terminated = status[field]?.terminated;
     if (!terminated?.exitCode) return status;
-    const previous = String(field === 'lastState');
-    const query = { container: status.name, tailLines: TAIL_LINES, previous };
-    const message = await client.transport
-      .request({ method: 'GET', path, query, signal: AbortSignal.timeout(TIMEOUT_MS) })
-      .catch(() => undefined);
-    if (typeof message !== 'string' || message === '') return status;
-    return { ...status, [field]: { terminated: { ...terminated, message } } };
+    const lastLine = terminated.message?.trimEnd().split('\n').at(-1) ?? '';
+    // The kubelet may have started the next container already, whose log has another end.
+    for (const previous of field === 'state' ? ['false', 'true'] : ['true']) {
+      const query = { container: status.name, tailLines: TAIL_LINES, previous };
+      const message = await client.transport
+        .request({ method: 'GET', path, query, signal: AbortSignal.timeout(TIMEOUT_MS) })
+        .catch(() => undefined);
+      if (typeof message !== 'string' || message === '') break;
+      if (message.includes(lastLine))
+        return { ...status, [field]: { terminated: { ...terminated, message } } };
+    }
+    return status;
   };
   const statuses = pod.status?.containerStatuses;
   if (!statuses) return pod;
