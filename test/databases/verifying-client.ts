@@ -128,7 +128,8 @@ export class VerifyingClient {
   async comparedWith(restart: () => Promise<unknown>) {
     const ordinaryMs = await this.pauseDuring('an ordinary rolling restart', restart);
     return async (what: string, action: () => Promise<unknown>) => {
-      expect(await this.pauseDuring(what, action), what).toBeLessThanOrEqual(2 * ordinaryMs);
+      // The test fails at its end, so that a long pause hides no lost write.
+      expect.soft(await this.pauseDuring(what, action), what).toBeLessThanOrEqual(2 * ordinaryMs);
     };
   }
 
