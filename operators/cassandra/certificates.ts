@@ -6,6 +6,8 @@ import {
   isPodReady,
   keepCertificates,
   publishAuthorities,
+  secrets,
+  storedData,
 } from 'ordinalset';
 import type { Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
@@ -62,7 +64,12 @@ export async function syncCertificates(
 
   const all = forClients ? [forClients, own] : [own];
   const served = all.flatMap((one) => one.served ?? []);
-  const ca = served.map((one) => one.ca).join('');
+  // After `secretName` was removed, nodes show the user's certificate until they restart.
+  const former =
+    !forClients && isMounted
+      ? await storedData(secrets, members.secretName, common.storage)
+      : undefined;
+  const ca = served.map((one) => one.ca).join('') + (former?.data['ca.crt'] ?? '');
   const conflict = await publishAuthorities(ca, common.storage);
   const { state } = all.find((one) => typeof one.state !== 'string') ?? forClients ?? own;
   return {
