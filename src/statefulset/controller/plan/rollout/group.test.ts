@@ -1,7 +1,8 @@
 // Proofs of sets that are updated one after the other.
 import { describe, expect, it } from 'vitest';
 import type { AnyRollingUpdate, AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
-import { decide, members } from '../testing/rules-test-kit.ts';
+import { revisionOf } from '../identity.ts';
+import { createdPods, decide, members } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildSet, waitTexts } from '../testing/set-builder.ts';
 
 const GENERATION = 4;
@@ -83,5 +84,29 @@ describe('OS-319: sets of one rollout group', () => {
     const decided = decide(b, broken, { group: [zone('a')] });
     expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
     expect(decided.status.conditions?.[0]?.reason).toBe('Updating');
+  });
+
+  describe('while an updated member of another one is unavailable', () => {
+    const rollout = { revision: 'new', updated: '2' };
+    const group = [zone('a', { availableReplicas: 2, rollout })];
+    const b = zone('b');
+    const pods = members(b, ['ready', 'ready', 'ready'], 'web-old');
+    const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
+    const worked = { ...b, status: decide(b, pods, { group }).status };
+
+    it('keep the revision of a member that has worked', () => {
+      expect(actionTexts(decide(worked, broken, { group }))).toEqual([]);
+      const recreated = createdPods(decide(worked, pods.slice(0, 2), { group }));
+      expect(recreated.map(revisionOf)).toEqual(['web-old']);
+    });
+
+    it('repair a member that has been broken all along', () => {
+      expect(actionTexts(decide(b, broken, { group }))).toEqual(['delete b-2 (update)']);
+    });
+
+    it('repair the former too once that set is available again', () => {
+      const decided = decide(worked, broken, { group: [zone('a', { rollout })] });
+      expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
+    });
   });
 });

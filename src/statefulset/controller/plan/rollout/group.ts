@@ -27,6 +27,16 @@ export function setAhead({ set, group = [] }: Snapshot): Wait['waitsFor'] | unde
   return undefined;
 }
 
+/** True while another set of the group has updated a member, and is not available again. */
+export function isOnTrialInGroup({ group = [] }: Snapshot): boolean {
+  return group.some(
+    (other) =>
+      !isTerminating(other) &&
+      other.status?.rollout?.updated !== undefined &&
+      (other.status.availableReplicas ?? 0) < desiredOrdinals(other).count,
+  );
+}
+
 /** True if `other` is updated before `set`. Sets are sorted by their `order`, and then by name. */
 function comesBefore(other: AnySet, set: AnySet): boolean {
   const [first = 0, second = 0] = [groupOf(other)?.order, groupOf(set)?.order];

@@ -11,6 +11,7 @@ import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { memberBlocker, waitsOfRuns } from '../waits/waits.ts';
+import { isOnTrialInGroup } from './group.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import {
   brokenFromMs,
@@ -54,9 +55,12 @@ export function spreadOf(snapshot: Snapshot, members: readonly Member[]): Spread
   const isNew = ({ pod, ordinal }: Member) => !pod && !lastRevisionOf(snapshot, ordinal);
   const existing = down.filter((member) => !isNew(member));
   let chosen = existing;
-  if (updated.length === 0)
-    chosen = firstToTry(snapshot, existing).filter((one) => !mayRecover(snapshot, one, members));
-  else if (unproven.length > 0) chosen = neededForQuorum(snapshot, existing, { unproven, members });
+  if (updated.length === 0) {
+    const candidates = existing.filter((one) => !waitsForGroup(snapshot, one));
+    chosen = firstToTry(snapshot, candidates).filter((one) => !mayRecover(snapshot, one, members));
+  } else if (unproven.length > 0) {
+    chosen = neededForQuorum(snapshot, existing, { unproven, members });
+  }
 
   const repaired = new Set(chosen.map(({ ordinal }) => ordinal));
   const hasFailed = unproven.some(
@@ -121,6 +125,15 @@ function firstToTry({ revisions, nowMs }: Snapshot, down: readonly Member[]): Me
       (a, b) => hasCurrent(a) - hasCurrent(b) || brokenMs(a) - brokenMs(b) || b.ordinal - a.ordinal,
     )
     .slice(0, 1);
+}
+
+/**
+ * OS-319: the change may be failing in another set of the group. A member that has been broken all
+ * along does not wait, because that set may need it for a quorum.
+ */
+function waitsForGroup(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
+  if (!isOnTrialInGroup(snapshot)) return false;
+  return historyOf(snapshot).working.has(ordinal) || !pod || !isBroken(pod, snapshot.nowMs);
 }
 
 /**
