@@ -220,7 +220,7 @@ async function reasonToDelete(
 }
 
 /**
- * The `OperationContext` for examining a volume during cleanup. It has a short timeout and no abort signal,
+ * The context for examining a volume during cleanup. It has a short timeout and no abort signal,
  * because cleanup also runs after an interruption.
  */
 export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: OperationContext) =>
