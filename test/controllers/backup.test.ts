@@ -14,11 +14,17 @@ import { afterAll, expect, test } from 'vitest';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { resourceQuotas, jobs } from '../../src/core/api/other-resources.ts';
 import { clusterRoles, configMaps, secrets, storageClasses } from '../../src/core/api/resources.ts';
-import { services, statefulSets } from '../../src/core/api/resources.ts';
+import {
+  deployments,
+  persistentVolumeClaims,
+  persistentVolumes,
+  services,
+  statefulSets,
+} from '../../src/core/api/resources.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
-import { useCluster } from './control-plane.ts';
+import { claimOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({});
 const to = mkdtempSync(join(tmpdir(), 'ordinal-program-'));
@@ -276,4 +282,39 @@ test('a running Job is restored suspended, a finished one is not, and both are n
   expect(warnings.join()).toMatch(
     /does not create migrate.*billing was created, but it is suspended/,
   );
+});
+
+test("a backup is partial while a Deployment's PVC is being deleted", async () => {
+  const namespace = await cluster.namespace('terminating');
+  const place = { namespace, name: 'files' };
+  const { spec } = claimOf(namespace, 'files', { storageClassName: '' });
+  const metadata = { ...place, finalizers: ['example.com/hold'] };
+  await cluster.create(persistentVolumes, {
+    metadata: { name: namespace },
+    spec: {
+      accessModes: spec.accessModes,
+      capacity: { storage: '1Gi' },
+      hostPath: { path: to },
+      claimRef: place,
+    },
+  });
+  await cluster.create(persistentVolumeClaims, { metadata, spec });
+  const claims = cluster.client.resource(persistentVolumeClaims);
+  await expect.poll(async () => (await claims.get(place)).status?.phase).toBe('Bound');
+  const labels = { app: 'web' };
+  const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name: 'main', image: 'web' }], volumes },
+  };
+  await cluster.create(deployments, {
+    metadata: { namespace, name: 'web' },
+    spec: { selector: { matchLabels: labels }, template },
+  });
+  await claims.delete(place);
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  for (const set of ['deploy/web', `namespace/${namespace}`])
+    expect((await backup(open, { to, set })).leftOut).toMatchObject([
+      { what: `data of PVC ${namespace}/files` },
+    ]);
 });

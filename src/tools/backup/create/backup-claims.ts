@@ -184,7 +184,8 @@ async function claimsAwaitingRestore(
   return claims;
 }
 
-const BEING_DELETED = 'the PVC is being deleted, so no snapshot or helper pod can use it';
+const BEING_DELETED =
+  'the PVC is being deleted, so no snapshot or helper pod can use it (run `ordinal audit` for the commands that keep its data)';
 
 const beingRestored = (claim: PersistentVolumeClaim) =>
   new OrdinalError('ORD_VOLUME_DATA', `a restore is replacing the data of PVC ${keyOf(claim)}`, {

@@ -5,7 +5,7 @@ import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { DividedSet, LeftOut } from '../format/backup-format.ts';
-import { isClaimOfActiveMember } from '../objects/claim-users.ts';
+import { isClaimOfActiveMember, namedClaims, templateOf } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import {
   groupKindOf,
@@ -113,19 +113,25 @@ async function readFor(cluster: OpenCluster, named: SetName | undefined): Promis
 }
 
 /**
- * Returns the objects to store. A Terminating PVC of an active member is included, because it may
- * have been deleted by mistake and still holds the member's data.
+ * Returns the objects to store. A Terminating PVC that a workload still uses is included, because
+ * it may have been deleted by mistake and still holds the data. The backup is then partial.
  */
 function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
   const dropped = new Set(objects.filter((one) => isNamespace(one) && !isKept(one)).map(nameOf));
   const near = objects.filter((object) => !dropped.has(namespaceOf(object)));
-  const sets = near.filter(isKept).filter(isSet);
+  const kept = near.filter(isKept);
+  const sets = kept.filter(isSet);
+  const isMounted = (claim: KubernetesObject) =>
+    kept
+      .filter((one) => namespaceOf(one) === namespaceOf(claim))
+      .flatMap(templateOf)
+      .some(([, template]) => namedClaims(template).has(nameOf(claim)));
   const isStillUsed = (object: KubernetesObject) =>
     isTerminating(object) &&
     isClaim(object) &&
     isOfUser(object) &&
-    sets.some((set) => isClaimOfActiveMember(object, set));
+    (isMounted(object) || sets.some((set) => isClaimOfActiveMember(object, set)));
   return near.filter((object) => isKept(object) || isStillUsed(object));
 }
 
