@@ -69,11 +69,12 @@ class Shares {
     });
   }
 
-  /** Checks a refusal, and runs its `kubectl` commands for a new, empty volume. */
+  /** Checks a refusal, and runs its `kubectl` commands for an empty volume that is Released. */
   async follow(refusal: string, spare = 'spare'): Promise<void> {
     expect(refusal).toContain(`${this.nameOf('photos')}, which is not empty (files)`);
     await this.expectGivenBack();
-    await this.addEmpty(spare);
+    const claimRef = { namespace: this.#namespace.name, name: 'former', uid: randomUUID() };
+    await this.addEmpty(spare, { claimRef });
     for (const [, command = ''] of refusal.matchAll(/`kubectl ((?:patch|annotate) [^`]*)`/g)) {
       const words = command.replace('NAME', this.nameOf(spare)).replaceAll("'", '').split(' ');
       await this.#namespace.cluster.api.kubectl(words);

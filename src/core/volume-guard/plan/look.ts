@@ -79,6 +79,7 @@ export const notEmptyText = (claim: PersistentVolumeClaim, { found }: Pick<SeenD
 
 /** The command that makes a PVC of this name bind to a chosen volume. */
 export function reserveCommand(claim: PersistentVolumeClaim, volume = 'NAME'): string {
-  const claimRef = namespacedName(claim);
+  // A Released volume stays so until the UID of its former PVC is removed.
+  const claimRef = { ...namespacedName(claim), uid: null };
   return `kubectl patch pv ${volume} -p '${JSON.stringify({ spec: { claimRef } })}'`;
 }
