@@ -114,7 +114,7 @@ async function checkAge(
   const unverified = limit.verified ? unverifiedBackups(backups, limit) : [];
   if (stale.length > 0) {
     const action =
-      'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup';
+      'check the Jobs that take and verify the backups; after a break, restore the earlier data or release its backup; if you leave a namespace out on purpose, pass --exclude-namespace here too';
     throw new OrdinalError('ORD_BACKUP_STALE', [...stale, ...unverified].join('; '), { action });
   }
   if (unverified.length === 0) return;

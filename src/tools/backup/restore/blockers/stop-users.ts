@@ -23,6 +23,10 @@ export const canBeStopped = (pod: Pod) =>
 
 export function stopAdvice(pod: Pod): string {
   const owner = controllerOf(pod);
+  // A Deployment would scale its ReplicaSet up again.
+  const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`;
+  if (owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix))
+    return `scale Deployment ${owner.name.slice(0, -suffix.length)} to zero first`;
   return `stop ${owner ? `${owner.kind} ${owner.name}` : 'that pod'} first`;
 }
 
