@@ -150,6 +150,30 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   await expectRows([2, 3], 1);
 }
 
+/** A snapshot starts a copy with its own passwords, and the same manifest brings the data back. */
+export async function snapshotMongodb(db: Database): Promise<void> {
+  const users = [{ name: 'app', database: 'shop', roles: ['readWrite'] }];
+  const insertAsApp = async (into: Database, id: number) => {
+    const { primary } = await into.ready();
+    const password = await into.secret('user-app', 'password');
+    await into.at(primary, (run) => into.insert(run, id), [password, 'app', 'shop']);
+  };
+  const spec = { members: 3, tls: {}, users };
+  await insertAsApp(await db.create(spec), 1);
+  await db.change({ backup: { request: 'first' } });
+  await db.says(/latest snapshot is shop-first/, 'BackedUp');
+  await insertAsApp(db, 2);
+  await db.delete();
+
+  const copy = await db.beside('copy').create({ ...spec, members: 1, restoreFrom: 'shop-first' });
+  await insertAsApp(copy, 3);
+  await copy.says(/^Restored/, 'Restored');
+  expect(await copy.rows()).toEqual([1, 3]);
+
+  await insertAsApp(await db.create(spec), 4);
+  expect(await db.rows()).toEqual([1, 2, 4]);
+}
+
 /** The certificate in the backup has expired by the time of the restore. */
 export async function restoreExpiredMongodb(
   db: Database,

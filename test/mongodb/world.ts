@@ -74,6 +74,11 @@ export class Database {
     return this.#world.plane.client;
   }
 
+  /** Another MongoDB in the same namespace. It does not exist yet. */
+  beside(name: string): Database {
+    return new Database(this.#world, this.namespace, name);
+  }
+
   async create(spec: Spec): Promise<this> {
     const metadata = { namespace: this.namespace, name: this.name };
     const whole = mongodbs.object(metadata, { ...this.#world.spec, ...spec });

@@ -7,7 +7,11 @@ import {
   recoverCassandra,
   troubleCassandra,
 } from '../databases/cassandra-stories.ts';
-import { recoverMongodb, secureRunningMongodb } from '../databases/mongodb-stories.ts';
+import {
+  recoverMongodb,
+  secureRunningMongodb,
+  snapshotMongodb,
+} from '../databases/mongodb-stories.ts';
 import type { Site } from '../databases/verifying-client.ts';
 import { mongodbIn } from './mongodb.ts';
 import type { Scenario, Stage } from './scenario.ts';
@@ -43,6 +47,7 @@ export const operatorGuideScenarios = [
   guide('mongodb', 'restores', (stage) =>
     recoverMongodb(mongodbIn(stage.namespace), siteOf(stage), stage.directory),
   ),
+  guide('mongodb', 'snapshots', (stage) => snapshotMongodb(mongodbIn(stage.namespace))),
   guide('mongodb', 'tls', (stage) =>
     secureRunningMongodb(mongodbIn(stage.namespace), siteOf(stage)),
   ),
