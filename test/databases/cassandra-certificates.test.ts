@@ -15,7 +15,8 @@ test("the user's CA stays published until no node shows that certificate", async
   const mine = userCertificate(['shop']);
   await secretsOf(client, namespace).create('mine', mine);
   const published = async (tls: object, volume: string) => {
-    const cassandra = cassandras.object({ namespace, name: 'shop' }, { version: '5.0.9', tls });
+    const spec = { version: '5.0.9', storage: '1Gi', tls };
+    const cassandra = cassandras.object({ namespace, name: 'shop' }, spec);
     const pod = { metadata: {}, spec: { volumes: [{ name: volume }] } } as Pod;
     const context = { client, clock: systemClock, cassandra } as Context;
     await syncCertificates(context, new Map([['a-0', pod]]));
