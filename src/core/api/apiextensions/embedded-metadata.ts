@@ -4,7 +4,7 @@ import type { ObjectMeta, StatusCause } from '../generated/types.ts';
 import { pathSegmentName, validateObjectMeta } from '../core/object-meta-validation.ts';
 import {
   childPath,
-  FieldPath,
+  type FieldPath,
   invalidForEach,
   invalidValue,
   required,

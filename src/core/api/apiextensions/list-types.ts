@@ -2,7 +2,7 @@
 import { addAll } from '../meta/add-all.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { canonicalJson } from '../meta/canonical-json.ts';
-import { childPath, duplicate, FieldPath, invalidValue } from '../meta/field-errors.ts';
+import { childPath, duplicate, type FieldPath, invalidValue } from '../meta/field-errors.ts';
 import { isJsonObject } from '../meta/object.ts';
 import type { Json, JsonObject } from '../meta/object.ts';
 import { itemsOf, memberSchema, propertyOf } from './structural-schema.ts';

@@ -5,7 +5,7 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
 import { complaintsOf, outlastingLocks, succeeded, type Snapshot } from './outcome.ts';
-import { readingAll, type LocalRestic, Repositories } from './repositories.ts';
+import { readingAll, type LocalRestic, type Repositories } from './repositories.ts';
 
 /** `namespace` is undefined for the main repository. */
 const tagOf = (namespace: string | undefined) => `damaged=${namespace ?? '.'}`;

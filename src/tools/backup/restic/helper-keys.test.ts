@@ -20,7 +20,7 @@ function stage({ isRenewable = true, minutes = [] as number[] }) {
   const used: string[] = [];
   const exec: Shell['exec'] = async (_script, streams) => {
     used.push(/token-\d/.exec(streams?.stdin as string)![0]);
-    await clock.advance(minutes.shift()! * MINUTE_MS);
+    clock.advance(minutes.shift()! * MINUTE_MS);
     return { exitCode: keys.remainingMs > 0 ? 0 : 124, stdout: Buffer.of(), stderr: Buffer.of() };
   };
   return { keys, used, restic: helperRestic({ exec }, keys, operationContextOf({})) };
