@@ -1,4 +1,4 @@
-// Restores of a set with `whenScaled: Delete`, which loses the PVCs of any member that is scaled away.
+// Restores of a set with `whenScaled: Delete`, whose PVCs are deleted by any scale-down.
 import { expect } from 'vitest';
 import { TIMEOUT } from './backups.ts';
 import { counted } from './scenario-ledger.ts';

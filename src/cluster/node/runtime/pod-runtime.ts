@@ -408,9 +408,7 @@ export class PodRuntime implements ContainerRuntime {
     }
   }
 
-  /**
-   * Waits until `rootPid` or one of its descendants has a terminal, and sets that terminal's size.
-   */
+  /** Waits until `rootPid` or one of its descendants has a terminal, and sets its size. */
   async #resize(container: Container, rootPid: number, size: TerminalSize): Promise<void> {
     const { clock, logger } = this.#options;
     const deadlineMs = steadyMs(clock) + TERMINAL_WAIT_MS_MAX;
@@ -447,10 +445,7 @@ export class PodRuntime implements ContainerRuntime {
     return join(this.#options.stateDir, EXEC_DIRECTORY, `calls-${++this.#callLists}`);
   }
 
-  /**
-   * Generates an ID of 64 hex digits, which log collectors expect in the name of a container's log
-   * file.
-   */
+  /** Generates an ID of 64 hex digits, which log collectors expect in the names of log files. */
   #newId(): string {
     const { random } = this.#options;
     return (random.uuid() + random.uuid()).replaceAll('-', '');
