@@ -201,9 +201,9 @@ test('each Job opts out of meshes, ends before the next one is due, and fits the
   const hours = [...stdout.matchAll(/activeDeadlineSeconds: (\d+)/g)].map(
     ([, n]) => Number(n) / 3600,
   );
-  expect(hours).toEqual([22.1, 0.85, 20.4, 20.4]);
+  expect(hours).toEqual([22.1, 0.85, 20.4, 20.4, 20.4]);
   for (const mark of [/sidecar.istio.io\/inject/g, /azure.workload.identity\/use/g])
-    expect(stdout.match(mark)).toHaveLength(4);
+    expect(stdout.match(mark)).toHaveLength(5);
   expect(stdout.match(/--timeout=2m/g)).toHaveLength(2);
   expect(stdout).toContain('pod-security.kubernetes.io/enforce: baseline');
   expect(stdout).not.toMatch(/runAsUser|fsGroup:/);
