@@ -168,6 +168,8 @@ export const argoCdScenario: Scenario = {
   needsRealCluster: true,
   timeoutMs: 1_800_000,
   images: ['postgresql', 'node'],
+  // PostgreSQL rewrites its own files, so its members are asked for their rows instead.
+  changing: /^postgresql\/(?!PG_VERSION$)/,
   async run({ cluster, namespace, directory, location, afterwards }) {
     const argo = await deployWithArgoCd(namespace);
     const { early, stop } = watchEarlyStarts(namespace);
