@@ -9,15 +9,18 @@ import type * as Simulation from '../main.ts';
 import { run } from '../run.ts';
 import { databaseScenario, type Scenario, type Step } from '../scenario.ts';
 
-type Change = readonly [from: string, to: string];
+type Change = readonly [from: string, to: string, otherFile?: string];
 
 /** Replaces text in a file of `src/cluster/controllers`. */
 function planted(file: string, changes: readonly Change[]): Plugin {
   return {
     name: 'planted',
     setup(bundler) {
-      bundler.onLoad({ filter: new RegExp(`/controllers/${file}$`) }, ({ path }) => {
-        const contents = changes.reduce(
+      const fileOf = ([, , otherFile]: Change) => otherFile ?? file;
+      const filter = new RegExp(`/controllers/(${changes.map(fileOf).join('|')})$`);
+      bundler.onLoad({ filter }, ({ path }) => {
+        const own = changes.filter((change) => path.endsWith(fileOf(change)));
+        const contents = own.reduce(
           (text, [from, to]) => {
             if (!text.includes(from)) throw new Error(`${path} has no "${from}"`);
             return text.replace(from, to);
@@ -71,7 +74,9 @@ describe('beside a database', () => {
       'deployment/plan/replica-sets.ts',
       [
         ['Math.min(availableOf(set), sizeOf(set))', 'availableOf(set)'],
-        ['(status?.observedGeneration ?? 0) >= (metadata.generation ?? 0)', 'true'],
+        ['.every(isObserved)', '.every(() => true)', 'deployment/plan/roll-out.ts'],
+        ['isObserved(set)', 'true', 'deployment/plan/scale-sets.ts'],
+        ['isObserved(set)', 'true', 'deployment/plan/plan-deployment.ts'],
       ],
     ],
     [
