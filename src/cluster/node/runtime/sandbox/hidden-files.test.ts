@@ -14,7 +14,7 @@ test.skipIf(isRefused)(
   'nodes that start together, and the next server, see one whole',
   async () => {
     const [command = '', ...args] = SPACE;
-    const hold = 'mount -t tmpfs none /run && echo ready && exec sleep 60';
+    const hold = 'mount -t tmpfs none /run && echo ready && exec sleep 600';
     const holder = spawn(command, [...args, 'sh', '-c', hold], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
