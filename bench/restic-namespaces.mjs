@@ -1,7 +1,9 @@
-// How a night and the hourly check grow with the cluster. `bench/restic.mjs --namespaces` runs this
-// file inside the cluster's network.
+// How a night grows with the number of namespaces, and the hourly check with the number of backups.
+// `bench/restic.mjs` runs this file inside the cluster's network.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { median, row } from './measures.mjs';
-import { apply, kubectl, locationOf, measured, ordinal } from './restic-stage.mjs';
+import { apply, home, kubectl, locationOf, measured, ordinal } from './restic-stage.mjs';
 import { SECURE, SECURE_POD, startMinio } from './restic-stage.mjs';
 
 const [FEW, MANY] = [3, 30];
@@ -38,11 +40,16 @@ function addNamespace(name) {
   );
 }
 
-/** The first night creates the repositories. The second one is measured, and deletes the first. */
-async function nightWith(count) {
+async function addNamespaces(count) {
   const names = Array.from({ length: count }, (_, index) => `app-${index}`);
   for (const name of names) addNamespace(name);
   for (const name of names) await kubectl(name, 'rollout', 'status', 'sts/db', '--timeout=5m');
+  return names;
+}
+
+/** The first night creates the repositories. The second one is measured, and deletes the first. */
+async function nightWith(count) {
+  await addNamespaces(count);
   const night = () => ordinal(['backup', location, '-A', '--keep=1']);
   await night();
   const { seconds, peakMiB } = await measured(night);
@@ -50,28 +57,31 @@ async function nightWith(count) {
   return seconds;
 }
 
-/** The check reads only descriptions, so these backups list all PVCs but skip their data. */
-async function locationWith(count) {
-  const target = `${location}-${count}`;
-  for (let night = 0; night < count; night++) await ordinal(['backup', target, '-A']);
-  return target;
-}
-
-const stopMinio = await startMinio();
-try {
+async function compareNights() {
   const [few, many] = [await nightWith(FEW), await nightWith(MANY)];
   row(`${MANY} against ${FEW} namespaces`, `${(many / few).toFixed(1)} times`);
-  await kubectl(
-    'default',
-    'annotate',
-    'pvc',
-    '--all',
-    '-A',
-    'ordinal.dev/exclude-from-backup=true',
-  );
-  const targets = [await locationWith(FEW), await locationWith(MANY)];
+}
+
+/**
+ * One location is an early copy of the other. Two new repositories would differ in the time that it
+ * takes to open them, because `restic init` adapts the key derivation to the load of the machine.
+ */
+async function locationsWithFewAndMany() {
+  const folder = join(home, 'minio/bucket/cluster');
+  for (let night = 1; night <= MANY; night++) {
+    await ordinal(['backup', location, '-A']);
+    if (night === FEW) cpSync(folder, `${folder}-early`, { recursive: true });
+  }
+  return [`${location}-early`, location];
+}
+
+/** All PVCs are in the backups, but only one with its data. Otherwise this would take hours. */
+async function compareChecks() {
+  for (const name of (await addNamespaces(MANY)).slice(1))
+    await kubectl(name, 'annotate', 'pvc', '--all', 'ordinal.dev/exclude-from-backup=true');
+  const targets = await locationsWithFewAndMany();
   const times = [[], []];
-  for (let round = 0; round < 5; round++) {
+  for (let round = 0; round < 9; round++) {
     for (const [index, target] of targets.entries()) {
       const words = ['backup', 'list', target, '-A', '--max-age=26h', `--keep-daily=${MANY}`];
       times[index].push((await measured(() => ordinal(words))).seconds);
@@ -82,6 +92,11 @@ try {
     `the hourly check with ${FEW} and ${MANY} backups`,
     `${short.toFixed(1)} s and ${long.toFixed(1)} s, ${(long / short).toFixed(2)} times`,
   );
+}
+
+const stopMinio = await startMinio();
+try {
+  await (process.argv[3] === 'nights' ? compareNights() : compareChecks());
 } finally {
   stopMinio();
 }

@@ -2,6 +2,7 @@
 // test/real/cluster.sh needs, minio and restic on the PATH, and about 40 GB of disk.
 // Usage: node bench/restic.mjs [--mebibytes 512,5120] [--data postgresql,files,million]
 //        node bench/restic.mjs --namespaces
+//        node bench/restic.mjs --hourly-check
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,19 +12,21 @@ const { values: options } = parseArgs({
   options: {
     mebibytes: { type: 'string', default: '512,5120' },
     namespaces: { type: 'boolean' },
+    'hourly-check': { type: 'boolean' },
     data: { type: 'string', default: 'postgresql,files,million' },
   },
 });
+const growth = options.namespaces ? 'nights' : options['hourly-check'] && 'checks';
 const home = mkdtempSync('/srv/bench-restic-');
 const directory = join(home, 'cluster');
 const script = join(import.meta.dirname, '../test/real/cluster.sh');
 const cluster = (verb, ...words) => execFileSync(script, [verb, directory, ...words]);
 
 try {
-  cluster('up', '--nodes', '1', ...(options.namespaces ? [] : ['--without-snapshots']));
-  cluster('image', 'restic', options.namespaces ? 'busybox' : 'postgresql');
+  cluster('up', '--nodes', '1', ...(growth ? [] : ['--without-snapshots']));
+  cluster('image', 'restic', growth ? 'busybox' : 'postgresql');
   // The measurements run in the cluster's network, so that no proxy lies before MinIO.
-  const cases = options.namespaces ? 'restic-namespaces.mjs' : 'restic-cases.mjs';
+  const cases = growth ? 'restic-namespaces.mjs' : 'restic-cases.mjs';
   const inside = [process.execPath, join(import.meta.dirname, cases)];
   const words = [
     'run',
@@ -33,7 +36,7 @@ try {
     `PATH=${process.env.PATH}:/usr/sbin`,
     ...inside,
   ];
-  const wanted = [home, options.mebibytes, options.data];
+  const wanted = growth ? [home, growth] : [home, options.mebibytes, options.data];
   process.exitCode = spawnSync(script, [...words, ...wanted], { stdio: 'inherit' }).status ?? 1;
 } finally {
   cluster('down');
