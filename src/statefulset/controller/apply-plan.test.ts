@@ -33,7 +33,7 @@ async function apply(plan: Plan): Promise<{ writes: WriteLog<TrackedCache>; erro
     set: kit.set(),
     cachedPod: () => undefined,
     hooks: { async run() {} },
-    lostPods: { release: async () => {} },
+    lostPods: { release: async () => undefined },
   };
   const { error } = await applyPlan(plan, context);
   return { writes, error };

@@ -109,7 +109,7 @@ function applyAction(action: Action, context: ApplyContext): Promise<void> {
     case 'migrate-claim':
       return migrateClaim(action.migration, context);
     case 'release-pod':
-      return context.lostPods.release(context.set, action.pod, action.leaseSeconds);
+      return releasePod(action, context);
     case 'run-hook':
       return context.hooks.run(context.set, action.pod, action.call);
     case 'delete-pod':
@@ -289,6 +289,14 @@ async function deletePod(action: DeletePod, context: ApplyContext): Promise<void
     }
   }
   events.pod('Delete', name);
+}
+
+async function releasePod(
+  { pod, leaseSeconds }: { readonly pod: Pod; readonly leaseSeconds: number },
+  context: ApplyContext,
+): Promise<void> {
+  const deleted = await context.lostPods.release(context.set, pod, leaseSeconds);
+  if (deleted) record(context, 'pods', deleted);
 }
 
 /** Evicts the pod, and returns its state after the eviction was granted. */

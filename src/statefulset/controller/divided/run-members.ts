@@ -145,7 +145,7 @@ async function carryOut(
       // members of a multi-cluster set have no fencing leases.
       writes: new WriteLog(),
       cachedPod: () => undefined,
-      lostPods: { release: () => Promise.resolve() },
+      lostPods: { release: () => Promise.resolve(undefined) },
     },
   );
 }

@@ -49,9 +49,9 @@ export class LostPods {
 
   /**
    * Removes the pod if it has certainly stopped writing, or else requeues the set for a later
-   * check.
+   * check. Returns the pod as the deletion has left it.
    */
-  async release(set: AnySet, pod: Pod, leaseSeconds: number): Promise<void> {
+  async release(set: AnySet, pod: Pod, leaseSeconds: number): Promise<Pod | undefined> {
     const { client, clock, enqueueAfter } = this.#options;
     const name = namespacedName(pod);
     const uid = uidOf(pod);
@@ -71,13 +71,13 @@ export class LostPods {
       this.#seen.set(keyOf(pod), { uid, version: versionOf(lease), sinceMs });
       const mayBeRenewed = holderOf(lease) === uid;
       enqueueAfter(keyOf(set), mayBeRenewed ? Math.min(leftMs, leaseMs * LOOK_SHARE) : leftMs);
-      return;
+      return undefined;
     }
     if ([uid, revokedFrom(uid)].includes(holderOf(lease))) {
       await this.#reassign(lease, { holder: expiredFor(uid), leaseSeconds });
     }
     this.#seen.delete(keyOf(pod));
-    await this.#remove(set, pod);
+    return await this.#remove(set, pod);
   }
 
   /**
@@ -97,19 +97,17 @@ export class LostPods {
     return (await api.update({ ...lease, spec }).catch(ignoring(isForbidden))) ?? lease;
   }
 
-  async #remove(set: AnySet, pod: Pod): Promise<void> {
+  async #remove(set: AnySet, pod: Pod): Promise<Pod | undefined> {
     const { client, recorder } = this.#options;
     const name = namespacedName(pod);
-    try {
-      const options = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } };
-      await client.resource(pods).delete(name, options);
-    } catch (error) {
-      if (isNotFoundOrConflict(error)) return;
-      throw error;
-    }
+    const options = { gracePeriodSeconds: 0, preconditions: { uid: uidOf(pod) } };
+    const api = client.resource(pods);
+    const deleted = await api.delete(name, options).catch(ignoring(isNotFoundOrConflict));
+    if (!deleted) return undefined;
     const node = pod.spec?.nodeName ?? '';
     const message = `Pod ${name.name} on ${node} has not renewed its Lease and is being replaced`;
     recorder.event(set, 'Warning', { reason: 'MemberFenced', message });
+    return 'spec' in deleted ? deleted : undefined;
   }
 }
 
