@@ -7,6 +7,7 @@ import type {
   Service,
   StatefulSet,
 } from '../../../core/api/generated/types.ts';
+import { dataRecordAnnotations } from '../../../core/api/ordinal/data-records.ts';
 import { volumesWithClaims } from '../../../statefulset/controller/plan/claims.ts';
 import { revisionData } from '../../../statefulset/controller/plan/revisions.ts';
 import { buildSetWithClaims } from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
@@ -74,20 +75,7 @@ describe('a crash', () => {
     claimAge: 9000,
   };
 
-  it.each([
-    { what: 'after a lower tag', isNamed: true },
-    {
-      what: 'after the return to an older revision',
-      before: 'db:9',
-      beforeAge: 4000,
-      isNamed: true,
-    },
-    { what: 'after an upgrade', before: 'db:8' },
-    { what: 'after going forward again', before: 'db:8', beforeAge: 4000 },
-    { what: 'of a pod that has worked since', restartCount: 2 },
-    { what: 'of a killed container', exitCode: 137 },
-    { what: 'on a new volume', claimAge: 3600 },
-  ])('$what', ({ isNamed = false, ...changes }) => {
+  function crashed(changes: Partial<typeof usual>) {
     const { own, before, beforeAge, restartCount, exitCode, claimAge } = { ...usual, ...changes };
     const set = withImage(own);
     const ended = { state: { terminated: { exitCode } }, restartCount };
@@ -104,8 +92,34 @@ describe('a crash', () => {
       ],
       revisions: [revision('web-old', 2, before, beforeAge), revision('web-new', 3, own, 5000)],
     };
+    return { set, facts };
+  }
+
+  it.each([
+    { what: 'after a lower tag', isNamed: true },
+    {
+      what: 'after the return to an older revision',
+      before: 'db:9',
+      beforeAge: 4000,
+      isNamed: true,
+    },
+    { what: 'after an upgrade', before: 'db:8' },
+    { what: 'after going forward again', before: 'db:8', beforeAge: 4000 },
+    { what: 'of a pod that has worked since', restartCount: 2 },
+    { what: 'of a killed container', exitCode: 137 },
+    { what: 'on a new volume', claimAge: 3600 },
+  ])('$what', ({ isNamed = false, ...changes }) => {
+    const { set, facts } = crashed(changes);
     expect(said(set, facts)[0]).toContain('ContainerCrashes');
     expect(textAbout(set, facts).includes('used by a newer version')).toBe(isNamed);
+  });
+
+  it("the restore names the operator's object, which may have several sets", () => {
+    const { set, facts } = crashed({});
+    const owner = { apiVersion: 'a.io/v1', kind: 'Ring', name: 'shop', uid: '1', controller: true };
+    const annotations = dataRecordAnnotations({});
+    const metadata = { ...set.metadata, annotations, ownerReferences: [owner] };
+    expect(textAbout({ ...set, metadata }, facts)).toContain('restore SOURCE ring/shop -n');
   });
 });
 

@@ -4,6 +4,7 @@ import type { ControllerRevision, Pod } from '../../../core/api/generated/types.
 import { helmReleaseOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { dataRecordsOf } from '../../../core/api/ordinal/data-records.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
@@ -113,7 +114,16 @@ function forwardStep(pod: Pod, { revision }: ControllerRevision, snapshot: Snaps
   return { how: `${how}: set it in ${source}${then}`, commands: deletion };
 }
 
-const restoreStep = (set: AnySet): Step => ({
-  how: 'or restore a backup in SOURCE from before the upgrade; all members are down meanwhile, and lose what was written since:',
-  commands: [{ program: 'ordinal', args: ['restore', 'SOURCE', ...wordsFor(set), '--in-place'] }],
-});
+function restoreStep(set: AnySet): Step {
+  // An operator may have several sets, which have to return to the backup together.
+  const owner = dataRecordsOf(set) && controllerOf(set);
+  const subject = owner
+    ? { ...set, kind: owner.kind, metadata: { ...set.metadata, name: owner.name } }
+    : set;
+  return {
+    how: 'or restore a backup in SOURCE from before the upgrade; all members are down meanwhile, and lose what was written since:',
+    commands: [
+      { program: 'ordinal', args: ['restore', 'SOURCE', ...wordsFor(subject), '--in-place'] },
+    ],
+  };
+}
