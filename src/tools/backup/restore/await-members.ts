@@ -9,6 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { KindFinder } from '../../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isActive } from '../../../core/workload/plan/pod-state.ts';
@@ -20,6 +21,7 @@ import { isSet } from '../objects/set-objects.ts';
 import { awaitWorking, type Expected } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
+import { operatorObstacles } from './operators/await-operators.ts';
 
 /**
  * Waits until the pods of these sets and Deployments work. It assumes that nobody changes the
@@ -68,6 +70,7 @@ export async function awaitApplication(
   const { client } = cluster;
   const { workloads = [] } = members[0] ?? {};
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
+  const kinds = new KindFinder(client);
   const find = async (pods: readonly Pod[]) => {
     const found: Expected[] = [];
     const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
@@ -78,6 +81,9 @@ export async function awaitApplication(
         : live.find((other) => isDeployment(other) && nameOf(other) === nameOf(one));
       if (present) found.push(...expectedOf(present, { claims, pods }));
       else found.push(`${one.kind} ${nameOf(one)} does not exist`);
+      // `awaitWorking` reads an owner that the user has named.
+      if (present && !subject.custom)
+        found.push(...(await operatorObstacles(client, present, kinds)));
     }
     // An operator creates these pods itself.
     for (const { member, volumes } of members.filter(({ set }) => !set)) {

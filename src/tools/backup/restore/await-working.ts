@@ -1,7 +1,7 @@
 // Waits until a restored application works, and reports what is in the way.
-import type { Pod, Condition } from '../../../core/api/generated/types.ts';
+import type { Pod } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
-import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { nameOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -11,6 +11,7 @@ import { poll } from '../../../core/client/until-seen.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
+import { complaintIn } from '../../../core/workload/plan/log-complaint.ts';
 import {
   isUp,
   MIN_READY_MS,
@@ -19,6 +20,7 @@ import {
 } from '../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
+import { unreadyClauses } from './operators/await-operators.ts';
 
 /** How often the wait reports its obstacles. A normal start is faster, and so prints nothing. */
 const REPORT_INTERVAL_MS = 10_000;
@@ -97,16 +99,9 @@ function obstacleReporter({ warn }: OperationContext) {
   };
 }
 
-async function ownerObstacles(client: Client, { kind, custom, namespace, name }: SetName) {
+async function ownerObstacles(client: Client, { custom, namespace, name }: SetName) {
   const api = custom && client.resource(custom);
-  const owner = await api?.get({ namespace, name }).catch(ignoring(isNotFound));
-  const ready = owner && readyConditionOf(owner);
-  return ready && ready.status !== 'True' ? [`${kind} ${name}: ${ready.message}`] : [];
-}
-
-function readyConditionOf(object: KubernetesObject): Condition | undefined {
-  const { status } = object as { status?: { conditions?: Condition[] } };
-  return status?.conditions?.find(({ type }) => type === 'Ready');
+  return unreadyClauses(await api?.get({ namespace, name }).catch(ignoring(isNotFound)));
 }
 
 function stateOf(pod: Pod): string {
@@ -118,7 +113,7 @@ function stateOf(pod: Pod): string {
     const ended = state?.terminated ?? lastState?.terminated;
     if (ready || ended?.exitCode === 0) continue;
     if (ended)
-      return `has a container ${name} that exited with ${ended.exitCode} ${ended.message ?? ''}`.trim();
+      return `has a container ${name} that exited with ${ended.exitCode} ${complaintIn(ended.message) ?? ''}`.trim();
     if (state?.waiting?.message) return `cannot start ${name}: ${state.waiting.message}`;
   }
   const cause = conditions.find(({ status, message }) => status === 'False' && message)?.message;

@@ -1,6 +1,14 @@
 // Waits for the operators' own signs of health, and reports those that it did not get.
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { Condition } from '../../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
@@ -46,6 +54,33 @@ async function readLive(
     if (live) found.set(object, live as unknown as KubernetesObject);
   }
   return found;
+}
+
+/**
+ * Says why the owner of a set with data records is not ready. The set's pods do not show that,
+ * because its operator takes the members offline whose data it rejects.
+ */
+export async function operatorObstacles(
+  client: Client,
+  set: KubernetesObject,
+  kinds: KindFinder,
+): Promise<string[]> {
+  const reference = dataRecordsOf(set) && controllerOf(set);
+  if (!reference) return [];
+  const { apiVersion, kind, name } = reference;
+  const wanted = { apiVersion, kind, metadata: { name, namespace: namespaceOf(set) } };
+  const [owner] = (await readLive(client, [wanted], kinds)).values();
+  return unreadyClauses(owner);
+}
+
+/** One clause if the object has a Ready condition that is not true. */
+export function unreadyClauses(object: KubernetesObject | undefined): string[] {
+  if (!object) return [];
+  const { status } = object as { status?: { conditions?: Condition[] } };
+  const ready = findCondition(status?.conditions, 'Ready');
+  return ready && ready.status !== 'True'
+    ? [`${object.kind} ${nameOf(object)}: ${ready.message}`]
+    : [];
 }
 
 /**
