@@ -19,22 +19,19 @@ export function backupsOf(site: Site, set: string, directory: string) {
     minReadyMs: 2000,
     timeoutMs: SLOWLY.seconds * 1000,
   };
+  /** Returns the source that undoes it. */
+  const replace = async (how: { from: string; inPlace?: boolean; ordinal?: number }) => {
+    let previous = '';
+    await restore(site, { ...options, ...how, onReplaced: ({ source }) => (previous = source) });
+    expect(warnings.filter((text) => HARMFUL_ADVICE.test(text))).toEqual([]);
+    return previous;
+  };
   return {
     /** Returns the source for a restore. */
     take: async () =>
       join(directory, (await backup(site, { ...options, to: `${directory}/` })).name),
     restore: (from: string) => restore(site, { ...options, from }),
-    /** Returns the source that undoes it. */
-    async restoreInPlace(from: string): Promise<string> {
-      let previous = '';
-      await restore(site, {
-        ...options,
-        from,
-        inPlace: true,
-        onReplaced: ({ source }) => (previous = source),
-      });
-      expect(warnings.filter((text) => HARMFUL_ADVICE.test(text))).toEqual([]);
-      return previous;
-    },
+    restoreInPlace: (from: string) => replace({ from, inPlace: true }),
+    restoreMember: (from: string, ordinal: number) => replace({ from, ordinal }),
   };
 }

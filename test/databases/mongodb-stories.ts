@@ -148,6 +148,19 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   await db.ready();
   await backups.restoreInPlace(ofThree);
   await expectRows([2, 3], 1);
+
+  // Users also name the operator's set. Its replaced data does not include the MongoDB.
+  const ofSet = backupsOf(site, 'oset/shop', directory);
+  const undo = await ofSet.restoreInPlace(ofOne);
+  await expectRows([1], 1);
+  await ofSet.restoreInPlace(undo);
+  await expectRows([2, 3], 1);
+
+  // One member cannot bring another replica set's identity, but the undo brings the member back.
+  const undoMember = await backups.restoreMember(ofOne, 0);
+  await db.says(/^ForeignVolume/, 'Stalled');
+  await ofSet.restoreMember(undoMember, 0);
+  await expectRows([2, 3], 1);
 }
 
 /** A snapshot starts a copy with its own passwords, and the same manifest brings the data back. */

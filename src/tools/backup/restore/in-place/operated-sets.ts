@@ -4,9 +4,11 @@
 import { randomBytes } from 'node:crypto';
 import type { ConfigMap, Secret } from '../../../../core/api/generated/types.ts';
 import {
+  controllerOf,
   isControlledBy,
   isTerminating,
   nameOf,
+  namespacedName,
   namespaceOf,
 } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
@@ -22,6 +24,7 @@ import {
   statefulSets,
 } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { activeOrdinalsOf } from '../../objects/claim-users.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
@@ -35,24 +38,35 @@ export interface OperatedSet {
   readonly stored: AnySet;
   readonly live: AnySet | undefined;
   readonly records: Required<DataRecords>;
-  /** The backup's objects that belong to the set's owner. */
+  /** The backup's objects that belong to the set and its owner. */
   readonly objects: readonly KubernetesObject[];
 }
 
 /**
  * Returns the sets that have data records. The records describe all sets of an owner, so a set
- * counts only if its owner is among `objects`.
+ * counts only if its owner is among `objects`, or has no other set.
  */
 export async function operatedSets(client: Client, objects: readonly KubernetesObject[]) {
   const found: OperatedSet[] = [];
-  for (const stored of objects.filter(isSet)) {
-    const owner = objects.find((one) => isControlledBy(stored, one));
-    if (!owner) continue;
+  for (const stored of objects.filter(isSet).filter(controllerOf)) {
     const live = await liveSet(client, stored);
     const records = dataRecordsOf(live ?? stored);
-    if (records) found.push({ stored, live, records, objects: operatedObjects(objects, owner) });
+    if (!records) continue;
+    const owner = objects.find((one) => isControlledBy(stored, one));
+    if (owner) found.push({ stored, live, records, objects: operatedObjects(objects, owner) });
+    else if (live && (await isOnlySetOfOwner(client, live)))
+      found.push({ stored, live, records, objects });
   }
   return found;
+}
+
+const resourceOf = (set: AnySet) => (set.kind === ordinalSets.kind ? ordinalSets : statefulSets);
+
+async function isOnlySetOfOwner(client: Client, set: AnySet): Promise<boolean> {
+  const owner = controllerOf(set);
+  const api = client.resource<AnySet>(resourceOf(set));
+  const { items } = await listAll(api, { namespace: namespaceOf(set) });
+  return !!owner && items.filter((one) => controllerOf(one)?.uid === owner.uid).length === 1;
 }
 
 /** The members that have joined since the backup. They would bring the newer data back. */
@@ -89,33 +103,40 @@ export function surplusMembers(
   });
 }
 
+const annotate = (annotations: object) =>
+  ({ type: 'merge', body: { metadata: { annotations } } }) as const;
+
+/** Resets the data records on these PVCs of the set. `claims` are the backup's objects. */
+export async function restoreClaimRecords(
+  client: Client,
+  set: AnySet,
+  claims: readonly KubernetesObject[],
+): Promise<void> {
+  const keys = dataRecordsOf(set)?.claimAnnotations ?? [];
+  if (keys.length === 0) return;
+  for (const claim of claims) {
+    const values = keys.map((key) => [key, claim.metadata.annotations?.[key] ?? null] as const);
+    await client
+      .resource(persistentVolumeClaims)
+      .patch(namespacedName(claim), annotate(Object.fromEntries(values)))
+      .catch(ignoring(isNotFound));
+  }
+}
+
 /**
  * Resets the operator's data records to their state in the backup. Call it while no member runs.
  */
 export async function restoreDataRecords(client: Client, operated: OperatedSet): Promise<void> {
   const { stored, live, records, objects } = operated;
-  const namespace = namespaceOf(stored);
-  const annotate = (annotations: object) =>
-    ({ type: 'merge', body: { metadata: { annotations } } }) as const;
-  for (const claim of objects.filter(isClaim).filter((one) => isMemberClaim(one, stored))) {
-    const values = records.claimAnnotations.map(
-      (key) => [key, claim.metadata.annotations?.[key] ?? null] as const,
-    );
-    await client
-      .resource(persistentVolumeClaims)
-      .patch({ namespace, name: nameOf(claim) }, annotate(Object.fromEntries(values)))
-      .catch(ignoring(isNotFound));
-  }
+  const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
+  await restoreClaimRecords(client, live ?? stored, claims);
   for (const [target, fallbacks] of Object.entries(records.objects)) {
     await restoreObjectData(client, operated, [target, ...fallbacks]);
   }
   if (!live) return;
   await client
-    .resource<AnySet>(live.kind === ordinalSets.kind ? ordinalSets : statefulSets)
-    .patch(
-      { namespace, name: nameOf(live) },
-      annotate({ [LAST_RESTORE]: randomBytes(8).toString('hex') }),
-    );
+    .resource<AnySet>(resourceOf(live))
+    .patch(namespacedName(live), annotate({ [LAST_RESTORE]: randomBytes(8).toString('hex') }));
 }
 
 /**

@@ -69,7 +69,8 @@ export async function restoreInPlace(
   await awaitOperators(client, { objects, before }, work).catch(explain);
   const doubt = weakProofOf(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
-  return { members: members.map(({ member }) => member.name), made, claims: restored };
+  const names = members.filter(({ surplus }) => !surplus).map(({ member }) => member.name);
+  return { members: names, made, claims: restored };
 }
 
 async function planAndReplace(

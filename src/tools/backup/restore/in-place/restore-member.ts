@@ -9,6 +9,7 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
 import { lackingMembers } from '../plan/claim-state.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
+import { restoreClaimRecords } from './operated-sets.ts';
 import { type ReplaceOptions, previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import type { Wanted } from '../objects/restore-selection.ts';
@@ -75,9 +76,11 @@ export async function restoreMember(
     { options: ofSet, backup, subject, members, sets: [set], missing: [] },
     work,
   );
+  const stored = members.flatMap(({ volumes }) => volumes.map((volume) => volume.stored));
+  const beforeStart = () => restoreClaimRecords(cluster.client, set, stored);
   const restored = await replaceData(
     cluster,
-    { backup, members, previous, suspend: options.suspend },
+    { backup, members, previous, beforeStart, suspend: options.suspend },
     work,
   );
   const replaced = await previous.find();
