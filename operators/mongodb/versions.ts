@@ -54,7 +54,7 @@ export function versionRefusal(
   if (!version || !fcv) return undefined;
   return (
     `MongoDB ${version} cannot open data with the feature compatibility version ${fcv}; it needs ` +
-    `${supportedFcvs(version).join(' or ')}. No member is updated. Go back to the previous version, ` +
+    `${supportedFcvs(version).join(' or ')}. No member is updated. Set a version that can open them, ` +
     'and change version and featureCompatibilityVersion by one release at a time'
   );
 }
