@@ -1,5 +1,5 @@
 // What the guide of MongoDB promises of TLS and restores. It needs real members, on any cluster.
-import { connectToPod, persistentVolumeClaims, secrets } from 'ordinalset';
+import { connectToPod, persistentVolumeClaims, pods, secrets } from 'ordinalset';
 import { expect } from 'vitest';
 import { OWNER_LABEL, PORT } from '../../operators/mongodb/names.ts';
 import { logIn } from '../../operators/mongodb/session.ts';
@@ -142,6 +142,13 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   const ofThree = await backups.restoreInPlace(ofOne);
   await expectRows([1], 3);
 
+  // One of three members cannot bring another identity, but the undo brings that member back.
+  const ofSet = backupsOf(site, 'oset/shop', directory);
+  const undoMember = await backups.restoreMember(ofThree, 1);
+  await db.says(/^ForeignVolume/, 'Stalled');
+  await ofSet.restoreMember(undoMember, 1);
+  await expectRows([1], 3);
+
   // The undo, after a scale-down and a change of the password.
   await db.change({ members: 1 });
   await secretsOf(site.client, site.namespace).change('shop-user-admin', { password: 'changed' });
@@ -150,16 +157,19 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   await expectRows([2, 3], 1);
 
   // Users also name the operator's set. Its replaced data does not include the MongoDB.
-  const ofSet = backupsOf(site, 'oset/shop', directory);
   const undo = await ofSet.restoreInPlace(ofOne);
   await expectRows([1], 1);
   await ofSet.restoreInPlace(undo);
   await expectRows([2, 3], 1);
 
-  // One member cannot bring another replica set's identity, but the undo brings the member back.
-  const undoMember = await backups.restoreMember(ofOne, 0);
-  await db.says(/^ForeignVolume/, 'Stalled');
-  await ofSet.restoreMember(undoMember, 0);
+  // The only member is the whole database, also after its volume was lost.
+  const undoOnly = await backups.restoreMember(ofOne, 0);
+  await expectRows([1], 1);
+  const { client, namespace } = site;
+  await client.resource(persistentVolumeClaims).delete({ namespace, name: 'data-shop-0' });
+  await client.resource(pods).delete({ namespace, name: 'shop-0' });
+  await db.says(/^DataLost/, 'Stalled');
+  await backups.restoreInPlace(undoOnly);
   await expectRows([2, 3], 1);
 }
 

@@ -52,10 +52,10 @@ type Verdict = Pick<PlannedObject, 'action' | 'remark'>;
 
 export async function previewRestore(
   cluster: OpenCluster,
-  options: RestoreOptions,
+  asked: RestoreOptions,
 ): Promise<RestorePreview> {
-  const work = operationContextOf(options);
-  const { backup, set, parts } = await openForRestore(cluster, options);
+  const work = operationContextOf(asked);
+  const { backup, set, parts, options } = await openForRestore(cluster, asked);
   if (set && options.ordinal !== undefined) {
     const { ordinal } = options;
     const { members } = await planMember(cluster, backup, {

@@ -21,6 +21,7 @@ import { replaceData } from './in-place/replace-data.ts';
 import { checkStillThere } from './claims/claim-identity.ts';
 import { reportOwners } from './report-owners.ts';
 import { fitStorage } from './claims/fit-storage.ts';
+import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { missingMembers, restoreMember } from './in-place/restore-member.ts';
 import { restoreObjects } from './objects/restore-objects.ts';
@@ -82,11 +83,11 @@ type Unchecked = RestoreResult & { readonly claims: readonly PersistentVolumeCla
 
 async function restoreAsAsked(
   cluster: OpenCluster,
-  options: RestoreOptions,
+  asked: RestoreOptions,
   work: OperationContext,
 ): Promise<Unchecked> {
+  const { backup, set, parts, refusals, options } = await openForRestore(cluster, asked);
   const { ordinal } = options;
-  const { backup, set, parts, refusals } = await openForRestore(cluster, options);
   const inPlace = {
     backup: backup.name,
     made: 0,
@@ -142,7 +143,10 @@ const withOlder = (sum: Unchecked, older: Unchecked): Unchecked => ({
   olderBackups: [...(sum.olderBackups ?? []), older.backup],
 });
 
-/** Checks the options, and reports what the user should know before anything is changed. */
+/**
+ * Checks the options, and reports what the user should know before anything is changed. Returns the
+ * options to carry out.
+ */
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
   const work = operationContextOf(options);
   refuseMemberElsewhere(options);
@@ -158,11 +162,21 @@ export async function openForRestore(cluster: OpenCluster, options: RestoreOptio
   if (isOriginal) await reportOwners(cluster.client, { backup, set }, work);
   if (isOriginal && options.ordinal === undefined)
     await warnOfFewerMembers(cluster.client, { backup, subject: set, options }, work);
-  if (options.inPlace || options.ordinal !== undefined)
-    return { set, backup, parts: [backup], refusals };
+  const replacing = { set, backup, parts: [backup], refusals };
+  const { ordinal } = options;
+  // An operator rejects one member with another identity, unless its records are restored too.
+  if (
+    set &&
+    ordinal !== undefined &&
+    (await isOnlyOperatedMember(cluster.client, setOfMember(backup, set, ordinal), ordinal))
+  ) {
+    work.warn('this is the only member of its database, so it is restored as with --in-place');
+    return { ...replacing, options: { ...options, ordinal: undefined, inPlace: true } };
+  }
+  if (options.inPlace || ordinal !== undefined) return { ...replacing, options };
   const parts = split(await fitStorage(cluster.client, backup, { ...options, set, ...work }));
   for (const part of parts) warnOfFinishedJobs(part, set, work);
-  return { set, backup, parts, refusals };
+  return { set, backup, parts, refusals, options };
 }
 
 function warnOfFinishedJobs(

@@ -28,6 +28,7 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import { memberOf } from '../../../../core/volume-copy/plan/member.ts';
 import { activeOrdinalsOf } from '../../objects/claim-users.ts';
 import { operatedObjects } from '../../objects/operated-objects.ts';
+import type { SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet, memberClaimParts } from '../../objects/set-objects.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { REPLACED_DATA } from '../../plan/restore-record.ts';
@@ -67,6 +68,13 @@ async function isOnlySetOfOwner(client: Client, set: AnySet): Promise<boolean> {
   const api = client.resource<AnySet>(resourceOf(set));
   const { items } = await listAll(api, { namespace: namespaceOf(set) });
   return !!owner && items.filter((one) => controllerOf(one)?.uid === owner.uid).length === 1;
+}
+
+/** True if the set has data records, and this ordinal is the only member of its owner. */
+export async function isOnlyOperatedMember(client: Client, named: SetName, ordinal: number) {
+  const live = await liveSet(client, { metadata: named });
+  if (!live || !dataRecordsOf(live) || ordinalsOf(live).join() !== `${ordinal}`) return false;
+  return await isOnlySetOfOwner(client, live);
 }
 
 /** The members that have joined since the backup. They would bring the newer data back. */

@@ -54,7 +54,10 @@ export interface RestoredMember extends ClassifiedMember {
  * Reads the live set of this name, of either kind. A StatefulSet may have become an OrdinalSet
  * since the backup, or the reverse.
  */
-export async function liveSet(client: Client, set: KubernetesObject): Promise<AnySet | undefined> {
+export async function liveSet(
+  client: Client,
+  set: Pick<KubernetesObject, 'metadata'>,
+): Promise<AnySet | undefined> {
   const name = namespacedName(set);
   const unlessHidden = ignoring(isHidden);
   return (
