@@ -41,8 +41,8 @@ function planStart(facts: Facts): Step {
   if (mongodb.status?.wasInitiated) {
     return needsAction(
       'DataLost',
-      'The volumes of all members are empty. Delete the MongoDB and its PVCs, then restore a ' +
-        'backup or create it again to start with an empty database',
+      'The volumes of all members are empty. Restore a backup with `ordinal restore --in-place`. ' +
+        'To start with an empty database, delete the MongoDB and its PVCs, and create it again',
     );
   }
   const members = [{ ...newMember(mongodb, 0, []), votes: 1, priority: 1 }];

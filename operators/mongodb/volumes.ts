@@ -137,8 +137,9 @@ export function foreignVolumes(facts: Facts): Waiting | undefined {
     'ForeignVolume',
     `No member runs on PVC ${claimNames(facts.mongodb, blocked)}, because the data there are not ` +
       'from a member of this replica set. ' +
+      // The set is named, because the replaced data of `--ordinal` does not include the MongoDB.
       partialRestoreAdvice(
-        facts.mongodb,
+        facts.set ?? facts.mongodb,
         blocked.map((ordinal) => facts.claims.get(ordinal)),
       ) +
       'To go on without these data, save what you need, then delete the volumes: ' +

@@ -9,7 +9,8 @@ import { BlockedError } from './blocked-error.ts';
 /** Throws a BlockedError while a restore in place replaces the data of all these pods. */
 export function waitForRestore(pods: Iterable<Pod>): void {
   if (!isStoppedByRestore([...pods])) return;
-  throw new BlockedError({ reason: 'Restoring', message: 'A restore is replacing the data' });
+  const message = 'A restore is replacing the data. If its command was killed, run it again';
+  throw new BlockedError({ reason: 'Restoring', message });
 }
 
 /**
