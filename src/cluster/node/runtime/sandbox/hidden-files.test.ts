@@ -14,7 +14,9 @@ test.skipIf(isRefused)(
   'nodes that start together, and the next server, see one whole',
   async () => {
     const [command = '', ...args] = SPACE;
-    const hold = 'mount -t tmpfs none /run && echo ready && exec sleep 600';
+    // Other tests create root-only files in /var/tmp, which would rightly change the layer.
+    const hold =
+      'mount -t tmpfs none /run && mount -t tmpfs none /var/tmp && echo ready && exec sleep 600';
     const holder = spawn(command, [...args, 'sh', '-c', hold], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
