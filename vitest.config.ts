@@ -26,7 +26,9 @@ const NIGHTLY = [
   'test/e2e/{container,controller-image,images,image-command,install,operator-new}.test.ts',
   'test/e2e/{cassandra,postgresql,link,several-clusters,egress,fencing,ui,ui-access,learn}.test.ts',
   'test/e2e/kubectl-{create,streams,versions,workloads}.test.ts',
+  'test/e2e/{check,cloud-disks,ingress,monitoring,volume-crashes}.test.ts',
   'test/{exhaustive/exhaustive,integrations/cluster}.test.ts',
+  'test/{helm/predictions,simulation/move/move}.test.ts',
 ];
 
 /** They start pods, or create namespaces, mounts and devices as pods do. */
