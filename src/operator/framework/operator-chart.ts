@@ -1,6 +1,6 @@
 // The manifests of operators as a Helm chart. The objects are built with placeholders, which
 // become template actions.
-import type { Deployment } from '../../core/api/generated/types.ts';
+import type { Deployment, ResourceRequirements } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { OperatorDefinition } from './define-operator.ts';
 import { manifestText } from './manifest-text.ts';
@@ -12,6 +12,7 @@ export interface Chart {
   readonly description?: string;
   readonly image: string;
   readonly replicas: number;
+  readonly resources?: ResourceRequirements | undefined;
   /** Values beside those that every chart has, by name. */
   readonly values?: Readonly<Record<string, { default: unknown; schema: object }>>;
   /** By file name, without the extension. */
@@ -40,7 +41,11 @@ const POD_VALUES = {
   nodeSelector: { default: {}, schema: { type: 'object' } },
   tolerations: { default: [], schema: { type: 'array' } },
   affinity: { default: {}, schema: { type: 'object' } },
+  priorityClassName: { default: '', schema: { type: 'string' } },
 };
+
+/** A placeholder in a list of arguments, which becomes one item for each of `extraArgs`. */
+const EXTRA_ARGS = 'CHART_EXTRA_ARGS';
 
 /** The files of the chart for one operator, by their paths. */
 export function operatorChart(
@@ -49,7 +54,8 @@ export function operatorChart(
 ): Record<string, string> {
   const objects = operatorManifests(operator, { ...options, ...CHART_PLACE });
   const templates = { operator: { objects } };
-  return chartFiles({ name: operator.name, version, image, replicas, templates });
+  const { resources } = options;
+  return chartFiles({ name: operator.name, version, image, replicas, resources, templates });
 }
 
 export function chartFiles(chart: Chart): Record<string, string> {
@@ -58,7 +64,8 @@ export function chartFiles(chart: Chart): Record<string, string> {
     image: { default: chart.image, schema: { type: 'string' } },
     replicas: { default: chart.replicas, schema: { type: 'integer', minimum: 0 } },
     ...chart.values,
-    resources: { default: RESOURCES, schema: { type: 'object' } },
+    extraArgs: { default: [], schema: { type: 'array', items: { type: 'string' } } },
+    resources: { default: chart.resources ?? RESOURCES, schema: { type: 'object' } },
     ...POD_VALUES,
   });
   const each = (part: 'default' | 'schema') =>
@@ -94,6 +101,10 @@ function templateText({ objects, when }: ChartTemplate): string {
   const text = manifestText(...objects.map(inChart))
     // Braces in descriptions and rules stay text.
     .replaceAll('{{', '{{ "{{" }}')
+    .replaceAll(
+      new RegExp(`^( *)- ${EXTRA_ARGS}$`, 'gm'),
+      '$1{{- range .Values.extraArgs }}\n$1- {{ toJson . }}\n$1{{- end }}',
+    )
     .replaceAll(/CHART_ACTION_([0-9a-f]+)/g, (_, hex: string) => {
       return `{{ ${Buffer.from(hex, 'hex').toString()} }}`;
     });
@@ -106,11 +117,15 @@ function inChart(object: KubernetesObject): object {
   const { spec } = object as Deployment;
   if (object.kind !== 'Deployment' || !spec?.template.spec) return object;
   const value = (name: string) => chartAction(`toJson .Values.${name}`);
+  const ownAffinity = JSON.stringify(JSON.stringify(spec.template.spec.affinity ?? {}));
   const pod = {
     ...spec.template.spec,
     ...Object.fromEntries(Object.keys(POD_VALUES).map((name) => [name, value(name)])),
+    // Merged, so that a node affinity in the values does not put the replicas on one node.
+    affinity: chartAction(`toJson (mergeOverwrite (fromJson ${ownAffinity}) .Values.affinity)`),
     containers: spec.template.spec.containers.map((one) => ({
       ...one,
+      args: [...(one.args ?? []), EXTRA_ARGS],
       resources: value('resources'),
     })),
   };

@@ -1,6 +1,7 @@
 // The objects that run an operator in a cluster, as a non-root user with only the permissions that
 // it declares.
 import { may, policyRules, type Right } from '../../core/api/custom/rights.ts';
+import type { ResourceRequirements } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../core/api/other-resources.ts';
 import { events, leases, secrets } from '../../core/api/resources.ts';
@@ -26,6 +27,10 @@ export interface ManifestOptions {
   readonly openshift?: boolean | undefined;
   /** The container's arguments. Default: those of `runOperator`. */
   readonly args?: readonly string[];
+  /** The container's requests and limits. Default: requests of 50m CPU and 128Mi. */
+  readonly resources?: ResourceRequirements;
+  /** The annotations of the pod template. */
+  readonly podAnnotations?: Readonly<Record<string, string>>;
   /** Default: `operator`. */
   readonly containerName?: string;
   /**
@@ -151,7 +156,7 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
     ports: [{ name: 'metrics', containerPort: METRICS_PORT }],
     livenessProbe: { httpGet: { path: '/healthz', port: 'metrics' }, timeoutSeconds: 10 },
     readinessProbe: { httpGet: { path: '/readyz', port: 'metrics' }, periodSeconds: 2 },
-    resources: RESOURCES,
+    resources: options.resources ?? RESOURCES,
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
@@ -163,14 +168,23 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
     ...(!options.openshift && { runAsUser: NOBODY, runAsGroup: NOBODY }),
     seccompProfile: { type: 'RuntimeDefault' },
   };
-  const pod = { serviceAccountName: name, securityContext, containers: [container] };
-  const template = { metadata: { labels }, spec: pod };
+  const affinity = onDifferentNodes(labels);
+  const pod = { serviceAccountName: name, securityContext, affinity, containers: [container] };
+  const { podAnnotations: annotations } = options;
+  const template = { metadata: { labels, ...(annotations && { annotations }) }, spec: pod };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name, namespace, labels },
     spec: { replicas, selector: { matchLabels: labels }, template },
   };
+}
+
+/** It is only a preference, so that all replicas also run on a cluster with one node. */
+function onDifferentNodes(matchLabels: Record<string, string>) {
+  const podAffinityTerm = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels } };
+  const preferred = [{ weight: 100, podAffinityTerm }];
+  return { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: preferred } };
 }
 
 function disruptionBudget(operator: OperatorDefinition, { namespace }: Place): Manifest {
