@@ -24,7 +24,7 @@ export async function buildPrograms(options, folder) {
       splitting: true,
       sourcemap: 'external',
       legalComments: 'external',
-      define: { 'import.meta.url': '__url' },
+      define: { ...options.define, 'import.meta.url': '__url' },
       write: false,
     }),
     init,

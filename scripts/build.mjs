@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildCheckAgents } from './build-check-agents.mjs';
+import { buildId } from './build-id.mjs';
 import { buildPage } from './build-page.mjs';
 import { buildPrograms } from './build-programs.mjs';
 import { build, licences } from './bundled-packages.mjs';
@@ -87,6 +88,7 @@ const common = {
   logLevel: 'warning',
   external: Object.keys(manifest.dependencies),
   plugins: [tables, onDemand],
+  define: { ORDINAL_BUILD: JSON.stringify(buildId(root)) },
 };
 
 await build({
@@ -114,7 +116,7 @@ const programs = {
   ...common,
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
-  define: { 'import.meta.url': '__url' },
+  define: { ...common.define, 'import.meta.url': '__url' },
   // Of other packages: a script has no import().
   supported: { 'dynamic-import': false },
 };

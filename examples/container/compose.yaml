@@ -4,7 +4,7 @@
 # Other services get their kubeconfig with: curl -X POST http://cluster:6443/kubeconfig
 services:
   cluster:
-    image: ordinal-cluster:0.1.0
+    image: ordinal-cluster:0.2.0
     # Pods with images, volumes and IP addresses need these settings. The API alone does not.
     cap_add: [SYS_ADMIN, NET_ADMIN, SYS_PTRACE]
     security_opt: [seccomp=unconfined, apparmor=unconfined, systempaths=unconfined]

@@ -6,7 +6,7 @@ jobs:
     runs-on: ubuntu-latest
     services:
       cluster:
-        image: ghcr.io/you/ordinal-cluster:0.1.0
+        image: ghcr.io/you/ordinal-cluster:0.2.0
         ports: ['127.0.0.1:6443:6443']
         options: >-
           --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE

@@ -3,7 +3,7 @@
 test:
   image: registry.example.com/you/with-curl-and-kubectl
   services:
-    - name: registry.example.com/you/ordinal-cluster:0.1.0
+    - name: registry.example.com/you/ordinal-cluster:0.2.0
       alias: cluster
   variables:
     KUBECONFIG: kubeconfig

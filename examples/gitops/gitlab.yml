@@ -7,7 +7,7 @@ ordinal:
   variables:
     GIT_DEPTH: '0'
   before_script:
-    - npm install --global ./tools/ordinalset-0.1.0.tgz
+    - npm install --global ./tools/ordinalset-0.2.0.tgz
   script:
     # A pipeline for merged results has the newest commit of the target branch as its base.
     - ordinal lint --since "${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}"

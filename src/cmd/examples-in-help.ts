@@ -1,5 +1,6 @@
 // The examples that `--help` shows below the options of each command.
 import type { Command } from 'commander';
+import { VERSION } from '../core/base/version.ts';
 
 /** The key is the command without `ordinal`. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
@@ -36,7 +37,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'image load': ['ordinal image load app:dev', 'docker save app:dev | ordinal image load -'],
   'image rm': ['ordinal image rm app:dev'],
   'image prune': ['ordinal image prune --all'],
-  'image controller': ['ordinal image controller --tag registry.example.com/ordinal:0.1.0'],
+  'image controller': [`ordinal image controller --tag registry.example.com/ordinal:${VERSION}`],
   container: ['ordinal container build'],
   'container build': ['ordinal container build --in podman --tag ordinal-cluster:dev'],
   'container serve': ['ordinal container serve --hand-out nobody'],
@@ -81,7 +82,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   move: ['ordinal move sts/web --to other --dry-run', 'ordinal move sts/web --to other'],
   link: ['ordinal link other --namespaces shop', 'ordinal link other --remove'],
-  install: ['ordinal install --image registry.example.com/ordinal:0.1.0 | kubectl apply -f -'],
+  install: [`ordinal install --image registry.example.com/ordinal:${VERSION} | kubectl apply -f -`],
   uninstall: ['ordinal uninstall --context staging'],
   controller: ['ordinal controller --kinds ordinalset --leader-elect'],
   integration: ['ordinal integration argocd'],

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
+import type { Deployment } from '../../src/core/api/generated/types.ts';
+import { VERSION } from '../../src/core/base/version.ts';
 import { runCommand } from './kubectl.ts';
 import { shell, WAIT_FOR_TERM } from './manifests.ts';
 import { describeUnless, describeWithPods, ordinal, TestServer } from './server.ts';
@@ -68,6 +70,14 @@ describeWithPods('ordinal install', () => {
     await server.kubectl('scale', 'ordinalset', 'served', '--replicas=1');
     await server.untilField('ordinalset served', '{.status.replicas}', { is: '1' });
     await server.kubectl('delete', 'ordinalset', 'served');
+  });
+
+  test('names the same build in the pod template and in the first line of the log', async () => {
+    const path = '{.spec.template.metadata.annotations.ordinal\\.dev/build}';
+    const build = await server.field(engine.join(' '), path);
+    expect(build).toMatch(/^[0-9a-f]{12}$/);
+    const log = await server.kubectl('logs', ...engine);
+    expect(log).toContain(`ordinal-controller ${VERSION}, build ${build}\n`);
   });
 
   test('runs the operators from the same image', async () => {
@@ -197,6 +207,17 @@ describeWithPods('ordinal install', () => {
       expect(byName(objectsOf(rendered, 'chart'))).toEqual(byName(wanted));
     });
 
+    test('takes a priority class, arguments and a node affinity, and still prefers different nodes', async () => {
+      const values = ['priorityClassName=high', 'extraArgs={--workers=5}'].join();
+      const affinity = ['--set-json', 'affinity={"nodeAffinity":{}}'];
+      const rendered = await helm('template', 'ordinal', chart, '--set', values, ...affinity);
+      const deployment = objectsOf(rendered, 'chart').find(({ kind }) => kind === 'Deployment');
+      const pod = (deployment as Deployment).spec?.template.spec;
+      expect(pod?.priorityClassName).toBe('high');
+      expect(pod?.containers[0]?.args?.at(-1)).toBe('--workers=5');
+      expect(Object.keys(pod?.affinity ?? {})).toEqual(['nodeAffinity', 'podAntiAffinity']);
+    });
+
     test('is installed and changed, and leaves the sets when it is removed', async () => {
       await helm('install', 'ordinal', chart, '--create-namespace', '--wait');
       await createSet('charted');
@@ -222,7 +243,7 @@ describeWithPods('ordinal install', () => {
 /** What a chart says more: what helm is to keep, and what nobody has chosen. */
 function byName(objects: readonly KubernetesObject[]): Map<string, unknown> {
   const isChosen = (value: unknown) =>
-    typeof value !== 'object' || value === null || Object.keys(value).length > 0;
+    typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : value !== '';
   const plain = (_: string, value: unknown): unknown =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
       ? Object.fromEntries(Object.entries(value).filter(([, member]) => isChosen(member)))

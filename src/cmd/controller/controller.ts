@@ -3,6 +3,7 @@
 import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
+import { BUILD, VERSION } from '../../core/base/version.ts';
 import { loadOperators } from '../../cluster/host/bundled-operators.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { untilStopped } from '../../core/base/until-stopped.ts';
@@ -23,6 +24,7 @@ export interface ControllerCommandOptions extends SetControllerSettings {
   /** `HOST:PORT`; absent: nothing listens. */
   readonly metricsAddress?: string;
   readonly kubeconfig?: string;
+  readonly logLevel?: string;
   /** The other `leaderElect*` options configure the election. Durations are in milliseconds. */
   readonly leaderElect: boolean;
   readonly leaderElectLeaseDuration: number;
@@ -45,6 +47,7 @@ export async function controller(
   const { metricsAddress, leaderElectResourceName: name } = options;
   const definition = setController({ ...options, environment: process.env });
   const { client, connection } = openCluster({ ...options, userAgent: definition.name }, logger);
+  logBuild(definition.name, options);
   const running = createOperator({
     ...definition,
     client,
@@ -82,12 +85,18 @@ async function runDatabaseOperator(
   const { metricsAddress } = options;
   const leaderElection = leaseOf(options);
   const { client, connection } = bundle.openCluster({ ...options, userAgent: definition.name });
+  logBuild(definition.name, options);
   const how = {
     ...(leaderElection && { leaderElection }),
     ...(metricsAddress && { metricsAddress }),
   };
   await bundle.createOperator({ ...definition, client, connection, logger, ...how }).run();
   return 0;
+}
+
+/** It bypasses the logger, whose default level would hide it. */
+function logBuild(name: string, { logLevel }: ControllerCommandOptions): void {
+  if (logLevel !== 'silent') process.stderr.write(`${name} ${VERSION}, build ${BUILD}\n`);
 }
 
 function leaseOf(options: ControllerCommandOptions) {

@@ -18,6 +18,7 @@ import { createManager } from '../../core/client/manager.ts';
 import { createWriteFence } from '../../core/client/write-fence.ts';
 import { createConsoleLogger } from '../../core/base/console-logger.ts';
 import { untilSignal } from '../../core/base/until-stopped.ts';
+import { BUILD, VERSION } from '../../core/base/version.ts';
 import type { OperatorDefinition } from './define-operator.ts';
 import { inNamespaces } from './in-namespaces.ts';
 import { createMetricsServer } from './metrics-server.ts';
@@ -74,6 +75,12 @@ const LEADS: Metric = {
   help: '1 if this replica is the leader, otherwise 0',
 };
 
+const BUILD_INFO: Metric = {
+  name: 'ordinal_build_info',
+  type: 'gauge',
+  help: 'Always 1; the labels identify the build of Ordinal that this replica runs',
+};
+
 /**
  * Creates an operator. Its `start()` resolves when the controllers run or, with leader election,
  * when it has begun to compete for the Lease. Its `stop()` resolves when everything has shut down.
@@ -81,6 +88,7 @@ const LEADS: Metric = {
 export function createOperator(options: OperatorOptions): Operator {
   const { name, client, metricsAddress, logger = linesOf(options.logLevel) } = options;
   const metrics = new MetricRegistry();
+  metrics.set(BUILD_INFO, { name, version: VERSION, build: BUILD }, 1);
   const tools = { client, clock: systemClock, random: systemRandom, logger, metrics };
   const namespaces = [options.namespace ?? [], options.namespaces ?? []].flat();
   const informers = tracked(inNamespaces(createInformerFactory(tools), namespaces));

@@ -10,6 +10,7 @@ import {
 } from '../framework/operator-chart.ts';
 import { deleteProtection } from './delete-protection.ts';
 import {
+  CONTROLLER_RESOURCES,
   controllerObjects,
   databaseOperatorObjects,
   operatorsOf,
@@ -38,6 +39,7 @@ export function controllerChart(options: InstallOptions): Record<string, string>
     version: VERSION,
     image: options.image,
     replicas: options.replicas,
+    resources: CONTROLLER_RESOURCES,
     values: { kinds: { default: options.kinds, schema: KINDS_SCHEMA } },
     templates: {
       controller: { objects: all.filter((one) => !outlivesController(one) && !isPermissions(one)) },

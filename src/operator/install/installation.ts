@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
 import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
+import { BUILD, VERSION } from '../../core/base/version.ts';
 import { loadOperators } from '../../cluster/host/bundled-operators.ts';
 import { definitionsOf, type OperatorDefinition } from '../framework/define-operator.ts';
 import {
@@ -22,6 +23,12 @@ export interface InstallOptions extends Pick<ManifestOptions, 'openshift'> {
   readonly replicas: number;
   readonly with?: readonly OperatorName[];
 }
+
+/** Enough for 1,000 members; docs/reference/controller.md has the measurements. */
+export const CONTROLLER_RESOURCES = { requests: { cpu: '50m', memory: '256Mi' } };
+
+/** On the pod template, so that applying the manifests of another build replaces the pods. */
+const podAnnotations = { 'ordinal.dev/version': VERSION, 'ordinal.dev/build': BUILD };
 
 type Place = Pick<ManifestOptions, 'image' | 'namespace' | 'replicas' | 'openshift'>;
 
@@ -80,12 +87,14 @@ export function databaseOperatorObjects(name: OperatorName, place: Place): Kuber
 
 function objectsOf(operator: OperatorDefinition, options: ManifestOptions): KubernetesObject[] {
   const userRoles = definitionsOf(operator).flatMap(aggregatedRoles);
-  return [...operatorManifests(operator, options), ...userRoles];
+  const own = { resources: CONTROLLER_RESOURCES, podAnnotations };
+  return [...operatorManifests(operator, { ...options, ...own }), ...userRoles];
 }
 
 function runArguments({ namespace }: Place): string[] {
   const lease = ['--leader-elect', '--leader-elect-resource-namespace', namespace];
-  return ['controller', ...lease, '--metrics-address', `0.0.0.0:${METRICS_PORT}`];
+  // Without a host, the server listens on IPv6 and IPv4, or on IPv4 alone where IPv6 is disabled.
+  return ['controller', ...lease, '--metrics-address', `:${METRICS_PORT}`];
 }
 
 /**
