@@ -22,7 +22,7 @@ import type { TrackedCache } from './set-caches.ts';
 import { checkSuccessor, withFittingGuard } from './fencing/admit-guard.ts';
 import { migrateClaim } from './volumes/migrate-claim.ts';
 import { finishResize, resizePod } from './rollout/resize-pod.ts';
-import { repairPod } from './plan/create-missing.ts';
+import { repairPod } from './plan/repair-pod.ts';
 import type { Action, ClaimChanges, Plan, Stage, Task } from './plan/snapshot.ts';
 import type { HookRunner } from './membership/hook-runner.ts';
 import type { LostPods } from './fencing/lost-pods.ts';

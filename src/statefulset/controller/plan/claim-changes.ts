@@ -83,7 +83,7 @@ export function claimChanges(
 }
 
 /** True if no PVC has to be created or updated, and none is terminating. */
-export function isSettled(changes: ClaimChanges): boolean {
+export function needsNoChange(changes: ClaimChanges): boolean {
   return (
     changes.create.length === 0 && changes.terminating.length === 0 && changes.update.length === 0
   );

@@ -3,14 +3,14 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { isAvailableSince } from '../../../core/workload/plan/pod-state.ts';
 import { idleMembers, type IdleMembers } from './cache/idle-members.ts';
-import { sharedNameOf, type PodFacts } from './cache/pod-facts.ts';
+import { internedNameOf, type PodFacts } from './cache/pod-facts.ts';
 import { podIndexOf, type PodIndex } from './cache/pod-index.ts';
 import { podNameOf } from './identity.ts';
 import type { Member } from './member.ts';
 import { leaderLast } from './membership/removal-order.ts';
 import { revisionForNewPod } from './new-pod.ts';
 import { desiredOrdinals } from './ordinals.ts';
-import { spreadOf, type Spread } from './rollout/spread.ts';
+import { decideDownMembers, type DownMembers } from './rollout/down-members.ts';
 import type { Snapshot } from './snapshot.ts';
 
 export interface FoundMembers extends Pick<PodIndex, 'revisions' | 'counts'> {
@@ -19,7 +19,7 @@ export interface FoundMembers extends Pick<PodIndex, 'revisions' | 'counts'> {
    * During the rollout of an OrdinalSet, says which of the members that are down get the update
    * revision.
    */
-  readonly spread: Spread | undefined;
+  readonly downMembers: DownMembers | undefined;
   /** Ascending ordinals; one entry for each desired replica. */
   readonly members: readonly Member[];
   /** Descending ordinals (SS-329), a leader last (OS-321). */
@@ -58,7 +58,7 @@ export function findMembers(snapshot: Snapshot): FoundMembers {
     ),
     firstUnavailable,
     unavailable,
-    spread: spreadOf(snapshot, members as Member[]),
+    downMembers: decideDownMembers(snapshot, members as Member[]),
   };
 }
 
@@ -71,7 +71,7 @@ function missingMember({ set, revisions }: Snapshot, ordinal: number): Member {
     ordinal,
     podName: podNameOf(set, ordinal),
     pod: undefined,
-    revisionName: sharedNameOf(revisionForNewPod(set, ordinal, revisions)),
+    revisionName: internedNameOf(revisionForNewPod(set, ordinal, revisions)),
     unavailable: true,
     isDeleting: false,
     isSettled: false,

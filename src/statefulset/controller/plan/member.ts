@@ -1,7 +1,7 @@
 // A member is an ordinal that the set is to run, with its pod if it has one. Any other pod of the
 // set is condemned.
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { nameOf } from '../../../core/api/meta/object.ts';
+import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { matchesSpec, type PodFacts } from './cache/pod-facts.ts';
 import { isToMigrate } from './claims.ts';
 import { podNameOf } from './identity.ts';
@@ -62,13 +62,17 @@ export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string)
 
 export interface MemberDecision {
   readonly actions: readonly Action[];
-  /** In monotonic mode, true ends this sync's plan after this member. */
-  readonly stop: boolean;
-  /** What the pod of the member waits for; burst mode continues anyway (SS-315). */
+  /** In an ordered set, true makes the members with higher ordinals wait. */
+  readonly blocksNextMembers: boolean;
+  /** What the pod of the member waits for. */
   readonly wait: Wait | undefined;
   /**
-   * In monotonic mode, true lets the sync handle the other members, but blocks the scale-down and
+   * In an ordered set, true lets the sync handle the other members, but blocks the scale-down and
    * update steps.
    */
-  readonly holdsLaterSteps?: boolean;
+  readonly blocksLaterSteps?: boolean;
+}
+
+export function deletionOf(pod: Pod, why: 'terminal' | 'update'): Action {
+  return { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why };
 }

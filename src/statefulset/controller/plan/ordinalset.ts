@@ -17,13 +17,13 @@ import { keepQuorum } from './membership/quorum.ts';
 import { removalDueMs } from './membership/removal-order.ts';
 import { planRestartsToLeave } from './membership/restart-to-leave.ts';
 import { withStartedMembers } from './membership/started-members.ts';
-import { desiredOrdinals, isMonotonic, orderOf } from './ordinals.ts';
+import { desiredOrdinals, isOrdered, orderOf } from './ordinals.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
 import { reportProgress, type Circumstances, type UpdateProgress } from './rollout/progress.ts';
 import { rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';
-import { keptWaits } from './rollout/spread.ts';
+import { keptWaits } from './rollout/down-members.ts';
 import { markExtra, withOrdinals, withSurge } from './rollout/surge.ts';
 import { planVerify, verificationOf, withUnverified } from './rollout/verify.ts';
 import type { Plan, Snapshot, Stage, Step } from './snapshot.ts';
@@ -31,7 +31,7 @@ import { planGrowth } from './volumes/growth.ts';
 import { planKeptClaims } from './volumes/kept-claims.ts';
 import { nextLookMs, planLeftCopies } from './volumes/migration.ts';
 import { planMarks } from './volumes/plan-marks.ts';
-import { nextProofMs } from './volumes/proven.ts';
+import { nextStableMs } from './volumes/stable-members.ts';
 import { replacementDueMs } from './volumes/replacement.ts';
 import { hookWaits } from './waits/waits.ts';
 
@@ -44,10 +44,10 @@ export function withExtraMembers(observed: Snapshot): Snapshot {
   return larger === observed ? observed : { ...larger, asked: observed.set };
 }
 
-interface Steps {
+interface StatefulSetPlan {
+  /** The three steps, one after the other. */
+  readonly steps: Step;
   readonly creation: Step;
-  readonly removal: Step;
-  readonly update: Step;
   readonly status: AnySetStatus;
 }
 
@@ -55,11 +55,15 @@ interface Steps {
  * Removes the actions that would break the quorum, and adds hooks, volume expansion and the
  * progress report.
  */
-export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, steps: Steps): Plan {
+export function withOrdinalSetSteps(
+  snapshot: Snapshot,
+  found: FoundMembers,
+  { steps, creation, status: counted }: StatefulSetPlan,
+): Plan {
   const { members, condemned } = found;
-  const wanted = claimOwnersFirst(snapshot, found, steps) ?? inSequence(steps);
+  const wanted = claimOwnersFirst(snapshot, found, creation) ?? steps;
   const { dueAtMs: quorumMs, ...allowed } = keepQuorum(snapshot, found, wanted);
-  const growth = planGrowth(snapshot, members, isMonotonic(snapshot.set));
+  const growth = planGrowth(snapshot, members, isOrdered(snapshot.set));
   const verification = verificationOf(snapshot, members);
   const {
     stage: handOver,
@@ -77,7 +81,7 @@ export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, ste
   const stages = [...hooks, ...writes, planMarks(snapshot, writes)];
 
   const progress = progressOf(snapshot, found, {
-    counted: steps.status,
+    counted,
     isGrowing: growth.isUnderWay,
     verification,
     waits: wanted.waits,
@@ -85,16 +89,16 @@ export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, ste
   const dueAtMs = earliest(
     nextLookMs(snapshot, stages) ?? progress.dueAtMs,
     wanted.dueAtMs,
-    steps.creation.dueAtMs,
+    creation.dueAtMs,
     quorumMs,
     drainMs,
     growth.dueAtMs,
     nextHealthChangeMs(
-      found.spread || snapshot.set.spec?.hooks?.leave ? snapshot.pods : [],
+      found.downMembers || snapshot.set.spec?.hooks?.leave ? snapshot.pods : [],
       snapshot.nowMs,
     ),
     replacementDueMs(snapshot),
-    snapshot.set.status?.leftMembers ? nextProofMs(snapshot, members) : undefined,
+    snapshot.set.status?.leftMembers ? nextStableMs(snapshot, members) : undefined,
     removalDueMs(snapshot, condemned),
   );
   const rollout = rolloutRecord(snapshot, found, allowed.stages);
@@ -109,16 +113,9 @@ export function withOrdinalSetSteps(snapshot: Snapshot, found: FoundMembers, ste
       ...hookWaits(hooks.flatMap(({ tasks }) => tasks)),
       ...growth.waits,
       ...restarts.waits,
-      ...keptWaits(members, found.spread),
+      ...keptWaits(members, found.downMembers),
     ],
     ...(dueAtMs !== undefined && { dueAtMs }),
-  };
-}
-
-function inSequence({ creation, removal, update }: Steps): Step {
-  return {
-    stages: [...creation.stages, ...removal.stages, ...update.stages],
-    waits: [...creation.waits, ...removal.waits, ...update.waits],
   };
 }
 
@@ -129,7 +126,7 @@ function inSequence({ creation, removal, update }: Steps): Step {
 function claimOwnersFirst(
   snapshot: Snapshot,
   found: FoundMembers,
-  { creation }: Steps,
+  creation: Step,
 ): Step | undefined {
   const tasks = [...planKeptClaims(snapshot, found), ...planReleasedClaims(snapshot)];
   if (tasks.length === 0) return undefined;
@@ -144,8 +141,7 @@ function progressOf(
   found: FoundMembers,
   { waits, ...known }: Omit<Circumstances, 'held' | 'pending'> & Pick<Step, 'waits'>,
 ): UpdateProgress {
-  const { kind, spec } = snapshot.set;
-  if (kind !== 'OrdinalSet' || spec?.updateStrategy?.type === 'Recreate') {
+  if (snapshot.set.spec?.updateStrategy?.type === 'Recreate') {
     return { status: recreateProgress(snapshot, known.counted) };
   }
   const [held, pending] = [heldLeader(snapshot, found), pendingWork(snapshot, found, waits)];

@@ -6,10 +6,11 @@ import { findMembers, type FoundMembers } from './find-members.ts';
 import { assertKeepsData } from './invariants.ts';
 import { withExtraMembers, withOrdinalSetRecords, withOrdinalSetSteps } from './ordinalset.ts';
 import { removeCondemned } from './remove-condemned.ts';
-import { planRecreate } from './rollout/recreate.ts';
+import { planRecreate, recreateProgress } from './rollout/recreate.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
 import { countStatus } from './status.ts';
-import { hasUpdateBudget, maxUnavailableOf, updateOutdated } from './update-outdated.ts';
+import { updateOutdated } from './update-outdated.ts';
+import { hasUpdateBudget, maxUnavailableOf } from './update.ts';
 import { completionWait } from './waits/update-waits.ts';
 import { ownWait, setObject } from './waits/waits.ts';
 
@@ -24,7 +25,14 @@ function planSet(snapshot: Snapshot): Plan {
   const update = updateOutdated(snapshot, found, removal); // from the highest ordinal down
   const status = countStatus(snapshot, found);
 
-  const decided = withOrdinalSetSteps(snapshot, found, { creation, removal, update, status });
+  const steps = {
+    stages: [...creation.stages, ...removal.stages, ...update.stages],
+    waits: [...creation.waits, ...removal.waits, ...update.waits],
+  };
+  const decided =
+    snapshot.set.kind === 'OrdinalSet'
+      ? withOrdinalSetSteps(snapshot, found, { steps, creation, status })
+      : { ...steps, status: recreateProgress(snapshot, status) };
   return report(snapshot, found, decided);
 }
 

@@ -2,19 +2,19 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { claimChanges } from './claim-changes.ts';
-import type { Creation } from './create-missing.ts';
+import type { Creation } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { ordinalOf } from './identity.ts';
 import { needsItsClaims } from './leader/take-over.ts';
 import { endPod } from './membership/hooks.ts';
 import { mayPassUnhealthy, removalOrder, removalWait } from './membership/removal-order.ts';
-import { isMonotonic, orderOf } from './ordinals.ts';
+import { isOrdered, orderOf } from './ordinals.ts';
 import type { Snapshot, Step, Task, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import { hookWaits, podObject, podWait, targetOf, type Blocker } from './waits/waits.ts';
 
 export interface Removal extends Step {
-  /** In monotonic mode, what the update has to wait for. */
+  /** In an ordered set, what the update has to wait for. */
   readonly blocker: Blocker | undefined;
 }
 
@@ -24,11 +24,12 @@ export function removeCondemned(
   { blocker, unhealthy }: Creation,
 ): Removal {
   const { condemned } = found;
+  // SS-328: in an ordered set, no pod is removed until all members are available.
   if (blocker && !mayPassUnhealthy(snapshot, condemned, unhealthy)) {
     return { stages: [], waits: condemnedWaits(condemned, 'SlotsFirst', blocker), blocker };
   }
   const order = orderOf(snapshot.set);
-  const scaleDown = (isMonotonic(snapshot.set) ? planHighest : planTogether)(snapshot, found);
+  const scaleDown = (isOrdered(snapshot.set) ? planHighest : planTogether)(snapshot, found);
   return {
     stages: [
       { step: 'condemned-claims', order, tasks: planCondemnedClaims(snapshot, found) },
@@ -37,6 +38,43 @@ export function removeCondemned(
     waits: scaleDown.waits,
     blocker: blocker ?? scaleDown.blocker,
   };
+}
+
+interface ScaleDown {
+  readonly tasks: Task[];
+  readonly waits: readonly Wait[];
+  readonly blocker: Blocker | undefined;
+}
+
+/** SS-330: the guarantee of order. Only the highest pod is deleted, and the others wait for it. */
+function planHighest(snapshot: Snapshot, found: FoundMembers): ScaleDown {
+  const { condemned, firstUnavailable, members } = found;
+  const [highest, ...others] = condemned;
+  if (!highest) return { tasks: [], waits: [], blocker: undefined };
+  const wait =
+    scaleDownWait(snapshot, highest, firstUnavailable) ?? removalWait(snapshot, members, highest);
+  const gone = targetOf('HigherCondemned', podObject(nameOf(highest)));
+  const blocker: Blocker = { waitsFor: gone, sinceMs: wait?.sinceMs };
+  const behind = condemnedWaits(others, 'HigherCondemned', blocker);
+  if (wait) return { tasks: [], waits: [wait, ...behind], blocker };
+  const tasks = [deletion(snapshot, highest)];
+  return { tasks, waits: [...hookWaits(tasks), ...behind], blocker };
+}
+
+/** With the policy Parallel, all are deleted at once, unless the set runs a database (OS-322). */
+function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers): ScaleDown {
+  const { now, later, first } = removalOrder(snapshot, condemned);
+  const takeOvers = now.map((pod) => removalWait(snapshot, members, pod));
+  const tasks = now.filter((_, at) => !takeOvers[at]).map((pod) => deletion(snapshot, pod));
+  const going = condemned.filter(isTerminating).map((pod) => podWait(snapshot, pod));
+  const gone = first && targetOf('HigherCondemned', podObject(nameOf(first)));
+  const behind = gone ? { waitsFor: gone, sinceMs: undefined } : undefined;
+  const waits = [
+    ...[...going, ...takeOvers].filter((wait) => wait !== undefined),
+    ...hookWaits(tasks),
+    ...(behind ? condemnedWaits(later, 'HigherCondemned', behind) : []),
+  ];
+  return { tasks, waits, blocker: undefined };
 }
 
 /**
@@ -52,43 +90,6 @@ function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMe
     if (claims.update.length === 0) return [];
     return [{ ordinal, actions: [{ type: 'update-claims' as const, claims }] }];
   });
-}
-
-interface ScaleDown {
-  readonly tasks: Task[];
-  readonly waits: readonly Wait[];
-  readonly blocker: Blocker | undefined;
-}
-
-/** SS-330: in monotonic mode, a sync deletes at most one pod. */
-function planHighest(snapshot: Snapshot, found: FoundMembers): ScaleDown {
-  const { condemned, firstUnavailable, members } = found;
-  const [highest, ...others] = condemned;
-  if (!highest) return { tasks: [], waits: [], blocker: undefined };
-  const wait =
-    scaleDownWait(snapshot, highest, firstUnavailable) ?? removalWait(snapshot, members, highest);
-  const gone = targetOf('HigherCondemned', podObject(nameOf(highest)));
-  const blocker: Blocker = { waitsFor: gone, sinceMs: wait?.sinceMs };
-  const behind = condemnedWaits(others, 'HigherCondemned', blocker);
-  if (wait) return { tasks: [], waits: [wait, ...behind], blocker };
-  const tasks = [deletion(snapshot, highest)];
-  return { tasks, waits: [...hookWaits(tasks), ...behind], blocker };
-}
-
-/** In burst mode all are deleted at once, unless the set runs a database (OS-322). */
-function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers): ScaleDown {
-  const { now, later, first } = removalOrder(snapshot, condemned);
-  const takeOvers = now.map((pod) => removalWait(snapshot, members, pod));
-  const tasks = now.filter((_, at) => !takeOvers[at]).map((pod) => deletion(snapshot, pod));
-  const going = condemned.filter(isTerminating).map((pod) => podWait(snapshot, pod));
-  const gone = first && targetOf('HigherCondemned', podObject(nameOf(first)));
-  const behind = gone ? { waitsFor: gone, sinceMs: undefined } : undefined;
-  const waits = [
-    ...[...going, ...takeOvers].filter((wait) => wait !== undefined),
-    ...hookWaits(tasks),
-    ...(behind ? condemnedWaits(later, 'HigherCondemned', behind) : []),
-  ];
-  return { tasks, waits, blocker: undefined };
 }
 
 function deletion(snapshot: Snapshot, pod: Pod): Task {

@@ -46,7 +46,7 @@ export const factsOf = memoized((pod: Pod): PodFacts => ({
 }));
 
 /** The name as an interned string, which compares quickly with the revisions of members. */
-export function sharedNameOf(revision: ControllerRevision): string {
+export function internedNameOf(revision: ControllerRevision): string {
   return sharedText(nameOf(revision));
 }
 

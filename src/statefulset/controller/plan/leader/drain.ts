@@ -6,7 +6,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { HANDED_OVER } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { sharedNameOf } from '../cache/pod-facts.ts';
+import { internedNameOf } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { isBuiltBySet } from '../membership/hook-target.ts';
@@ -92,7 +92,7 @@ function mayProtect(
   if (set.spec?.minAvailable === undefined) return true;
   // While the set is taking members down itself, its evictions need a single PDB that covers all
   // members (OS-311), so the leader gets no separate one.
-  const update = sharedNameOf(revisions.update);
+  const update = internedNameOf(revisions.update);
   const isTakenDown = ({ pod, ordinal, revisionName }: Member) =>
     pod !== undefined &&
     (isLeaving(set, pod) || (revisionName !== update && isReached(set, ordinal)));

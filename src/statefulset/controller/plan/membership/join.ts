@@ -58,5 +58,5 @@ export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): s
 /** OS-313: in an ordered set, the next member waits until this one has joined. */
 export function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): MemberDecision {
   const wait = ownWait('MemberJoins', podObject(nameOf(pod)));
-  return { actions: [runHook(snapshot, pod, call)], stop: true, wait };
+  return { actions: [runHook(snapshot, pod, call)], blocksNextMembers: true, wait };
 }

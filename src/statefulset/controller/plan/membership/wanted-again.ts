@@ -39,6 +39,6 @@ export function planLeaving(
   }
   // Do not stop the plan just because the `leave` hook has not succeeded. If it keeps failing,
   // missing members with higher ordinals must still be recreated.
-  const stop = isOver || podWait(snapshot, pod) !== undefined;
-  return { actions, stop, wait, holdsLaterSteps: true };
+  const blocksNextMembers = isOver || podWait(snapshot, pod) !== undefined;
+  return { actions, blocksNextMembers, wait, blocksLaterSteps: true };
 }

@@ -18,7 +18,7 @@ export function groupKeyOf(set: AnySet): string | undefined {
  * The other set in the group that this set's update waits for, and the status field that must
  * change.
  */
-export function setAhead({ set, group = [] }: Snapshot): Wait['waitsFor'] | undefined {
+export function groupSetToWaitFor({ set, group = [] }: Snapshot): Wait['waitsFor'] | undefined {
   for (const other of group) {
     if (isTerminating(other)) continue;
     const wanted = whatIsMissing(other, comesBefore(other, set));

@@ -8,7 +8,7 @@ import type {
 } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
-import { sharedNameOf } from '../cache/pod-facts.ts';
+import { internedNameOf } from '../cache/pod-facts.ts';
 import type { Member } from '../member.ts';
 import { joinedMembers } from '../membership/join.ts';
 import { wantedLeaverMessage } from '../membership/leave.ts';
@@ -18,7 +18,7 @@ import { owedLeaves, owedMessage } from '../membership/restart-to-leave.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podWait } from '../waits/waits.ts';
 import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
-import { setAhead } from './group.ts';
+import { groupSetToWaitFor } from './group.ts';
 import { REPLACING, type PendingWork } from './pending-work.ts';
 import { isReached } from './reach.ts';
 import { isResizable } from './resize.ts';
@@ -52,7 +52,7 @@ export function reportProgress(
 ): UpdateProgress {
   const { set, revisions, nowMs } = snapshot;
   const selector = parsedSelector(set.spec?.selector);
-  const update = sharedNameOf(revisions.update);
+  const update = internedNameOf(revisions.update);
   const isDone = (member: Member) =>
     member.revisionName === update && !member.unavailable && !verification.pending.has(member);
   const joined = joinedMembers(snapshot, members);
@@ -108,7 +108,7 @@ export function reportProgress(
   ) {
     return reported('Held', needed);
   }
-  const ahead = setAhead(snapshot);
+  const ahead = groupSetToWaitFor(snapshot);
   if (ahead && !members.some(({ unavailable }) => unavailable)) {
     return reported('Waiting', `${ahead.object} of the rollout group comes first`);
   }
@@ -187,7 +187,7 @@ function followDeadline(
  * its minReadySeconds.
  */
 function lastChanceMs(snapshot: Snapshot, members: readonly Member[], endMs: number): number {
-  const update = sharedNameOf(snapshot.revisions.update);
+  const update = internedNameOf(snapshot.revisions.update);
   return members.reduce((latestMs, { pod, revisionName, unavailable }) => {
     const wait = pod && unavailable && revisionName === update ? podWait(snapshot, pod) : undefined;
     const wasReady = wait?.sinceMs !== undefined && wait.sinceMs <= endMs;

@@ -10,22 +10,22 @@ import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Stage, Task } from '../snapshot.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import { isBroken, isFlapping } from './pod-health.ts';
-import { isUpdated } from './spread.ts';
+import { isUpdated } from './down-members.ts';
 
 /**
  * Computes `status.rollout` as it will be after `stages`. It is stored before they are carried out.
  */
 export function rolloutRecord(
   snapshot: Snapshot,
-  { members, condemned, spread }: FoundMembers,
+  { members, condemned, downMembers }: FoundMembers,
   stages: readonly Stage[],
 ): AnySetStatus['rollout'] {
-  if (!spread) return undefined;
+  if (!downMembers) return undefined;
   const { set } = snapshot;
   const history = historyOf(snapshot);
   const updated = new Set([
     ...members.filter((member) => isUpdated(snapshot, member)).map(({ ordinal }) => ordinal),
-    ...spread.repaired,
+    ...downMembers.toUpdate,
     ...stages
       .flatMap(({ step, tasks }) => (step === 'update' ? tasks.filter(changesPod) : []))
       .map(({ ordinal }) => ordinal),

@@ -6,15 +6,15 @@ import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts
 import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
 import { memoizedPair } from '../cache/memoize.ts';
-import { factsOfAll, sharedNameOf, specKeyOf } from '../cache/pod-facts.ts';
+import { factsOfAll, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
 import { ordinalOf } from '../identity.ts';
 import { revisionIn } from '../member.ts';
 import { isLeaving } from '../membership/hooks.ts';
 import { neededByAll } from '../membership/quorum.ts';
 import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
 import type { Action, Snapshot, Stage } from '../snapshot.ts';
-import { maxUnavailableOf } from '../update-outdated.ts';
-import { setAhead } from './group.ts';
+import { maxUnavailableOf } from '../update.ts';
+import { groupSetToWaitFor } from './group.ts';
 import { isReached } from './reach.ts';
 import { isResizable } from './resize.ts';
 
@@ -86,7 +86,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   const specKey = specKeyOf(set);
   const { indexOf, count, ordinalAt } = desiredOrdinals(set);
   const { indexOf: indexWithExtra } = desiredOrdinals(withExtra(set, most));
-  const update = sharedNameOf(revisions.update);
+  const update = internedNameOf(revisions.update);
   const availability = { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs };
   let [isBegun, isScaledDown, extra, done] = [false, true, 0, 0];
   for (const facts of factsOfAll(pods)) {
@@ -104,7 +104,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   if (set.spec?.paused === true) return extra;
   const ordinals = Array.from({ length: count }, (_, index) => ordinalAt(index));
   const left = ordinals.filter((ordinal) => isReached(set, ordinal)).length - done;
-  const mayCome = isBegun && isScaledDown && !setAhead(snapshot);
+  const mayCome = isBegun && isScaledDown && !groupSetToWaitFor(snapshot);
   const wanted = Math.min(mayCome ? most : extra, left);
   // OS-323: no surge if the quorum would still need every member.
   return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;

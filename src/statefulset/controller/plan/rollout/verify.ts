@@ -10,7 +10,7 @@ import {
   rangeWith,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { sharedNameOf } from '../cache/pod-facts.ts';
+import { internedNameOf } from '../cache/pod-facts.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { runHook } from '../membership/hooks.ts';
@@ -46,7 +46,7 @@ const hookOf = ({ set, revisions }: Snapshot) =>
 export function verificationOf(snapshot: Snapshot, members: readonly Member[]): Verification {
   if (!hookOf(snapshot)) return NONE;
   const { set, revisions } = snapshot;
-  const update = sharedNameOf(revisions.update);
+  const update = internedNameOf(revisions.update);
   const isRolling = nameOf(revisions.current) !== update;
   const listed = parseOrdinals(set.status?.unverifiedMembers);
   const isUpdated = ({ pod, revisionName, isDeleting }: Member) =>

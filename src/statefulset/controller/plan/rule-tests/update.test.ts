@@ -19,7 +19,8 @@ import {
   DEFAULT_OPTIONS,
   type PodCondition,
 } from '../testing/set-builder.ts';
-import { maxUnavailableOf, planUpdate } from '../update-outdated.ts';
+import { updateOutdated } from '../update-outdated.ts';
+import { maxUnavailableOf } from '../update.ts';
 
 const GATE_136: EngineOptions = { ...DEFAULT_OPTIONS, maxUnavailable: true };
 
@@ -249,7 +250,8 @@ describe('maxUnavailable', () => {
       return buildMember(set, ordinal, { state: condition, revision: 'web-old' });
     });
     const snapshot = buildSnapshot(set, pods, { options: OPTIONS_137 });
-    const { tasks } = planUpdate(snapshot, findMembers(snapshot));
+    const { stages } = updateOutdated(snapshot, findMembers(snapshot), { blocker: undefined });
+    const tasks = stages.flatMap((stage) => stage.tasks);
     const deleted = tasks.map(({ ordinal }) => ordinal);
     expect(ordinals.filter((ordinal) => !deleted.includes(ordinal))).toEqual(left);
   });

@@ -30,7 +30,7 @@ const NONE: Growth = { tasks: [], waits: [], isUnderWay: false };
 export function planGrowth(
   snapshot: Snapshot,
   members: readonly Member[],
-  monotonic: boolean,
+  isOrdered: boolean,
 ): Growth {
   const { set } = snapshot;
   if (set.kind !== 'OrdinalSet' || !set.spec?.volumeClaimTemplates?.length) return NONE;
@@ -48,7 +48,7 @@ export function planGrowth(
     growth.waits.push(...growing.map(({ found }) => growthWait(found)));
     if (pod) dueAtMs = Math.min(dueAtMs, nextRestartMs(snapshot, pod, ordinal) ?? Infinity);
     const isBusy = small.length > 0 || growing.some(({ found }) => !isGrowthHeld(found));
-    isHeldUp ||= monotonic && isBusy;
+    isHeldUp ||= isOrdered && isBusy;
     // A member that needs a restart to finish its expansion is counted as part of the update
     // instead.
     const isHeld = pod !== undefined && awaitsRestart(snapshot, pod, ordinal);

@@ -15,7 +15,7 @@ import { desiredOrdinals } from '../ordinals.ts';
 import type { ClaimMigration, Snapshot, Stage, Task, Wait } from '../snapshot.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
 import { isLess, sizeOf, withRoomOf } from './claim-size.ts';
-import { isProven } from './proven.ts';
+import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */
 export const COPIED = 'apps.ordinal.dev/copied';
@@ -81,7 +81,7 @@ function stepOf(
   const name = nameOf(wanted);
   const [old, next] = [claim(name), nextOf(snapshot, name)];
   const isAsked = needsClass(set, old, wanted);
-  if (!next) return hasOldVolume(old) && isProven(snapshot, member) ? 'finish' : undefined;
+  if (!next) return hasOldVolume(old) && isStable(snapshot, member) ? 'finish' : undefined;
   const copied = copiedVolumes(next);
   if (!copied) {
     const isOfClass = classOf(next) === wanted.spec?.storageClassName;
@@ -226,5 +226,9 @@ function migration(
 /** OS-404: a missing pod is recreated only after the migration. */
 export function planMigration(member: Member, next: ClaimMigration): MemberDecision {
   const wait = member.pod ? undefined : migrationWait(member.podName, next);
-  return { actions: [{ type: 'migrate-claim', migration: next }], stop: !member.pod, wait };
+  return {
+    actions: [{ type: 'migrate-claim', migration: next }],
+    blocksNextMembers: !member.pod,
+    wait,
+  };
 }

@@ -10,7 +10,7 @@ import { claimNames } from '../claims.ts';
 import type { Member } from '../member.ts';
 import { endPod } from '../membership/hooks.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { isProven } from './proven.ts';
+import { isStable } from './stable-members.ts';
 
 /**
  * The polling interval for lost volumes, because the deletion of a node does not trigger a sync.
@@ -69,7 +69,7 @@ function mayBegin(snapshot: Snapshot, member: Member, members: readonly Member[]
   const replicas = set.spec?.replicas ?? 1;
   const others = members.filter((other) => other !== member);
   const needed = Math.max(quorumSize(set.spec?.minAvailable ?? 'Majority', replicas), 1);
-  const hasData = (other: Member) => isProven(snapshot, other);
+  const hasData = (other: Member) => isStable(snapshot, other);
   if (others.filter(hasData).length < needed) return false;
   const isFirst = (other: Member) => isDue(snapshot, other) && other.ordinal < member.ordinal;
   if (works(member)) {

@@ -1,29 +1,29 @@
 // What outdated pods wait for, and what keeps a rollout from being complete.
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
-import { sharedNameOf } from '../cache/pod-facts.ts';
+import { internedNameOf } from '../cache/pod-facts.ts';
 import { indexFrom, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals, ordinalStart } from '../ordinals.ts';
 import { firstToUpdate } from '../rollout/reach.ts';
-import type { Spread } from '../rollout/spread.ts';
+import type { DownMembers } from '../rollout/down-members.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
-import { setObject, targetOf, waitsOfRuns, type Blocker, type Row } from './waits.ts';
+import { setObject, targetOf, waitsOfRuns, type ClosedGate, type Row } from './waits.ts';
 
-type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'spread'>;
+type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'downMembers'>;
 
 /**
  * Builds the waits of outdated pods. They wait because of the OnDelete strategy, the partition or a
- * pause, or for `hold` if the rollout includes them.
+ * pause, or at `closed` if the rollout includes them.
  */
-export function heldUpdates(
+export function outdatedWaits(
   snapshot: Snapshot,
   row: RowWithRevisions,
-  hold: { gate: GateName; blocker: Blocker } | undefined,
+  closed: ClosedGate | undefined,
 ): Wait[] {
   const { set } = snapshot;
   const { members } = row;
-  const update = sharedNameOf(snapshot.revisions.update);
+  const update = internedNameOf(snapshot.revisions.update);
   const behind = (gate: 'OnDelete' | 'Partition' | 'Paused') => {
     const blocker = { waitsFor: targetOf(gate, setObject(snapshot)), sinceMs: undefined };
     return { gate, blocker };
@@ -33,13 +33,15 @@ export function heldUpdates(
   }
   const first = indexFrom(members, firstToUpdate(set, ordinalStart(set)));
   // OS-302: leave out an OrdinalSet's members that are down, because their waits are built in
-  // spread.ts.
-  const { spread } = row;
-  const old = hold ? oldPods(row, update, { from: first }) : [];
-  const free = spread ? old.filter((index) => !isDecided(spread, members[index] as Member)) : old;
+  // down-members.ts.
+  const { downMembers } = row;
+  const old = closed ? oldPods(row, update, { from: first }) : [];
+  const free = downMembers
+    ? old.filter((index) => !isDecided(downMembers, members[index] as Member))
+    : old;
   const kept = first > 0 ? oldPods(row, update, { to: first }) : [];
   return [
-    ...(hold ? waitsOfRuns(row, free, hold) : []),
+    ...(closed ? waitsOfRuns(row, free, closed) : []),
     ...waitsOfRuns(row, kept, behind(keptBy(set))),
   ];
 }
@@ -85,5 +87,5 @@ export function completionWait(snapshot: Snapshot, status: AnySetStatus): Wait |
   return wait('RolloutIncomplete', { field: `status.${missing}`, wanted: String(replicas) });
 }
 
-const isDecided = ({ kept, repaired }: Spread, { ordinal }: Member) =>
-  kept.has(ordinal) || repaired.has(ordinal);
+const isDecided = ({ kept, toUpdate }: DownMembers, { ordinal }: Member) =>
+  kept.has(ordinal) || toUpdate.has(ordinal);

@@ -1,5 +1,6 @@
 // Builds the waits of a plan. Settled members get none, and pods with the same cause share one
-// wait, so that planning a large set stays cheap.
+// wait, so that planning a large set stays cheap. A wait has three parts: the object that waits,
+// the gate, which is the rule that delays it, and the blocker, which is what has to change.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
@@ -16,6 +17,12 @@ import { GATES, type GateName } from './gates.ts';
 
 /** The cause of a wait, without the waiting object. */
 export type Blocker = Pick<Wait, 'waitsFor' | 'sinceMs' | 'opensAtMs'>;
+
+/** A gate, and what has to change for it to open. */
+export interface ClosedGate {
+  readonly gate: GateName;
+  readonly blocker: Blocker;
+}
 
 export const podObject = (name: string) => `Pod/${name}`;
 export const claimObject = (name: string) => `PersistentVolumeClaim/${name}`;
@@ -65,7 +72,7 @@ const HEALTH: ReadonlySet<GateName> = new Set([
 ]);
 
 /** Whether the wait is only for a pod to become healthy. */
-export const isOfHealth = ({ gate }: Wait) => HEALTH.has(gate);
+export const isHealthWait = ({ gate }: Wait) => HEALTH.has(gate);
 
 /** The gate for each `HookCall.mark`. */
 const HOOK_GATES: Readonly<Record<string, GateName>> = {
@@ -103,6 +110,10 @@ export function memberBlocker(member: Member, own: Wait | undefined): Blocker {
   return { waitsFor, sinceMs: own?.sinceMs };
 }
 
+/** The blocker that other members report while an update waits for this member. */
+export const updateBlocker = (snapshot: Snapshot, member: Member): Blocker =>
+  memberBlocker(member, member.pod && podWait(snapshot, member.pod));
+
 /**
  * A list of members. The indexes in `without` are skipped, so their neighbours count as adjacent.
  */
@@ -112,21 +123,21 @@ export interface Row {
 }
 
 /**
- * Builds one wait for each run of consecutive blocked members. `held` has their indexes in
+ * Builds one wait for each run of consecutive blocked members. `blocked` has their indexes in
  * ascending order.
  */
 export function waitsOfRuns(
   row: Row,
-  held: readonly number[],
-  { gate, blocker }: { gate: GateName; blocker: Blocker },
+  blocked: readonly number[],
+  { gate, blocker }: ClosedGate,
 ): Wait[] {
   const { waitsFor, sinceMs, opensAtMs } = blocker;
   const opens = opensAtMs === undefined ? {} : { opensAtMs };
   const waits: Wait[] = [];
   let start: number | undefined;
-  for (let at = 0; at < held.length; at++) {
-    const index = held[at] as number;
-    const next = held[at + 1];
+  for (let at = 0; at < blocked.length; at++) {
+    const index = blocked[at] as number;
+    const next = blocked[at + 1];
     start ??= index;
     if (next !== undefined && (next === index + 1 || areTogether(row, index, next))) continue;
     const [first, last] = [row.members[start] as Member, row.members[index] as Member];
@@ -141,6 +152,16 @@ function areTogether({ without }: Row, index: number, next: number): boolean {
   let between = index + 1;
   while (between < next && without?.has(between)) between++;
   return between === next;
+}
+
+/** The wait of a member whose pod cannot be created because of one of its PVCs. */
+export function claimWait(
+  member: Member,
+  gate: 'ClaimStale' | 'ClaimTerminating',
+  claim: string,
+): Wait {
+  const waitsFor = targetOf(gate, claimObject(claim));
+  return { object: podObject(member.podName), gate, waitsFor, sinceMs: undefined };
 }
 
 /**

@@ -4,21 +4,21 @@ import { MIN_READY_MS, worksFromMs } from '../../../../core/workload/plan/workin
 import type { Member } from '../member.ts';
 import type { Snapshot } from '../snapshot.ts';
 
-function provenFromMs({ set }: Snapshot, { pod, isDeleting }: Partial<Member>): number {
+function stableFromMs({ set }: Snapshot, { pod, isDeleting }: Partial<Member>): number {
   const minReadyMs = Math.max(MIN_READY_MS, (set.spec?.minReadySeconds ?? 0) * 1000);
   return pod && !isDeleting ? worksFromMs(pod, minReadyMs) : Infinity;
 }
 
-export const isProven = (snapshot: Snapshot, member: Partial<Member>) =>
-  provenFromMs(snapshot, member) <= snapshot.nowMs;
+export const isStable = (snapshot: Snapshot, member: Partial<Member>) =>
+  stableFromMs(snapshot, member) <= snapshot.nowMs;
 
 /**
  * When the next member will have worked for long enough. The set needs a timer for that, because no
  * event reports it.
  */
-export function nextProofMs(snapshot: Snapshot, members: readonly Member[]): number | undefined {
+export function nextStableMs(snapshot: Snapshot, members: readonly Member[]): number | undefined {
   const nextMs = members
-    .map((member) => provenFromMs(snapshot, member))
+    .map((member) => stableFromMs(snapshot, member))
     .reduce((next, atMs) => (atMs > snapshot.nowMs ? Math.min(next, atMs) : next), Infinity);
   return nextMs === Infinity ? undefined : nextMs;
 }

@@ -5,7 +5,7 @@ import type { ControllerRevision } from '../../../../core/api/generated/types.ts
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { sharedNameOf } from '../cache/pod-facts.ts';
+import { internedNameOf } from '../cache/pod-facts.ts';
 import { isToMigrate } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
@@ -24,9 +24,9 @@ import {
 import { isReached } from './reach.ts';
 import { failureIn, verificationOf } from './verify.ts';
 
-export interface Spread {
+export interface DownMembers {
   /** The outdated members that are down, and get the update revision now. */
-  readonly repaired: ReadonlySet<number>;
+  readonly toUpdate: ReadonlySet<number>;
   /**
    * For the members that are down and do not get the update revision: the revision that each keeps,
    * by ordinal.
@@ -37,7 +37,10 @@ export interface Spread {
 }
 
 /** Undefined unless an OrdinalSet is in a rolling update. */
-export function spreadOf(snapshot: Snapshot, members: readonly Member[]): Spread | undefined {
+export function decideDownMembers(
+  snapshot: Snapshot,
+  members: readonly Member[],
+): DownMembers | undefined {
   const { set, revisions } = snapshot;
   if (!isRolling(snapshot, members)) return undefined;
   const updated = members.filter((member) => isUpdated(snapshot, member));
@@ -62,22 +65,22 @@ export function spreadOf(snapshot: Snapshot, members: readonly Member[]): Spread
     chosen = neededForQuorum(snapshot, existing, { unproven, members });
   }
 
-  const repaired = new Set(chosen.map(({ ordinal }) => ordinal));
+  const toUpdate = new Set(chosen.map(({ ordinal }) => ordinal));
   const hasFailed = unproven.some(
     ({ pod }) => pod && (isBroken(pod, snapshot.nowMs) || failureIn(pod)),
   );
   const kept = new Map<number, ControllerRevision>();
   for (const { ordinal } of hasFailed ? down : existing) {
-    if (!repaired.has(ordinal))
+    if (!toUpdate.has(ordinal))
       kept.set(ordinal, lastRevisionOf(snapshot, ordinal) ?? revisions.current);
   }
-  return { repaired, kept, unproven };
+  return { toUpdate, kept, unproven };
 }
 
 function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
   const { set, revisions } = snapshot;
   if (set.kind !== 'OrdinalSet' || set.spec?.updateStrategy?.type !== 'RollingUpdate') return false;
-  const update = sharedNameOf(revisions.update);
+  const update = internedNameOf(revisions.update);
   const isUnfinished = ({ revisionName, pod }: Member) =>
     pod ? revisionName !== update : set.status?.rollout !== undefined;
   return nameOf(revisions.current) !== update || members.some(isUnfinished);
@@ -180,9 +183,9 @@ function neededForQuorum(
 /** The updated member whose crash keeps the rollout from taking down ready members. */
 export function crashingMember(
   { nowMs }: Snapshot,
-  spread: Spread | undefined,
+  downMembers: DownMembers | undefined,
 ): Member | undefined {
-  return spread?.unproven.find(
+  return downMembers?.unproven.find(
     ({ pod, isDeleting }) => pod && !isDeleting && (cannotRun(pod) || isFlapping(pod, nowMs)),
   );
 }
@@ -195,15 +198,16 @@ export function crashingMember(
 export function mayPass(
   snapshot: Snapshot,
   member: Member,
-  { blocker, spread }: { blocker: Member; spread: Spread },
+  { blocker, downMembers }: { blocker: Member; downMembers: DownMembers },
 ): boolean {
   const { pod, ordinal, revisionName } = member;
-  if (pod) return spread.repaired.has(ordinal) || isTerminal(pod);
+  if (pod) return downMembers.toUpdate.has(ordinal) || isTerminal(pod);
   if (!blocker.pod || !historyOf(snapshot).revisions.has(ordinal)) return false;
   const hasStalled =
     !snapshot.set.status?.readyReplicas && steadyFromMs(blocker.pod) <= snapshot.nowMs;
   return (
-    blocker.revisionName !== (spread.kept.get(ordinal)?.metadata.name ?? revisionName) || hasStalled
+    blocker.revisionName !== (downMembers.kept.get(ordinal)?.metadata.name ?? revisionName) ||
+    hasStalled
   );
 }
 
@@ -211,12 +215,16 @@ export function mayPass(
  * Returns the waits of the down pods that keep their old revision until the new one is proven to
  * work.
  */
-export function keptWaits(members: readonly Member[], spread: Spread | undefined): Wait[] {
+export function keptWaits(
+  members: readonly Member[],
+  downMembers: DownMembers | undefined,
+): Wait[] {
   const first =
-    spread && (spread.unproven[0] ?? members.find(({ ordinal }) => spread.repaired.has(ordinal)));
+    downMembers &&
+    (downMembers.unproven[0] ?? members.find(({ ordinal }) => downMembers.toUpdate.has(ordinal)));
   if (!first) return [];
   const kept = members.flatMap(({ pod, ordinal }, index) =>
-    pod && spread.kept.has(ordinal) ? index : [],
+    pod && downMembers.kept.has(ordinal) ? index : [],
   );
   return waitsOfRuns({ members }, kept, {
     gate: 'RevisionUnproven',

@@ -1,0 +1,104 @@
+// What an OrdinalSet decides differently in step 1 (create-missing.ts). None of these functions
+// changes the plan of a StatefulSet.
+import type { Pod } from '../../../core/api/generated/types.ts';
+import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
+import { withGuard } from './fencing/fence.ts';
+import type { FoundMembers } from './find-members.ts';
+import { deletionOf, type Member, type MemberDecision } from './member.ts';
+import { isLeaving } from './membership/hooks.ts';
+import { joinCall, planJoining } from './membership/join.ts';
+import { leaveFailure, withLeavingMark } from './membership/leave.ts';
+import { planLeaving } from './membership/wanted-again.ts';
+import { buildPod, revisionForNewPod } from './new-pod.ts';
+import { mayPass } from './rollout/down-members.ts';
+import type { Action, Snapshot, Wait } from './snapshot.ts';
+import { restartsToGrow } from './volumes/growth.ts';
+import { keepsOldVolume, migrationOf, planMigration } from './volumes/migration.ts';
+import { replacementOf } from './volumes/replacement.ts';
+import { replaceUnbound } from './volumes/unbound-claims.ts';
+import { ownWait, podObject, podWait } from './waits/waits.ts';
+
+const blocking = (actions: readonly Action[], wait: Wait | undefined): MemberDecision => ({
+  actions,
+  blocksNextMembers: true,
+  wait,
+});
+
+/** The work that comes before a member's ordinary handling. Undefined if there is none. */
+export function planOrdinalSetMember(
+  snapshot: Snapshot,
+  member: Member,
+  { members, downMembers }: FoundMembers,
+): MemberDecision | undefined {
+  if (snapshot.set.kind !== 'OrdinalSet') return undefined;
+  const { pod, podName, ordinal } = member;
+  const replacement = replacementOf(snapshot, member, members);
+  if (replacement && replacement.step !== 'held') {
+    return blocking(replacement.actions, ownWait('MemberReplaced', podObject(podName)));
+  }
+
+  const isUpdatedNow = downMembers?.toUpdate.has(ordinal) === true;
+  // A rollout may replace a leaving pod only after its `leave` hook has failed, because the hook
+  // may run for hours while the member is unready.
+  const mayInterrupt = pod && isUpdatedNow && leaveFailure(pod) !== undefined;
+  const leaving =
+    pod && isLeaving(snapshot.set, pod) && !mayInterrupt && planLeaving(snapshot, pod, members);
+  if (leaving) return leaving;
+
+  const migration = pod && member.unavailable ? undefined : migrationOf(snapshot, member);
+  if (migration) return planMigration(member, migration);
+  const corrections = replaceUnbound(snapshot, member);
+  if (corrections.length > 0) return blocking(corrections, pod && podWait(snapshot, pod));
+
+  if (!pod || isTerminal(pod)) return undefined;
+  if (isUpdatedNow || restartsToGrow(snapshot, member)) {
+    return blocking([deletionOf(pod, 'update')], podWait(snapshot, pod));
+  }
+  const join = joinCall(snapshot, pod);
+  return join && planJoining(snapshot, pod, join);
+}
+
+/**
+ * The pod for a member that has none. In an OrdinalSet, the member may keep its revision (OS-334),
+ * continue to leave (OS-308), and get a guard (OS-601).
+ */
+export function newPodOf(
+  snapshot: Snapshot,
+  { ordinal }: Member,
+  { downMembers }: FoundMembers,
+): Pod {
+  const { set, revisions } = snapshot;
+  const revision = downMembers?.kept.get(ordinal) ?? revisionForNewPod(set, ordinal, revisions);
+  return withGuard(snapshot, withLeavingMark(snapshot, buildPod(set, ordinal, revision)));
+}
+
+/** OS-335: the unavailable members above `blocker` that a rollout still handles. */
+export function membersThatPass(
+  snapshot: Snapshot,
+  { members, downMembers, unavailable }: FoundMembers,
+  blocker: Member,
+): Member[] {
+  if (!downMembers) return [];
+  return unavailable.filter(
+    (member) =>
+      member.ordinal > blocker.ordinal &&
+      mayPass(snapshot, member, { blocker, downMembers }) &&
+      !replacementOf(snapshot, member, members),
+  );
+}
+
+/**
+ * Defined if the member is to be replaced, or still keeps the old volume of a migration. Both
+ * depend on how long members have been ready, so the set needs a timer (OS-406, OS-413).
+ */
+export function waitsForStableMembers(
+  snapshot: Snapshot,
+  member: Member,
+  members: readonly Member[],
+): { readonly wait?: Wait } | undefined {
+  const replacement = replacementOf(snapshot, member, members);
+  if (replacement?.step === 'held') {
+    return { wait: ownWait('ReplacementHeld', podObject(member.podName)) };
+  }
+  return replacement || (member.isSettled && keepsOldVolume(snapshot, member)) ? {} : undefined;
+}

@@ -1,0 +1,78 @@
+// What an OrdinalSet decides differently in step 3 (update-outdated.ts). None of these functions
+// changes the plan of a StatefulSet.
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
+import { internedNameOf } from './cache/pod-facts.ts';
+import type { FoundMembers } from './find-members.ts';
+import { leads } from './leader/leader-record.ts';
+import type { Member } from './member.ts';
+import { missingVoterWait } from './membership/restart-to-leave.ts';
+import { crashingMember } from './rollout/down-members.ts';
+import { groupSetToWaitFor } from './rollout/group.ts';
+import { isReached } from './rollout/reach.ts';
+import { isBeingResized } from './rollout/resize.ts';
+import { verificationOf } from './rollout/verify.ts';
+import type { Snapshot } from './snapshot.ts';
+import type { UpdateDecision } from './update.ts';
+import { ownWait, podObject, updateBlocker, type ClosedGate } from './waits/waits.ts';
+
+/** OS-306: moves the leader to the end, and otherwise keeps the order. */
+export function withLeaderLast(set: AnySet, members: Member[]): Member[] {
+  if (!set.spec?.leader) return members;
+  const isLeader = ({ pod }: Member) => pod !== undefined && leads(set, pod);
+  return [...members.filter((member) => !isLeader(member)), ...members.filter(isLeader)];
+}
+
+/** OS-302: `decideDownMembers` decides which of the members that are down get the revision. */
+export const isUpdatedOutOfOrder = ({ downMembers }: FoundMembers, { pod }: Member) =>
+  downMembers !== undefined && !(pod && isRunningReady(pod));
+
+/** Removes the deletions that have to wait. A resize in place continues once it has begun. */
+export function restrictUpdate(
+  snapshot: Snapshot,
+  found: FoundMembers,
+  wanted: UpdateDecision,
+): UpdateDecision {
+  const decided = leaderAlone(snapshot, found, wanted);
+  const closed = gateForAllMembers(snapshot, found);
+  if (!closed) return decided;
+  const deletions = decided.deletions.filter((member) => isBeingResized(snapshot, member));
+  return { ...decided, deletions, closed };
+}
+
+/** OS-306: the leader is updated alone, once all other members are available to take over. */
+function leaderAlone(
+  { set, revisions }: Snapshot,
+  { members, unavailable }: FoundMembers,
+  decided: UpdateDecision,
+): UpdateDecision {
+  const isLeader = ({ pod }: Member) => pod !== undefined && leads(set, pod);
+  const leader = set.spec?.leader && decided.deletions.find(isLeader);
+  if (!leader || leader.unavailable) return decided;
+  const update = internedNameOf(revisions.update);
+  const isAhead = (member: Member) =>
+    member !== leader &&
+    isReached(set, member.ordinal) &&
+    (member.unavailable || member.revisionName !== update);
+  const hasCandidate = members.length === 1 || unavailable.length < members.length - 1;
+  const ahead = members.find(isAhead) ?? (hasCandidate ? undefined : unavailable[0]);
+  if (!ahead) return decided;
+  const deletions = decided.deletions.filter((member) => member !== leader);
+  return { ...decided, deletions, awaited: deletions[0] ?? ahead };
+}
+
+/** What keeps the update from taking down any member for now. */
+function gateForAllMembers(
+  snapshot: Snapshot,
+  { members, downMembers }: FoundMembers,
+): ClosedGate | undefined {
+  const ahead = groupSetToWaitFor(snapshot);
+  if (ahead) return { gate: 'GroupTurn', blocker: { waitsFor: ahead, sinceMs: undefined } };
+  const crashing = crashingMember(snapshot, downMembers);
+  if (crashing) return { gate: 'UpdateBudget', blocker: updateBlocker(snapshot, crashing) };
+  const voter = missingVoterWait(snapshot);
+  if (voter) return { gate: 'UpdateOrder', blocker: voter };
+  const [unverified] = verificationOf(snapshot, members).due;
+  const blocker = unverified && ownWait('MemberVerifies', podObject(unverified.podName));
+  return blocker && { gate: 'UpdateOrder', blocker };
+}
