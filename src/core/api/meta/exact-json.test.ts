@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { integerOf, jsonText, parseExact, parseFrozen } from './exact-json.ts';
 import { parseJson } from './parse-json.ts';
 import { parseYaml } from './parse-yaml.ts';
@@ -68,4 +68,12 @@ it('a value that holds itself is refused as ever', () => {
   const circle: Record<string, unknown> = {};
   circle['self'] = circle;
   expect(() => jsonText(circle)).toThrow(/circular/);
+});
+
+it('a text whose long runs of digits are all in strings is parsed once', () => {
+  const parse = vi.spyOn(JSON, 'parse');
+  const value = parseExact('{"image":"db@sha256:12345678901234567890abcd"}');
+  const calls = parse.mock.calls.length;
+  parse.mockRestore();
+  expect([value, calls]).toEqual([{ image: 'db@sha256:12345678901234567890abcd' }, 1]);
 });

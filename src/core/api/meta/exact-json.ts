@@ -30,7 +30,13 @@ export function integerOf(text: string): number | bigint {
 /** Parses JSON from a source that never writes duplicate keys. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
   const value = JSON.parse(text) as Json;
-  return MAY_BE_ROUNDED.test(text) ? readExact(text) : value;
+  // Most long runs of digits are in strings, such as image digests.
+  return MAY_BE_ROUNDED.test(text) && hasRounded(value) ? readExact(text) : value;
+}
+
+function hasRounded(value: Json): boolean {
+  if (typeof value !== 'object' || value === null) return isRounded(value);
+  return (Array.isArray(value) ? value : Object.values(value)).some(hasRounded);
 }
 
 /** As parseExact, with everything in the value frozen. */
