@@ -86,3 +86,11 @@ test("a refusal has the server's reason", async () => {
     'a container name must be specified (HTTP 400)',
   );
 });
+
+test('with `tailBytes`, only the end of each stream is kept', async () => {
+  const server = `http://127.0.0.1:${(api.address() as AddressInfo).port}`;
+  const command = ['sh', '-c', 'seq 100000; seq 200000 >&2'];
+  const call = { namespace: 'default', pod: 'db-0', command, tailBytes: 7 };
+  const { stdout, stderr } = await execInPod({ server }, call);
+  expect([stdout.toString(), stderr.toString()]).toEqual(['100000\n', '200000\n']);
+});

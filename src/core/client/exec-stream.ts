@@ -18,6 +18,8 @@ export interface ExecCommand {
   readonly onStdout?: (piece: Buffer) => void | Promise<void>;
   /** Sees standard error as it arrives. The outcome still has all of it. */
   readonly onStderr?: (piece: Buffer) => void;
+  /** The outcome has only this many bytes from the end of each stream. Default: all. */
+  readonly tailBytes?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -71,10 +73,9 @@ export async function execStream(
 ): Promise<ExecOutcome> {
   const url = execUrl(connection.server, command);
   const socket = await openSocket(connection, url, protocolFor(command));
-  const output: { stdout: Buffer[]; stderr: Buffer[] } = { stdout: [], stderr: [] };
-  const take = command.onStdout ?? ((piece: Buffer) => void output.stdout.push(piece));
+  const output = { stdout: collector(command.tailBytes), stderr: collector(command.tailBytes) };
+  const take = command.onStdout ?? output.stdout.add;
   let status: ExecStatus | undefined;
-  let stderrBytes = 0;
   const transfer = bulkTransfer();
   return await new Promise((resolve, reject) => {
     const abort = () => socket.terminate();
@@ -98,11 +99,11 @@ export async function execStream(
       if (frame[0] === CHANNEL.stdout) stdout.add(payload);
       else if (frame[0] === CHANNEL.status) status = JSON.parse(payload.toString()) as ExecStatus;
       else if (frame[0] === CHANNEL.stderr) {
-        output.stderr.push(payload);
+        output.stderr.add(payload);
         onStderr?.(payload);
         command.onStderr?.(payload);
-        stderrBytes += payload.length;
-        if (stderrBytes > STDERR_BYTES_MAX) fail(new Error('the command printed too many errors'));
+        if (output.stderr.size() > STDERR_BYTES_MAX)
+          fail(new Error('the command printed too many errors'));
       }
     });
     // Finish delivering the output before rejecting, so that a caller that retries gets no more
@@ -115,13 +116,28 @@ export async function execStream(
       const exitCode = status && exitCodeOf(status);
       if (exitCode === undefined)
         return end(status ? new ExecFailure(status.message) : brokenStream());
-      const done = () => {
-        const [all, stderr] = [Buffer.concat(output.stdout), Buffer.concat(output.stderr)];
-        resolve({ exitCode, stdout: all, stderr });
-      };
+      const done = () =>
+        resolve({ exitCode, stdout: output.stdout.all(), stderr: output.stderr.all() });
       stdout.end().then(done, reject);
     });
   });
+}
+
+/** Collects a stream, or only its last `tailBytes`. */
+function collector(tailBytes = Infinity) {
+  let pieces: Buffer[] = [];
+  let bytes = 0;
+  return {
+    add: (piece: Buffer) => {
+      pieces.push(piece);
+      bytes += piece.length;
+      if (bytes <= tailBytes) return;
+      pieces = [Buffer.concat(pieces).subarray(bytes - tailBytes)];
+      bytes = tailBytes;
+    },
+    size: () => bytes,
+    all: () => Buffer.concat(pieces),
+  };
 }
 
 export const brokenStream = () =>

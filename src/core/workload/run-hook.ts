@@ -7,6 +7,8 @@ import { execInPod } from '../client/exec.ts';
 
 /** How much of a hook's output is kept. It has to fit into an Event's message. */
 export const HOOK_OUTPUT_CHARS_MAX = 500;
+/** The longest character in UTF-8. */
+const CHAR_BYTES_MAX = 4;
 
 export interface HookOutcome {
   readonly exitCode: number;
@@ -31,6 +33,7 @@ export function runOver(connection: HttpConnection): RunInPod {
       pod: nameOf(pod),
       ...(container === undefined ? {} : { container }),
       command,
+      tailBytes: HOOK_OUTPUT_CHARS_MAX * CHAR_BYTES_MAX,
       signal,
     });
     return {
