@@ -1,7 +1,7 @@
 // The typed, uncached API client. Controllers, the kubelet and DNS write through it, and read
 // through informers.
 import type { DeleteOptions, Status } from '../api/generated/types.ts';
-import type { KubernetesList, KubernetesObject } from '../api/meta/object.ts';
+import type { JsonObject, KubernetesList, KubernetesObject } from '../api/meta/object.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import type { Transport, WatchHandler, WatchStream } from './transport.ts';
 
@@ -44,6 +44,14 @@ export interface ReadOptions {
   signal?: AbortSignal;
 }
 
+export interface ListOptions extends ReadOptions {
+  /**
+   * Lets the transport shrink the items of a large list while it arrives. An item may lack its kind
+   * then. The transport need not call it, so the caller must still trim what it receives.
+   */
+  trimItem?: (item: JsonObject) => JsonObject;
+}
+
 /**
  * All methods throw StatusError as the server answers, or the transport's own error. Returned
  * objects may be frozen.
@@ -52,7 +60,7 @@ export interface ResourceClient<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   get(name: ObjectName, options?: ReadOptions & { resourceVersion?: string }): Promise<T>;
   /** Items carry apiVersion and kind, also when the server leaves them out. */
-  list(selection?: ListSelection, options?: ReadOptions): Promise<KubernetesList<T>>;
+  list(selection?: ListSelection, options?: ListOptions): Promise<KubernetesList<T>>;
   /** See Transport.watch: events may come before the promise resolves. */
   watch(
     selection: WatchSelection,

@@ -55,8 +55,8 @@ function createResourceClient<T extends KubernetesObject>(
         query: query({ resourceVersion }),
         ...abortable(signal),
       }),
-    list: async (selection = {}, { signal } = {}) => {
-      const place = selected(resource, selection);
+    list: async (selection = {}, { signal, trimItem } = {}) => {
+      const place = { ...selected(resource, selection), ...(trimItem && { trimItem }) };
       const list = await send<KubernetesList<T>>({ method: 'GET', ...place, ...abortable(signal) });
       return typed(resource, list);
     },

@@ -1,7 +1,7 @@
 // Lists a whole collection, page by page.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { isExpired } from '../api/meta/status-error.ts';
-import type { ListSelection, ReadOptions, ResourceClient } from './client.ts';
+import type { ListOptions, ListSelection, ResourceClient } from './client.ts';
 
 /** client-go's page size: keeps single replies of big collections small (API-512). */
 const PAGE_SIZE = 500;
@@ -14,7 +14,7 @@ const PAGE_SIZE = 500;
 export async function listAll<T extends KubernetesObject>(
   resources: ResourceClient<T>,
   selection: ListSelection,
-  options: ReadOptions = {},
+  options: ListOptions = {},
 ): Promise<{ items: T[]; resourceVersion: string }> {
   const { resourceVersion, ...rest } = selection;
   const start = resourceVersion === '' || resourceVersion === undefined ? {} : { resourceVersion };

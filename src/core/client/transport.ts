@@ -12,6 +12,8 @@ export interface TransportRequest {
   /** Content type of the body; absent: `application/json`. */
   readonly contentType?: string;
   readonly signal?: AbortSignal;
+  /** See ListOptions. */
+  readonly trimItem?: (item: JsonObject) => JsonObject;
 }
 
 export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';

@@ -15,6 +15,7 @@ import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.t
 import type { Logger } from '../../base/logger.ts';
 import type { RequestHeaders } from './impersonation.ts';
 import { LineSplitter } from './line-splitter.ts';
+import { ListParser } from './list-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
 import { agentSource, type ClientIdentity } from './renewed-agent.ts';
 import type { Transport, TransportRequest, WatchEvent, WatchHandler } from '../transport.ts';
@@ -153,7 +154,7 @@ export function createHttpTransport(options: HttpTransportOptions): Transport {
     async request(request) {
       const response = await send(request);
       try {
-        return decode(await response.body.text(), response);
+        return await readBody(response, request);
       } catch (error) {
         request.signal?.throwIfAborted();
         throw error instanceof OrdinalError ? error : connectionError(options.server, error);
@@ -275,11 +276,14 @@ function isJsonResponse({ headers }: Response): boolean {
 }
 
 /** Text that is not JSON (logs, health checks) stays text. */
-function decode(text: string, response: Response): Json {
-  if (!isJsonResponse(response)) return text;
+async function readBody(response: Response, { trimItem }: TransportRequest): Promise<Json> {
+  if (!isJsonResponse(response)) return await response.body.text();
+  const parser = new ListParser(trimItem);
   try {
-    return parseExact(text) as Json;
-  } catch {
+    for await (const chunk of response.body) parser.push(chunk as Buffer);
+    return parser.end();
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     // The parser's message would quote the text, which may be part of a Secret.
     throw new OrdinalError('ORD_CONNECTION', 'the server sent malformed JSON');
   }
