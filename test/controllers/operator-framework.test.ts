@@ -285,11 +285,13 @@ describe('metrics and health', () => {
     running.push(operator);
     void operator.start();
     await expect.poll(() => operator.metricsUrl).toBeDefined();
-    const answer = await fetch(`${operator.metricsUrl}/readyz`);
-    expect([answer.status, await answer.text()]).toEqual([
-      503,
-      'waiting for the list of absents\n',
-    ]);
+    const readiness = async () => {
+      const answer = await fetch(`${operator.metricsUrl}/readyz`);
+      return `${answer.status} ${await answer.text()}`;
+    };
+    await expect
+      .poll(readiness)
+      .toMatch(/^503 waiting for the list of absents \(the server does not serve absents/);
     expect((await fetch(`${operator.metricsUrl}/healthz`)).status).toBe(200);
   });
 

@@ -6,7 +6,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { Client } from './client.ts';
-import type { Informer, InformerFactory } from './informer.ts';
+import type { Informer, InformerFactory, InformerSelection } from './informer.ts';
 import { SharedInformer } from './shared-informer.ts';
 
 export interface InformerFactoryOptions {
@@ -22,22 +22,33 @@ export interface InformerFactoryOptions {
  */
 export function createInformerFactory(options: InformerFactoryOptions): InformerFactory {
   const informers = new Map<string, Informer<KubernetesObject>>();
+  const initial: Informer<KubernetesObject>[] = [];
+  const trims: InformerSelection['trim'][] = [];
   let state: 'new' | 'started' | 'stopped' = 'new';
   return {
     informer<T extends KubernetesObject>(
       resource: ResourceDefinition<T>,
-      selection: Parameters<InformerFactory['informer']>[1] = {},
+      selection: InformerSelection = {},
     ): Informer<T> {
-      const { namespace = '', labelSelector = '', fieldSelector = '' } = selection;
+      const { namespace = '', labelSelector = '', fieldSelector = '', trim } = selection;
+      if (!trims.includes(trim)) trims.push(trim);
       const type = `${groupVersion(resource)}/${resource.resource}`;
-      const key = JSON.stringify([type, namespace, labelSelector, fieldSelector]);
+      const key = JSON.stringify([
+        type,
+        namespace,
+        labelSelector,
+        fieldSelector,
+        trims.indexOf(trim),
+      ]);
       const existing = informers.get(key);
       if (existing !== undefined) return existing as unknown as Informer<T>;
       const informer = new SharedInformer<T>({ ...options, resource, selection });
       informers.set(key, informer as unknown as Informer<KubernetesObject>);
+      if (state === 'new') initial.push(informer as unknown as Informer<KubernetesObject>);
       if (state === 'started') void informer.start();
       return informer;
     },
+    initial: () => initial,
     async start() {
       if (state !== 'new') return;
       state = 'started';

@@ -24,6 +24,23 @@ export interface Lister<T> {
   byIndex(index: string, value: string): T[];
 }
 
+export interface InformerFailure {
+  readonly message: string;
+  readonly forMs: number;
+}
+
+export interface InformerSelection extends Pick<
+  ListSelection,
+  'namespace' | 'labelSelector' | 'fieldSelector'
+> {
+  /**
+   * Returns what the cache keeps of an object, which must include its name, namespace, UID and
+   * resourceVersion. It may be called again with its own result, and for an object without a kind.
+   * Only callers that pass the same function share an informer.
+   */
+  trim?: <T extends KubernetesObject>(object: T) => T;
+}
+
 /**
  * Keeps a cache of one resource in sync with the server. It recovers from connection resets, 410
  * responses and silent watches. `start()` resolves at once, even if the server is not up yet, so
@@ -36,6 +53,8 @@ export interface Informer<T extends KubernetesObject> extends Runnable {
   readonly hasSynced: boolean;
   /** Newest resourceVersion that the cache is known to include (bookmarks count). */
   readonly resourceVersion: string;
+  /** Why the cache is not following the server, and for how long. Undefined while it is. */
+  readonly failure?: InformerFailure | undefined;
   /** Resolves when hasSynced turns true. */
   synced(): Promise<void>;
   /** Handlers run synchronously, in order; what they throw is logged. Returns the unsubscriber. */
@@ -55,6 +74,8 @@ export interface Informer<T extends KubernetesObject> extends Runnable {
 export interface InformerFactory extends Runnable {
   informer<T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
-    selection?: Pick<ListSelection, 'namespace' | 'labelSelector' | 'fieldSelector'>,
+    selection?: InformerSelection,
   ): Informer<T>;
+  /** The informers that were asked for before start(). */
+  initial?(): readonly Informer<KubernetesObject>[];
 }

@@ -277,3 +277,24 @@ test('stop of a candidate that never led', async () => {
   expect(spec()?.holderIdentity).toBe('a');
   await a.stop();
 });
+
+test.each([
+  ['never arrives', false],
+  ['arrives, but is not answered', true],
+])('a leader repeats a renewal that %s, and stays the leader', async (_, isStored) => {
+  let renewals = 0;
+  const client = createClient({
+    ...api.transport,
+    request: async (request) => {
+      if (request.method !== 'PUT' || ++renewals !== 3) return await api.transport.request(request);
+      if (isStored) await api.transport.request(request);
+      return await new Promise<never>(() => {});
+    },
+  });
+  const a = candidate('a', { client });
+  await a.start();
+  await settle();
+  await candidate('b').start();
+  await run(40_000);
+  expect(log).toEqual(['a leads']);
+});

@@ -35,6 +35,8 @@ export interface LeaderElectionOptions {
    * Guards the leader's writes. Each renewal extends it, and it closes when the lease may be lost.
    */
   readonly fence?: Pick<WriteFence, 'extend' | 'close'>;
+  /** Awaited before each attempt to acquire the lease. It must resolve when `signal` is aborted. */
+  readonly untilAble?: (signal: AbortSignal) => Promise<void>;
   /** Called at once when the lease may be lost, while the work still runs. */
   readonly onLeaseLost?: () => void;
   /**
@@ -73,7 +75,7 @@ export interface LeaderElector extends Runnable {
 /** Waiting candidates retry after 1 to 2.2 periods. */
 const JITTER = 1.2;
 
-type Attempt = 'ours' | 'theirs';
+type Attempt = 'ours' | 'theirs' | 'failed' | 'unanswered';
 
 /**
  * Creates a candidate, whose `start()` resolves immediately. The durations must satisfy
@@ -148,10 +150,12 @@ class LeaseElector implements LeaderElector {
 
   /** Resolves with true when the lease is ours, with false when stopped before. */
   async #campaign(): Promise<boolean> {
-    const { clock, random } = this.#options;
+    const { clock, random, untilAble } = this.#options;
     const { signal } = this.#stopping;
     while (!signal.aborted) {
-      if ((await this.#attempt(signal)) === 'ours') return true;
+      if (untilAble) await untilAble(signal);
+      if (signal.aborted) break;
+      if ((await this.#attempt(signal, this.#renewDeadlineMs)) === 'ours') return true;
       const delayMs = this.#retryPeriodMs + random.integer(Math.ceil(this.#retryPeriodMs * JITTER));
       await sleep(clock, delayMs, signal);
       this.#unchangedMs += delayMs;
@@ -175,14 +179,15 @@ class LeaseElector implements LeaderElector {
       pause.abort();
     });
     let deadline = this.#deadline(() => pause.abort());
-    let theirs = false;
-    while (!theirs && !finished && !deadline.signal.aborted) {
+    // Two renewals fit before the deadline, because an unanswered one is repeated without a pause.
+    const answerMs = (this.#renewDeadlineMs - this.#retryPeriodMs) / 2;
+    let result: Attempt = 'ours';
+    while (result !== 'theirs' && !finished && !deadline.signal.aborted) {
       pause = new AbortController();
-      await sleep(clock, this.#retryPeriodMs, pause.signal);
+      if (result !== 'unanswered') await sleep(clock, this.#retryPeriodMs, pause.signal);
       if (pause.signal.aborted) break;
       const next = this.#deadline(() => pause.abort());
-      const result = await this.#attempt(deadline.signal);
-      theirs = result === 'theirs';
+      result = await this.#attempt(deadline.signal, answerMs);
       (result === 'ours' ? deadline : next).cancel();
       if (result === 'ours') deadline = next;
     }
@@ -231,13 +236,15 @@ class LeaseElector implements LeaderElector {
     return { signal: controller.signal, cancel: () => timer.cancel() };
   }
 
-  /**
-   * Tries once to acquire or renew the lease. Returns undefined if the request failed or was
-   * aborted.
-   */
-  async #attempt(signal: AbortSignal): Promise<Attempt | undefined> {
+  /** Tries once to acquire or renew the lease, for at most `answerMs` or until `end` is aborted. */
+  async #attempt(end: AbortSignal, answerMs: number): Promise<Attempt> {
     const { clock, fence } = this.#options;
     const sinceMs = clock.now();
+    const request = new AbortController();
+    const { signal } = request;
+    const abort = () => request.abort(new Error(`no answer within ${answerMs} ms`));
+    const timer = clock.schedule(answerMs, abort);
+    end.addEventListener('abort', abort, { once: true });
     try {
       // A hanging request must not prolong the leadership, even if the transport ignores the
       // signal.
@@ -246,8 +253,11 @@ class LeaseElector implements LeaderElector {
       return result;
     } catch (error) {
       const fields = { ...this.#options.lock, error: errorMessage(error) };
-      if (!signal.aborted) this.#options.logger.warn('lease request failed', fields);
-      return undefined;
+      if (!end.aborted) this.#options.logger.warn('lease request failed', fields);
+      return signal.aborted ? 'unanswered' : 'failed';
+    } finally {
+      timer.cancel();
+      end.removeEventListener('abort', abort);
     }
   }
 

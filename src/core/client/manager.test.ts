@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { leases, pods } from '../api/resources.ts';
+import { statusError } from '../api/meta/status-error.ts';
 import { silentLogger } from '../base/logger.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { seededRandom } from '../base/random.ts';
@@ -128,4 +129,57 @@ test('a controller at work: pod events become reconciles', async () => {
   await settle();
   expect(log).toEqual(['all 1']);
   await manager.stop();
+});
+
+/** A candidate with a cache of pods, which it may read unless `isForbidden`. */
+function withForbiddablePods(isForbidden: boolean) {
+  const parts = setUp();
+  const state = { isForbidden, errors: [] as unknown[] };
+  parts.api.beforeRequest = ({ path }) => {
+    if (state.isForbidden && path.endsWith('/pods')) throw statusError('Forbidden', 'no role');
+  };
+  parts.informers.informer(pods);
+  const error = (_: string, fields?: object) => void state.errors.push(fields);
+  const onLost = () => void log.push('lost');
+  const manager = createManager({
+    informers: parts.informers,
+    controllers: [part('a')],
+    leaderElection: { ...parts.election, logger: { ...silentLogger, error }, onLost },
+  });
+  const holder = () => parts.api.get(leases, parts.election.lock)?.spec?.holderIdentity;
+  return { ...parts, state, manager, holder };
+}
+
+test('a replica that cannot fill a cache logs why, and takes the Lease only once it can', async () => {
+  const { state, manager, holder, run } = withForbiddablePods(true);
+  await manager.start();
+  await run(30_000);
+  expect(holder()).toBeUndefined();
+  expect(state.errors).toEqual([{ waitingFor: 'the list of pods (no role)' }]);
+  state.isForbidden = false;
+  await run(60_000);
+  expect([holder(), log]).toEqual(['me', ['+a']]);
+  await manager.stop();
+});
+
+test('a leader whose watch has failed for two minutes logs why, and releases the Lease', async () => {
+  const { api, state, manager, holder, run } = withForbiddablePods(false);
+  await manager.start();
+  await run(3000);
+  state.isForbidden = true;
+  api.endWatches();
+  await run(110_000);
+  expect(holder()).toBe('me');
+  await run(25_000);
+  expect([holder(), log]).toEqual(['', ['+a', '-a', 'lost']]);
+  expect(state.errors).toEqual([{ error: 'cannot read the list of pods (no role)' }]);
+  await manager.stop();
+});
+
+test('a replica that waits for its caches can be stopped, and leaves no timer', async () => {
+  const { manager, clock, run } = withForbiddablePods(true);
+  await manager.start();
+  await run(1000);
+  await manager.stop();
+  expect(clock.nextDueMs()).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 // Runs a group of controllers over shared informers. With leader election, they run only while this
-// process is the leader.
+// process is the leader, and it is the leader only while its caches are usable.
 import { inSequence, stopAll, type Runnable } from '../base/runnable.ts';
-import { aborted } from './abort.ts';
+import { untilCachesUsable, whileCachesUsable } from './cache-health.ts';
 import type { InformerFactory } from './informer.ts';
 import type { LeaderElectionOptions } from './leader-election.ts';
 import { createLeaderElector } from './leader-election.ts';
@@ -15,7 +15,10 @@ export interface ManagerOptions {
    * leader election, they run only while this process leads.
    */
   readonly controllers: readonly Runnable[];
-  readonly leaderElection?: Omit<LeaderElectionOptions, 'onStartedLeading' | 'onStoppedLeading'> & {
+  readonly leaderElection?: Omit<
+    LeaderElectionOptions,
+    'onStartedLeading' | 'onStoppedLeading' | 'untilAble'
+  > & {
     /**
      * Called after the controllers have stopped because leadership ended without a call of stop().
      * The process should then exit. To exit without waiting for the controllers, use `onLeaseLost`.
@@ -27,13 +30,13 @@ export interface ManagerOptions {
 /**
  * Starts the background components, the informers and the controllers in this order, and stops them
  * in reverse. `start()` resolves when the controllers are running or, with leader election, when
- * the campaign has begun. If a part fails to start, the started parts are stopped and the error is
- * thrown.
+ * the informers have started. The campaign begins once they have synced. If a part fails to start,
+ * the started parts are stopped and the error is thrown.
  */
 export function createManager(options: ManagerOptions): Runnable {
   const { informers, background = [], controllers, leaderElection } = options;
   const workers: Runnable[] =
-    leaderElection === undefined ? [group(controllers)] : [candidate(controllers, leaderElection)];
+    leaderElection === undefined ? [group(controllers)] : [candidate(options, leaderElection)];
   return inSequence([...background, informers, ...workers]);
 }
 
@@ -51,20 +54,24 @@ function group(controllers: readonly Runnable[]): Runnable {
 }
 
 function candidate(
-  controllers: readonly Runnable[],
+  { controllers, informers }: ManagerOptions,
   { onLost, ...election }: NonNullable<ManagerOptions['leaderElection']>,
 ): Runnable {
   const work = group(controllers);
   return createLeaderElector({
     ...election,
+    untilAble: (signal) => untilCachesUsable(informers, election, signal),
     async onStartedLeading(signal) {
-      const ended = aborted(signal);
+      const ended = whileCachesUsable(informers, election.clock, signal);
       // Do not simply await the start, because leadership may end while the start still waits for
       // the informers.
       const started = work.start();
-      await Promise.race([started, ended]);
-      await ended;
-      await work.stop();
+      try {
+        await Promise.race([started, ended]);
+        await ended;
+      } finally {
+        await work.stop();
+      }
       await started;
     },
     onStoppedLeading(why) {

@@ -2,8 +2,8 @@
 // It retries with back-off after resets, 410, silence and invalid responses. The sink sees complete
 // states and single changes, in order. The timings are those of client-go's reflector (API-510 …
 // API-514).
-import type { KubernetesObject } from '../api/meta/object.ts';
-import { isJsonObject, keyOf } from '../api/meta/object.ts';
+import type { JsonObject, KubernetesObject } from '../api/meta/object.ts';
+import { deepFreeze, isJsonObject, keyOf } from '../api/meta/object.ts';
 import type { Status } from '../api/generated/types.ts';
 import { isExpired, StatusError } from '../api/meta/status-error.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
@@ -15,6 +15,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { Client, ListSelection, ResourceClient, WatchSelection } from './client.ts';
+import type { InformerFailure, InformerSelection } from './informer.ts';
 import { listAll } from './list-all.ts';
 import type { WatchEvent } from './transport.ts';
 import type { WatchEnd } from './watch-session.ts';
@@ -33,7 +34,7 @@ export interface ReflectorSink<T> {
 export interface ReflectorOptions<T extends KubernetesObject> {
   readonly client: Client;
   readonly resource: ResourceDefinition<T>;
-  readonly selection: Pick<ListSelection, 'namespace' | 'labelSelector' | 'fieldSelector'>;
+  readonly selection: InformerSelection;
   readonly sink: ReflectorSink<T>;
   readonly clock: Clock;
   readonly random: Random;
@@ -46,8 +47,11 @@ const BACKOFF = { initialMs: 800, maxMs: 30_000 };
 const BACKOFF_RESET_MS = 120_000;
 /** A watch that ends normally this soon counts as a failure, to avoid a busy loop. */
 const SHORT_WATCH_MS = 1_000;
-/** Servers send bookmarks about once a minute (API-509), so this much silence is suspicious. */
-const SILENCE_MS = 150_000;
+/**
+ * Servers send a bookmark every minute (API-509), so a longer silence means a dead connection. With
+ * a shorter limit, a quiet watch would get no bookmark, and its resourceVersion would expire.
+ */
+const SILENCE_MS = 65_000;
 /** The idle timeout until the initial events end, which some servers never signal (API-511). */
 const START_SILENCE_MS = 15_000;
 /**
@@ -86,6 +90,9 @@ interface Session<T> {
 export class Reflector<T extends KubernetesObject> implements Runnable {
   readonly #options: ReflectorOptions<T>;
   readonly #resources: ResourceClient<T>;
+  readonly #selection: ListSelection;
+  /** Freezes each object as it arrives, because freezing a whole list would block the process. */
+  readonly #keep: (object: T) => T;
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
   /**
@@ -98,10 +105,22 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   #barrenResumes = 0;
   #failures = 0;
   #lastFailureMs = Number.NEGATIVE_INFINITY;
+  /** Set from a failure until a list or a watch succeeds. */
+  #failing: { readonly message: string; readonly sinceMs: number } | undefined;
+  #hasBookmarks = false;
 
   constructor(options: ReflectorOptions<T>) {
     this.#options = options;
     this.#resources = options.client.resource(options.resource);
+    const { trim, ...selection } = options.selection;
+    this.#selection = selection;
+    this.#keep = (object) => deepFreeze(trim ? trim(object) : object);
+  }
+
+  get failure(): InformerFailure | undefined {
+    if (!this.#failing) return undefined;
+    const { message, sinceMs } = this.#failing;
+    return { message, forMs: steadyMs(this.#options.clock) - sinceMs };
   }
 
   /** Resolves immediately; data arrives at the sink later. */
@@ -132,6 +151,7 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
       if (failure === undefined || this.#stopping.signal.aborted) continue;
       const delayMs = this.#nextDelayMs(failure);
       const fields = { resource: resource.resource, error: errorMessage(failure), delayMs };
+      this.#failing = { sinceMs: steadyMs(clock), ...this.#failing, message: fields.error };
       if (this.#failures > 1) logger.warn('watch failed, retrying', fields);
       else logger.debug('watch ended, retrying', fields);
       await sleep(clock, delayMs, this.#stopping.signal);
@@ -142,24 +162,27 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
   async #session(): Promise<void> {
     if (this.#version !== undefined) return this.#watch(false);
     if (this.#streamsInitialEvents) return this.#watch(true);
-    const { sink, selection } = this.#options;
+    const { sink } = this.#options;
     // The first list uses "0", which accepts a stale state. Later lists ask for the latest state,
     // so that the cache never goes back in time.
     const resourceVersion = this.#listedBefore ? '' : '0';
     const { signal } = this.#stopping;
-    const list = await listAll(this.#resources, { ...selection, resourceVersion }, { signal });
+    const trimItem = this.#keep as unknown as (item: JsonObject) => JsonObject;
+    const selection = { ...this.#selection, resourceVersion };
+    const list = await listAll(this.#resources, selection, { signal, trimItem });
     signal.throwIfAborted();
     this.#listedBefore = true;
+    this.#failing = undefined;
     this.#version = list.resourceVersion;
-    sink.replace(list.items, list.resourceVersion);
+    sink.replace(list.items.map(this.#keep), list.resourceVersion);
     return this.#watch(false);
   }
 
   async #watch(initial: boolean): Promise<void> {
-    const { random, selection } = this.#options;
+    const { random } = this.#options;
     const seconds = WATCH_TIMEOUT_SECONDS + random.integer(WATCH_TIMEOUT_SECONDS);
     const query: WatchSelection = {
-      ...selection,
+      ...this.#selection,
       allowWatchBookmarks: true,
       timeoutSeconds: seconds,
       ...(this.#version === undefined ? {} : { resourceVersion: this.#version }),
@@ -170,6 +193,7 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     try {
       const end = await this.#runWatch(query, session);
       this.#barrenResumes = 0;
+      if (end === 'silent' && session.live && session.opened) this.#logSilence();
       if (end === 'stopped' || (session.live && session.opened)) return;
       if (!session.opened) throw new Error('the server did not accept the watch in time');
       if (end === 'silent') throw new InitialEventsMissing();
@@ -181,11 +205,19 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     }
   }
 
+  /** Silence is normal for a resource without bookmarks, such as Events. */
+  #logSilence(): void {
+    const { logger, resource } = this.#options;
+    const fields = { resource: resource.resource, silentMs: SILENCE_MS };
+    logger[this.#hasBookmarks ? 'warn' : 'debug']('watch went silent, reconnecting', fields);
+  }
+
   #runWatch(query: WatchSelection, session: Session<T>): Promise<WatchEnd> {
     return runWatch({
       open: async (handler, signal) => {
         const stream = await this.#resources.watch(query, handler, { signal });
         session.opened = true;
+        if (session.live) this.#failing = undefined;
         return stream;
       },
       event: (event) => this.#receive(event, session),
@@ -210,7 +242,7 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     if (typeof metadata['name'] !== 'string') {
       throw new MalformedEventError(`event ${type} of an object without a name`);
     }
-    const value = object as unknown as T;
+    const value = this.#keep(object as unknown as T);
     if (session.live) {
       this.#version = version;
       this.#options.sink.apply(type, value);
@@ -223,6 +255,8 @@ export class Reflector<T extends KubernetesObject> implements Runnable {
     if (!session.live && annotations?.[INITIAL_END] !== 'true') return;
     const { sink } = this.#options;
     this.#version = version;
+    this.#hasBookmarks = true;
+    this.#failing = undefined;
     if (session.live) return sink.progress(version);
     session.live = true;
     this.#listedBefore = true;

@@ -285,7 +285,7 @@ test('silence: reconnects from where it was', async () => {
   api.pauseWatches();
   await create('b');
   const before = api.requests.length;
-  clock.advance(149_000);
+  clock.advance(64_000);
   await settle();
   expect(api.requests.length).toBe(before);
   clock.advance(2_000);
@@ -300,7 +300,7 @@ test('events postpone the limit on silence', async () => {
   await start();
   const before = api.requests.length;
   for (let round = 0; round < 5; round++) {
-    clock.advance(100_000);
+    clock.advance(60_000);
     api.sendBookmarks();
     await settle();
   }
@@ -459,3 +459,18 @@ test('stop during the first connection', async () => {
   await informer.stop();
   expect(informer.hasSynced).toBe(false);
 });
+
+test.each([true, false])(
+  'the cache keeps only what `trim` returns (streaming lists: %s)',
+  async (watchList) => {
+    setUp({ watchList });
+    await client.resource(configMaps).create(body('listed', { value: 'large' }));
+    const tools = { client, clock, random: seededRandom(1), logger: silentLogger };
+    const trim = <T extends object>(object: T) => ({ ...object, data: undefined });
+    informer = new SharedInformer({ ...tools, resource: configMaps, selection: { trim } });
+    await start();
+    await client.resource(configMaps).create(body('watched', { value: 'large' }));
+    expect(informer.lister.list().map(({ data }) => data)).toEqual([undefined, undefined]);
+    expect(queries().some((query) => query?.['trim'])).toBe(false);
+  },
+);

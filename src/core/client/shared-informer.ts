@@ -6,7 +6,7 @@ import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { errorMessage } from '../base/errors.ts';
 import type { Clock, Timer } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import type { EventHandler, Informer, Lister } from './informer.ts';
+import type { EventHandler, Informer, InformerFailure, Lister } from './informer.ts';
 import { ObjectCache } from './object-cache.ts';
 import type { ReflectorOptions } from './reflector.ts';
 import { Reflector } from './reflector.ts';
@@ -60,6 +60,10 @@ export class SharedInformer<T extends KubernetesObject> implements Informer<T> {
 
   get resourceVersion(): string {
     return this.#resourceVersion;
+  }
+
+  get failure(): InformerFailure | undefined {
+    return this.#reflector.failure;
   }
 
   synced(): Promise<void> {

@@ -7,6 +7,7 @@ import type { Logger } from '../../core/base/logger.ts';
 import { MetricRegistry, type Metric } from '../../core/base/metric-registry.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { inSequence, stopAll, type Runnable } from '../../core/base/runnable.ts';
+import { unusableCaches } from '../../core/client/cache-health.ts';
 import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { createClient } from '../../core/client/create-client.ts';
@@ -15,6 +16,7 @@ import { createInformerFactory } from '../../core/client/informer-factory.ts';
 import type { InformerFactory } from '../../core/client/informer.ts';
 import type { LeaderElectionOptions } from '../../core/client/leader-election.ts';
 import { createManager } from '../../core/client/manager.ts';
+import { limitRequests } from '../../core/client/request-limit.ts';
 import { createWriteFence } from '../../core/client/write-fence.ts';
 import { createConsoleLogger } from '../../core/base/console-logger.ts';
 import { untilSignal } from '../../core/base/until-stopped.ts';
@@ -83,7 +85,8 @@ const BUILD_INFO: Metric = {
 
 /**
  * Creates an operator. Its `start()` resolves when the controllers run or, with leader election,
- * when it has begun to compete for the Lease. Its `stop()` resolves when everything has shut down.
+ * when it has begun to fill its caches, after which it competes for the Lease. Its `stop()`
+ * resolves when everything has shut down.
  */
 export function createOperator(options: OperatorOptions): Operator {
   const { name, client, metricsAddress, logger = linesOf(options.logLevel) } = options;
@@ -91,7 +94,7 @@ export function createOperator(options: OperatorOptions): Operator {
   metrics.set(BUILD_INFO, { name, version: VERSION, build: BUILD }, 1);
   const tools = { client, clock: systemClock, random: systemRandom, logger, metrics };
   const namespaces = [options.namespace ?? [], options.namespaces ?? []].flat();
-  const informers = tracked(inNamespaces(createInformerFactory(tools), namespaces));
+  const informers = inNamespaces(createInformerFactory(tools), namespaces);
   let onLost = () => {};
   const lost = new Promise<'lost'>((resolve) => (onLost = () => resolve('lost')));
   const manager = managerOf(options, { tools, informers, onLost });
@@ -100,7 +103,7 @@ export function createOperator(options: OperatorOptions): Operator {
     : undefined;
   // With webhooks, readiness must not depend on the caches. A cache may need this operator's
   // conversion webhook, which is reachable only once the pod is ready.
-  const waitsFor = () => (webhooks ? webhooks.waitsFor() : informers.waitsFor());
+  const waitsFor = () => (webhooks ? webhooks.waitsFor() : unusableCaches(informers));
   const server =
     metricsAddress === undefined
       ? undefined
@@ -154,7 +157,11 @@ function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts
   const { name, connection, leaderElection } = options;
   const recorder = createEventRecorder({ ...tools, component: name });
   const fence = createWriteFence(tools.client.transport, systemClock);
-  const client = leaderElection ? createClient(fence.transport) : tools.client;
+  // The Lease and the informers use `tools.client`, so they never wait behind the controllers. A
+  // write passes the fence after it has waited, because the Lease may be lost in the meantime.
+  const client = createClient(
+    limitRequests(leaderElection ? fence.transport : tools.client.transport),
+  );
   const context: OperatorContext = {
     ...tools,
     client,
@@ -162,7 +169,7 @@ function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts
     recorder,
     connection,
     operatorName: name,
-    ...(leaderElection && { whileLeading: (transport) => fence.around(transport) }),
+    ...(leaderElection && { whileLeading: (transport) => limitRequests(fence.around(transport)) }),
   };
   const controllers = options.controllers.map((create) => create(context));
   const parts = { informers, background: [recorder], controllers };
@@ -212,30 +219,6 @@ function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
         'times the retry period',
     },
   );
-}
-
-/**
- * Wraps an informer factory to report the caches that have not synced yet. Informers requested
- * after the start are ignored, because a user's object may refer to something that the operator may
- * not read, and that must not make the operator's pods unready.
- */
-function tracked(factory: InformerFactory): InformerFactory & { waitsFor(): string[] } {
-  const asked: { readonly hasSynced: boolean; readonly resource: { resource: string } }[] = [];
-  let isStarted = false;
-  return {
-    ...factory,
-    start() {
-      isStarted = true;
-      return factory.start();
-    },
-    informer(resource, selection) {
-      const informer = factory.informer(resource, selection);
-      if (!isStarted) asked.push(informer);
-      return informer;
-    },
-    waitsFor: () =>
-      asked.filter((one) => !one.hasSynced).map((one) => `the list of ${one.resource.resource}`),
-  };
 }
 
 function linesOf(level: OperatorOptions['logLevel'] = 'warn'): Logger {

@@ -16,6 +16,7 @@ export function inNamespaces(
       if (!first) return factory.informer(resource, selection);
       return others.length === 0 ? first : joined(first, others);
     },
+    initial: () => factory.initial?.() ?? [],
     start: () => factory.start(),
     stop: () => factory.stop(),
   };
