@@ -23,6 +23,7 @@ import { postgresqlScenario } from './postgresql.ts';
 import { NAMED_PROFILES, PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
+import { rehearsalScenario } from './rehearsal.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
 import type { Scenario } from './scenario.ts';
@@ -45,6 +46,7 @@ const written: readonly Scenario[] = [
   ...installedApplicationScenarios,
   ...backupScenarios,
   ...verificationScenarios,
+  rehearsalScenario,
   ...twoClusterScenarios,
   ...volumeScenarios,
   ...hookScenarios,

@@ -19,13 +19,15 @@ import { withSource, type SourceOptions } from './source-options.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
+import type { CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
+import { terminalConfirmation } from './confirm.ts';
 
 export interface RestoreCommandOptions
   extends
     SourceOptions,
     Pick<RestoreOptions, 'newName' | 'newNamespace' | 'ordinal' | 'image' | 'ignorePlacement'>,
     Pick<RestoreOptions, 'inPlace' | 'allowFailed' | 'suspend' | 'storageClass'>,
-    Pick<RestoreOptions, 'excludeNamespace' | 'excludeKind'>,
+    Pick<RestoreOptions, 'excludeNamespace' | 'excludeKind' | 'isolated' | 'mayReachOriginal'>,
     PreviousOptions {
   readonly abort?: boolean;
   readonly dryRun?: boolean;
@@ -58,12 +60,15 @@ export async function restoreFrom(
     replaced
       ? `The replaced data is kept. To undo this restore, run:\n  ${replaced.undo.join('\n  ')}\n`
       : '';
-  const result = await restore(cluster, { ...wanted, onReplaced }).catch((error: unknown) => {
-    if (!replaced) throw error;
-    // The undo command is what the user needs next, so it comes last.
-    process.stderr.write(errorText(error) + undoText());
-    return process.exit(1);
-  });
+  const confirm = terminalConfirmation(wanted.signal);
+  const result = await restore(cluster, { ...wanted, onReplaced, confirm }).catch(
+    (error: unknown) => {
+      if (!replaced) throw error;
+      // The undo command is what the user needs next, so it comes last.
+      process.stderr.write(errorText(error) + undoText());
+      return process.exit(1);
+    },
+  );
   const { backup, member, made, kept, volumes } = result;
   if (!result.hasWritten) {
     const message = `nothing was restored from ${backup}: all its objects and PVCs already exist`;
@@ -83,11 +88,17 @@ export async function restoreFrom(
       ? `${counted(made, 'object')} and ${counted(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
+  if (result.isolation) print(isolationText(result.isolation));
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
   );
   for (const one of result.toApplyAgain) print(`  ${one}\n`);
+}
+
+function isolationText({ namespace, notIsolated, lift }: CopyIsolation): string {
+  const exceptions = notIsolated.map((one) => `Not isolated: ${one}.\n`).join('');
+  return `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.\n${exceptions}To lift that, run:\n  ${lift}\nA restore of the same backup without --isolated then creates the objects that were left out.\n`;
 }
 
 async function printPlan(

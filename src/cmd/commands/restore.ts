@@ -30,6 +30,8 @@ const RESTORE_OPTIONS = [
   'ordinal',
   'inPlace',
   'newName',
+  'isolated',
+  'mayReachOriginal',
   'ignorePlacement',
   'suspend',
   'storageClass',
@@ -125,6 +127,14 @@ function addRestoreOptions(command: Command): void {
     )
     .addOption(identityOption())
     .option('--new-namespace <name>', 'restore into another namespace')
+    .option(
+      '--isolated',
+      'with --new-namespace, cut the copy off from the original: block its network, suspend its CronJobs, and leave out its Ingresses',
+    )
+    .option(
+      '--may-reach-original',
+      "restore even if the result can write to the original's files or connect to it",
+    )
     .option(
       '--ignore-placement',
       'fill volumes on any node, even if the members cannot be scheduled there',

@@ -471,6 +471,15 @@ export const ERRORS_BY_TOPIC = {
         '`--in-place` cannot replace all data of the application, for example because a member is not in the backup.',
       remedy: 'Follow the advice in the message. Nothing has been changed.',
     },
+    ORD_RESTORE_REACH: {
+      cause: "A copy could write to the original's files, or `--isolated` cannot isolate it.",
+      remedy:
+        'Use `--isolated` with an unused namespace, or accept the risk with `--may-reach-original`.',
+    },
+    ORD_RESTORE_DECLINED: {
+      cause: 'The restore has asked whether to continue, and the answer was not yes.',
+      remedy: 'Follow the warnings above the question. Nothing has been changed.',
+    },
     ORD_RESTORE_NOTHING: {
       cause: 'The cluster already has every object and PVC of the backup, so nothing was written.',
       remedy: 'To replace the data of a running application, use `--in-place`.',
@@ -483,7 +492,7 @@ export const ERRORS_BY_TOPIC = {
     },
     ORD_RESTORE_NAME: {
       cause:
-        '`--new-name` or `--new-namespace` was used for a backup with several sets or namespaces.',
+        '`--new-name` or `--new-namespace` is invalid, is missing for `--isolated`, or was used for a backup with several sets or namespaces.',
       remedy: 'Name the set to restore, as in `ordinal restore SOURCE sts/web`.',
     },
     ORD_RESTIC: {

@@ -28,6 +28,7 @@ import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
+import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -95,6 +96,7 @@ export async function backupObjects(
       ...finishedJobNotes(select([...objects, ...included.filter(isFinishedJob)])),
       ...divided.map(dividedNote),
       ...included.flatMap(volumeNote),
+      ...objects.flatMap(sharedVolumeNote),
       ...objects.filter(isClaim).flatMap(exclusionNote),
     ],
     divided: divided.flatMap((set) => {
@@ -175,4 +177,14 @@ function volumeNote(object: KubernetesObject): LeftOut[] {
   const isRetained =
     status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain';
   return isRetained ? note('its data is not in the backup, because it has no PVC') : [];
+}
+
+function sharedVolumeNote(workload: KubernetesObject): LeftOut[] {
+  const volumes = podSpecsOf(workload)
+    .flatMap(sharedVolumesOf)
+    .filter(({ hostPath }) => !/^(Socket|CharDevice)$/.test(hostPath?.type ?? ''));
+  if (volumes.length === 0) return [];
+  const names = [...new Set(volumes.map(volumeText))].join(' and its ');
+  const reason = `the backup does not store its ${names}; only the data of PVCs is stored`;
+  return [{ what: `volumes of ${titleOf(workload)}`, reason }];
 }

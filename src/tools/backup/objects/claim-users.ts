@@ -4,6 +4,7 @@ import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type {
   PersistentVolumeClaim,
   Pod,
+  PodSpec,
   PodTemplateSpec,
 } from '../../../core/api/generated/types.ts';
 import {
@@ -117,4 +118,20 @@ export function isClaimOfActiveMember(claim: PersistentVolumeClaim, set: AnySet)
   const parts = memberClaimParts(nameOf(claim), set);
   if (!parts || namespaceOf(claim) !== namespaceOf(set)) return false;
   return activeOrdinalsOf(set).includes(Number(parts.ordinal));
+}
+
+/** Like `templateOf`, but also for an OrdinalSet. */
+export const podTemplateOf = (object: KubernetesObject): PodTemplateSpec | undefined =>
+  isSet(object) ? object.spec?.template : templateOf(object)[0]?.[1];
+
+/** Changes the pod spec of a pod or of a workload's template. Other objects stay as they are. */
+export function withPodSpec<T extends KubernetesObject>(
+  object: T,
+  change: (spec: PodSpec) => PodSpec,
+): T {
+  if (!podTemplateOf(object)?.spec) return object;
+  const changed = structuredClone(object);
+  const template = podTemplateOf(changed) as { spec: PodSpec };
+  template.spec = change(template.spec);
+  return changed;
 }

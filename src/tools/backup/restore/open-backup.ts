@@ -218,6 +218,7 @@ export function warnOfGaps(
   for (const { what, reason } of info.notes ?? []) {
     const namespace = /(\S+)\/\S+$/.exec(what)?.[1];
     if (set && namespace && !info.set && namespace !== set.namespace) continue;
-    if (/^(rollout of|Helm release|excluded data of) /.test(what)) warn(`${what}: ${reason}`);
+    if (/^(rollout of|Helm release|excluded data of|volumes of) /.test(what))
+      warn(`${what}: ${reason}`);
   }
 }

@@ -31,7 +31,8 @@ import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
-import { selectObjects, type Wanted } from './objects/restore-selection.ts';
+import { objectsToRestore } from './isolated/isolated-objects.ts';
+import type { Wanted } from './objects/restore-selection.ts';
 import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { forOperators } from './operators/for-operators.ts';
@@ -55,7 +56,10 @@ export async function previewRestore(
   asked: RestoreOptions,
 ): Promise<RestorePreview> {
   const work = operationContextOf(asked);
-  const { backup, set, parts, options } = await openForRestore(cluster, asked);
+  const { backup, set, parts, options } = await openForRestore(cluster, {
+    ...asked,
+    confirm: undefined,
+  });
   if (set && options.ordinal !== undefined) {
     const { ordinal } = options;
     const { members } = await planMember(cluster, backup, {
@@ -91,7 +95,7 @@ async function previewMissing(
   const work = operationContextOf(options);
   const all = await withExistingClasses(
     cluster.client,
-    forOperators(selectObjects(backup, { ...options, set })),
+    forOperators(objectsToRestore(backup, { ...options, set })),
     work,
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);
@@ -187,7 +191,9 @@ async function verdictOnData(
     };
   const storage = name === undefined ? 'the default storage class' : `storage class "${name}"`;
   const volumes = (name !== undefined && (await listVolumes(client))) || [];
-  const existing = findMatchingVolume({ claim: { ...claim, spec }, volumes });
+  // The new PVC gets another UID, so it does not match the Released volume of the old one.
+  const metadata = { ...claim.metadata, uid: 'new' };
+  const existing = findMatchingVolume({ claim: { ...claim, metadata, spec }, volumes });
   const doubt = existing
     ? `; it may bind to PersistentVolume ${nameOf(existing)}, which must be empty`
     : '';

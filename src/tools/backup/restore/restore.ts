@@ -25,15 +25,18 @@ import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { missingMembers, restoreMember } from './in-place/restore-member.ts';
 import { restoreObjects } from './objects/restore-objects.ts';
-import { selectObjects } from './objects/restore-selection.ts';
-import { CLAIM_SUBJECT, otherSubject, type SetName } from '../objects/set-name.ts';
+import { objectsToRestore } from './isolated/isolated-objects.ts';
+import type { SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
 import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 import { awaitOperators, readOperated } from './operators/await-operators.ts';
 import { withoutExcluded, type Exclusions } from './objects/excluded-objects.ts';
 import { finishedJobsOf } from '../objects/stored-jobs.ts';
+import { refuseInvalidOptions } from './invalid-options.ts';
+import { withIsolation, type CopyIsolation } from './isolated/isolate-copy.ts';
+import { takePrecautions, type PrecautionOptions } from './precautions/take-precautions.ts';
 
-export interface RestoreOptions extends ReplaceOptions, Exclusions {
+export interface RestoreOptions extends ReplaceOptions, Exclusions, PrecautionOptions {
   readonly newName?: string | undefined;
   readonly newNamespace?: string | undefined;
   /** For the PVCs and claim templates that are created: `OLD=NEW`, or a class for all others. */
@@ -61,6 +64,8 @@ export interface RestoreResult {
   readonly toApplyAgain: readonly string[];
   /** In the restore of a cluster, the older backups from which some namespaces have come. */
   readonly olderBackups?: readonly string[];
+  /** Present for an isolated copy. */
+  readonly isolation?: CopyIsolation;
 }
 
 /**
@@ -70,8 +75,10 @@ export interface RestoreResult {
 export async function restore(given: OpenCluster, options: RestoreOptions): Promise<RestoreResult> {
   const work = operationContextOf(options);
   const cluster = patientCluster(given, work);
-  const { claims, ...result } = await restoreAsAsked(cluster, options, work);
+  const opened = await openForRestore(cluster, options);
+  const { claims, ...result } = await restoreAsAsked(cluster, opened, work);
   await checkStillThere(cluster.client, claims);
+  for (const warning of opened.afterwards) work.warn(warning);
   return result;
 }
 
@@ -83,10 +90,9 @@ type Unchecked = RestoreResult & { readonly claims: readonly PersistentVolumeCla
 
 async function restoreAsAsked(
   cluster: OpenCluster,
-  asked: RestoreOptions,
+  { backup, set, parts, refusals, options }: Awaited<ReturnType<typeof openForRestore>>,
   work: OperationContext,
 ): Promise<Unchecked> {
-  const { backup, set, parts, refusals, options } = await openForRestore(cluster, asked);
   const { ordinal } = options;
   const inPlace = {
     backup: backup.name,
@@ -117,7 +123,7 @@ async function restoreAsAsked(
     try {
       results.push(
         await startingAgain(work, (attempt) =>
-          restoreMissing(cluster, { backup: part, set, options }, attempt),
+          restorePart(cluster, { backup: part, set, options }, attempt),
         ),
       );
     } catch (error) {
@@ -148,8 +154,14 @@ const withOlder = (sum: Unchecked, older: Unchecked): Unchecked => ({
  * options to carry out.
  */
 export async function openForRestore(cluster: OpenCluster, options: RestoreOptions) {
+  refuseInvalidOptions(options);
+  const opened = await openParts(cluster, options);
+  const afterwards = await takePrecautions(cluster.client, opened, operationContextOf(options));
+  return { ...opened, afterwards };
+}
+
+async function openParts(cluster: OpenCluster, options: RestoreOptions) {
   const work = operationContextOf(options);
-  refuseMemberElsewhere(options);
   const isOriginal = options.newName === undefined && options.newNamespace === undefined;
   const {
     backup: whole,
@@ -189,16 +201,29 @@ function warnOfFinishedJobs(
     if (near.has(what)) work.warn(`${what}: ${reason}`);
 }
 
+interface Part {
+  readonly backup: ReadBackup;
+  readonly set: SetName | undefined;
+  readonly options: RestoreOptions;
+}
+
+async function restorePart(cluster: OpenCluster, part: Part, work: OperationContext) {
+  const { backup, set, options } = part;
+  const { isolated, newNamespace: namespace, mayReachOriginal } = options;
+  if (!isolated || namespace === undefined) return await restoreMissing(cluster, part, work);
+  const wanted = objectsToRestore(backup, { ...options, set });
+  const copy = { backup, wanted, namespace, mayReachOriginal };
+  return await withIsolation(cluster, { copy, work }, (source) =>
+    restoreMissing(cluster, { ...part, backup: source }, work),
+  );
+}
+
 async function restoreMissing(
   cluster: OpenCluster,
-  {
-    backup,
-    set,
-    options,
-  }: { backup: ReadBackup; set: SetName | undefined; options: RestoreOptions },
+  { backup, set, options }: Part,
   work: OperationContext,
 ): Promise<Unchecked> {
-  const selected = selectObjects(backup, { ...options, set });
+  const selected = objectsToRestore(backup, { ...options, set });
   const isCopy = options.newName !== undefined || options.newNamespace !== undefined;
   const { members, claims, kept } = await missingMembers(cluster, {
     backup,
@@ -207,7 +232,9 @@ async function restoreMissing(
   const wanted = selected.filter(({ object }) => !isClaim(object) || !claims.has(keyOf(object)));
   const ignorePlacement = options.ignorePlacement === true;
   const { suspend } = options;
-  const objects = selected.map(({ object }) => object);
+  const objects = selected.flatMap(({ object, skipped }) =>
+    skipped?.by === 'isolation' ? [] : object,
+  );
   const before = await readOperated(cluster.client, objects);
   const counts = await restoreObjects(
     cluster,
@@ -241,42 +268,6 @@ async function restoreMissing(
     hasWritten,
     toApplyAgain: namespace && facts ? await missingFrom(cluster.client, namespace, facts) : [],
   };
-}
-
-function refuseMemberElsewhere(options: RestoreOptions): void {
-  const { set, ordinal, inPlace, newName, newNamespace } = options;
-  const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
-  if ((inPlace || ordinal !== undefined) && options.storageClass !== undefined) {
-    const message =
-      '--storage-class cannot be used with --in-place or --ordinal, which keep the volumes';
-    const action = 'restore a copy with --new-name or --new-namespace';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
-  }
-  if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
-    const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
-    const action = 'to replace its data, name the workload that uses it instead';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
-  }
-  if (
-    (inPlace || ordinal !== undefined) &&
-    (options.excludeKind?.length || options.excludeNamespace?.length)
-  ) {
-    const message =
-      '--exclude-kind and --exclude-namespace cannot be used with --in-place or --ordinal';
-    const action = 'name the application whose data you want to replace';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
-  }
-  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
-    const message = '--in-place restores all data of an existing application';
-    const action =
-      'name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
-  }
-  if (ordinal === undefined || isOfOriginal) return;
-  const message = '--ordinal restores one member of an existing set in place';
-  const action =
-    'name the set, without --new-name or --new-namespace: ordinal restore SOURCE sts/web --ordinal 1';
-  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
 }
 
 /**

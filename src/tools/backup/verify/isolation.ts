@@ -1,11 +1,12 @@
-// Cuts a scratch namespace off from the rest of the cluster, and checks that this works: a cluster
+// Cuts the namespace of a copy off from the cluster, and checks that this works: a cluster
 // accepts NetworkPolicies even if its network plugin ignores them.
 import type {
   LabelSelector,
   NetworkPolicy,
   NetworkPolicyEgressRule,
+  OwnerReference,
 } from '../../../core/api/generated/types.ts';
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isAlreadyExists, isHidden } from '../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import { endpointSlices, pods } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -17,7 +18,12 @@ import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { Scratch } from './scratch-namespace.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
+import { sha256 } from '../format/backup-format.ts';
+import type { ReadBackup } from '../format/read-backup.ts';
 
+/** The label of the NetworkPolicies. Its value is the name of the main one. */
+export const ISOLATES = 'ordinal.dev/isolates';
+const FETCHES_FOR = 'ordinal.dev/fetches-for';
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
 /**
@@ -47,7 +53,9 @@ const DNS_RULES: NetworkPolicyEgressRule[] = [
 export const NOT_ENFORCED = 'this cluster does not enforce NetworkPolicies';
 
 export interface Isolation {
-  readonly scratch: Scratch;
+  readonly scratch: Pick<Scratch, 'name' | 'owner'>;
+  /** The name of the main NetworkPolicy, with which the names of the others begin. */
+  readonly policy: string;
   /** The probes run where this member may run. */
   readonly member: Member;
   /** The pods that may reach the API server. */
@@ -62,42 +70,59 @@ export interface Isolation {
  */
 export async function isolate(
   client: Client,
-  { scratch, apiUsers, fetchers }: Isolation,
+  { scratch, policy: name, apiUsers, fetchers }: Isolation,
 ): Promise<void> {
   const { name: namespace, owner } = scratch;
   const inside = { matchExpressions: [{ key: OUTSIDE, operator: 'NotIn', values: [owner.uid] }] };
   const api = apiUsers.length > 0 ? await apiServerRules(client) : [];
-  const policy: NetworkPolicy = {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { namespace, name: 'ordinal-verify' },
-    spec: {
+  const create = async (metadata: NetworkPolicy['metadata'], spec: NetworkPolicy['spec']) => {
+    const policy: NetworkPolicy = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { ...metadata, namespace, labels: { [ISOLATES]: name } },
+      spec,
+    };
+    // A restore that is run again finds its policies.
+    await client.resource(networkPolicies).create(policy).catch(ignoring(isAlreadyExists));
+  };
+  await create(
+    { name },
+    {
       podSelector: inside,
       policyTypes: ['Ingress', 'Egress'],
       ingress: [{ from: [{ podSelector: inside }] }],
       egress: [{ to: [{ podSelector: inside }] }, ...DNS_RULES],
     },
-  };
-  await client.resource(networkPolicies).create(policy);
+  );
   if (fetchers) {
-    await client.resource(networkPolicies).create({
-      ...policy,
-      metadata: { namespace, name: 'ordinal-verify-storage' },
-      spec: { podSelector: { matchLabels: fetchers }, policyTypes: ['Egress'], egress: [{}] },
-    });
+    await create(
+      { name: `${name}-storage-${digestOf(fetchers)}`, ownerReferences: [owner] },
+      { podSelector: { matchLabels: fetchers }, policyTypes: ['Egress'], egress: [{}] },
+    );
   }
-  for (const [index, selector] of apiUsers.entries()) {
+  for (const selector of apiUsers) {
     const matchExpressions = [...(selector.matchExpressions ?? []), ...inside.matchExpressions];
-    await client.resource(networkPolicies).create({
-      ...policy,
-      metadata: { namespace, name: `ordinal-verify-api-${index}` },
-      spec: {
-        podSelector: { ...selector, matchExpressions },
-        policyTypes: ['Egress'],
-        egress: api,
-      },
-    });
+    await create(
+      { name: `${name}-api-${digestOf(selector)}` },
+      { podSelector: { ...selector, matchExpressions }, policyTypes: ['Egress'], egress: api },
+    );
   }
+}
+
+const digestOf = (value: object) => sha256(JSON.stringify(value)).slice(0, 8);
+
+/** Labels the helper pods of the backup, if they have to reach the storage to fetch the data. */
+export function withFetchers(
+  backup: ReadBackup,
+  owner: OwnerReference,
+): Pick<Isolation, 'fetchers'> & { readonly backup: ReadBackup } {
+  const { reader } = backup;
+  if (!reader.isFetchedByHelper) return { backup, fetchers: undefined };
+  // The label has an unpredictable value, because the application's owner could put any predictable
+  // label on the pods of the copy.
+  const fetchers = { [FETCHES_FOR]: owner.uid };
+  const helper = { ...reader.helper, labels: { ...reader.helper.labels, ...fetchers } };
+  return { backup: { ...backup, reader: { ...reader, helper } }, fetchers };
 }
 
 /** Policies see the API server's own addresses, not the one of its Service. */

@@ -14,6 +14,8 @@ import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { Wanted } from '../restore/objects/restore-selection.ts';
 import { isSet, memberClaimParts, variantsOf } from '../objects/set-objects.ts';
+import { withPodSpec } from '../objects/claim-users.ts';
+import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 
 /** The copy gets NetworkPolicies of its own, and needs no PodDisruptionBudget. */
 const COPIED_KINDS = new Set([
@@ -24,20 +26,6 @@ const COPIED_KINDS = new Set([
   '/ServiceAccount',
   'rbac.authorization.k8s.io/Role',
   'rbac.authorization.k8s.io/RoleBinding',
-]);
-/**
- * The volume types that the copy cannot share with the original, because they are private to one
- * pod or one namespace.
- */
-const PRIVATE_VOLUMES = new Set([
-  'configMap',
-  'downwardAPI',
-  'emptyDir',
-  'ephemeral',
-  'image',
-  'persistentVolumeClaim',
-  'projected',
-  'secret',
 ]);
 
 /**
@@ -66,29 +54,26 @@ export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
   const claims = wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isCopied = ({ object }: Wanted) =>
     isWorkload(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
-  const confine = (set: AnySet) => confinedSet(withLocalMembers(set, claims, trial.cluster));
-  return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => {
-    const isOperated = skipped?.by === 'operator';
-    const copy = isWorkload(object) ? confine(object) : confined(object);
-    return {
-      ...rest,
-      object: withOwner(copy, trial.owner),
-      earlier: earlier && confine(earlier),
-      skipped: isOperated ? skipped : undefined,
-    };
-  });
+  const members = { claims, cluster: trial.cluster };
+  return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
+    ...rest,
+    object: withOwner(unpaused(confine(object, members)), trial.owner),
+    earlier: earlier && confine(earlier, members),
+    skipped: skipped?.by === 'operator' ? skipped : undefined,
+  }));
 }
 
+/** A Deployment that is created paused gets no pods. */
+const unpaused = (object: KubernetesObject) =>
+  object.kind === 'Deployment' && isWorkload(object)
+    ? { ...object, spec: { ...object.spec, paused: false } }
+    : object;
+
 function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesObject {
-  const { labels, ownerReferences = [], annotations = {} } = object.metadata;
-  const others = Object.entries(annotations).filter(
-    ([key]) => key !== AWAITS_RESTORE && !ACTIVE_ANNOTATION.test(key),
-  );
+  const { labels, ownerReferences = [] } = object.metadata;
   const metadata = {
     ...object.metadata,
     labels: { ...labels, [MANAGED_BY]: BACKUP_MANAGER },
-    // A DNS controller would publish the copy under the names of the original.
-    annotations: object.kind === 'Service' ? {} : Object.fromEntries(others),
     // PVCs do not get the Job as an owner, because a restore would take that to mean that they are
     // still being filled.
     ownerReferences: [
@@ -98,6 +83,24 @@ function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesO
   };
   return { ...object, metadata };
 }
+
+/** Removes what would let the object affect anything outside its namespace. */
+export function confine<T extends KubernetesObject>(
+  object: T,
+  { claims, cluster }: Pick<Trial, 'cluster'> & { readonly claims: readonly string[] },
+): T {
+  const local = isSet(object) ? unfenced(withLocalMembers(object, claims, cluster)) : object;
+  const others = Object.entries(object.metadata.annotations ?? {}).filter(
+    ([key]) => key !== AWAITS_RESTORE && !ACTIVE_ANNOTATION.test(key),
+  );
+  // A DNS controller would publish the copy under the names of the original.
+  const annotations = object.kind === 'Service' ? {} : Object.fromEntries(others);
+  const metadata = { ...object.metadata, annotations };
+  return { ...withPodSpec(confined(local), confinedPod), metadata } as T;
+}
+
+export const isAlias = (object: KubernetesObject) =>
+  (object as Service).spec?.type === 'ExternalName';
 
 function confined(object: KubernetesObject): KubernetesObject {
   const kind = groupKindOf(object);
@@ -136,26 +139,21 @@ function withLocalMembers(set: AnySet, claims: readonly string[], cluster?: stri
   return { ...set, spec: { ...spec, hooks, ordinals: { ...spec.ordinals, offline } } };
 }
 
-/**
- * Removes the host ports and the priority, so that the copy takes no ports and preempts no pods.
- * Also removes fencing, which would need the API server.
- */
-function confinedSet(set: AnySet): AnySet {
-  if (!set.spec?.template.spec) return set;
-  const { fencing: _fencing, template, ...spec } = set.spec;
-  const { priorityClassName: _class, priority: _priority, ...pod } = set.spec.template.spec;
+/** Fencing would need the API server. */
+function unfenced(set: AnySet): AnySet {
+  if (!set.spec) return set;
+  const { fencing: _fencing, ...spec } = set.spec;
+  return { ...set, spec };
+}
+
+/** Removes the host ports and the priority, so that the copy takes no port and preempts no pod. */
+function confinedPod({ priorityClassName: _class, priority: _priority, ...pod }: PodSpec): PodSpec {
   const withoutHostPorts = (container: Container) => ({
     ...container,
     ports: container.ports?.map(({ hostPort: _port, hostIP: _address, ...port }) => port),
   });
-  const containers = pod.containers.map(withoutHostPorts);
   const initContainers = pod.initContainers?.map(withoutHostPorts);
-  const own = { ...template, spec: { ...pod, containers, initContainers } };
-  // A Deployment that is created paused gets no pods.
-  return {
-    ...set,
-    spec: { ...spec, ...(set.kind === 'Deployment' && { paused: false }), template: own },
-  };
+  return { ...pod, containers: pod.containers.map(withoutHostPorts), initContainers };
 }
 
 /** How the pods could affect the original in spite of NetworkPolicies; undefined if they cannot. */
@@ -164,20 +162,8 @@ export function leakOf(wanted: readonly Wanted[]): string | undefined {
   for (const set of sets.filter(isWorkload).flatMap(variantsOf)) {
     const spec = set.spec?.template.spec;
     if (spec?.hostNetwork) return `the pods of ${set.kind} ${nameOf(set)} use the host's network`;
-    const volume = spec && sharedVolumeOf(spec);
+    const [volume] = spec ? sharedVolumesOf(spec).map(volumeText) : [];
     if (volume) return `the pods of ${set.kind} ${nameOf(set)} can write to the ${volume}`;
-  }
-  return undefined;
-}
-
-function sharedVolumeOf(spec: PodSpec): string | undefined {
-  const containers = [...(spec.initContainers ?? []), ...spec.containers];
-  const mounts = containers.flatMap(({ volumeMounts = [] }) => volumeMounts);
-  for (const { name, ...source } of spec.volumes ?? []) {
-    const [type = 'emptyDir', settings] = Object.entries(source)[0] ?? [];
-    const isReadOnly = (settings as { readOnly?: boolean } | undefined)?.readOnly === true;
-    const isWritten = mounts.some((mount) => mount.name === name && !mount.readOnly);
-    if (!PRIVATE_VOLUMES.has(type) && !isReadOnly && isWritten) return `${type} volume ${name}`;
   }
   return undefined;
 }

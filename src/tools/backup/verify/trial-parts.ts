@@ -1,5 +1,5 @@
 // Chooses what of an application a verification starts, and where its command runs. Pure.
-import type { Deployment, LabelSelector, Service } from '../../../core/api/generated/types.ts';
+import type { Deployment, LabelSelector } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
@@ -8,7 +8,7 @@ import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, variantsOf, workloadObjects } from '../objects/set-objects.ts';
 import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
 import type { Wanted } from '../restore/objects/restore-selection.ts';
-import { isWorkload, leakOf } from './trial-copy.ts';
+import { isAlias, isWorkload, leakOf } from './trial-copy.ts';
 
 export interface TrialParts {
   readonly wanted: readonly Wanted[];
@@ -29,7 +29,6 @@ export interface TrialParts {
 
 const shortTitle = (object: KubernetesObject) => `${object.kind} ${nameOf(object)}`;
 const isBinding = ({ object }: Wanted) => object.kind === 'RoleBinding';
-const isAlias = (object: KubernetesObject) => (object as Service).spec?.type === 'ExternalName';
 const isCustom = (object: KubernetesObject) =>
   groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io');
 const hasPods = (object: KubernetesObject) =>

@@ -19,13 +19,11 @@ import { disposeOf, lastLookOf } from '../restore/claims/new-volumes.ts';
 import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { Wanted } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, onFreshVolumes } from './fresh-volumes.ts';
-import { isolate, isolateAndCheck, type Isolation } from './isolation.ts';
+import { isolate, isolateAndCheck, withFetchers, type Isolation } from './isolation.ts';
 import { observeCopy, type Copy } from './observe-copy.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type Scratch } from './scratch-namespace.ts';
 import { leakOf, trialCopy } from './trial-copy.ts';
-
-const FETCHES_FOR = 'ordinal.dev/fetches-for';
 
 interface Attempt extends Copy {
   readonly backup: ReadBackup;
@@ -76,13 +74,9 @@ export async function tryCopy(
       const action = "if an operator runs them, name the operator's object, such as mongodb/shop";
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
     }
-    const { reader } = backup;
-    // The helpers' label has an unpredictable value, because the application's owner could put any
-    // predictable label on the pods of the copy.
-    const fetchers = reader.isFetchedByHelper ? { [FETCHES_FOR]: scratch.owner.uid } : undefined;
-    const helper = { ...reader.helper, labels: { ...reader.helper.labels, ...fetchers } };
-    const source = fetchers ? { ...backup, reader: { ...reader, helper } } : backup;
-    const isolation = { scratch, member: withoutPlacement(member), apiUsers, fetchers };
+    const { backup: source, fetchers } = withFetchers(backup, scratch.owner);
+    const policy = 'ordinal-verify';
+    const isolation = { scratch, policy, member: withoutPlacement(member), apiUsers, fetchers };
     await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
     const owners = [scratch.owner];
     try {

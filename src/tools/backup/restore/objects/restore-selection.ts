@@ -43,6 +43,8 @@ export interface Choice {
 export interface Wanted {
   /** The object to create, under its new name. */
   readonly object: KubernetesObject;
+  /** The object as the backup has it. */
+  readonly original?: KubernetesObject;
   readonly volume?: VolumeFiles | undefined;
   /** For a PVC that is restored by itself: the pod that used it. */
   readonly member?: Member | undefined;
@@ -57,7 +59,7 @@ export interface Wanted {
 }
 
 export interface Skipped {
-  readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action' | 'machine';
+  readonly by: 'operator' | 'home' | 'new-volume' | 'helm' | 'action' | 'machine' | 'isolation';
   readonly reason: string;
 }
 
@@ -100,6 +102,7 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
   const data = dataOf(backup);
   const ofMachines = machineObjects(backup.objects);
   const wanted = originals.map((original, index) => ({
+    original,
     object: awaitingOtherClusters(objects[index]!),
     ...suspendedJob(objects[index]!),
     volume: isClaim(original) ? data.get(keyOf(original)) : undefined,

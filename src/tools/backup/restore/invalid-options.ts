@@ -1,0 +1,73 @@
+// The options of a restore that are invalid by themselves or together. Pure.
+import { validateDns1123Label, validateDns1123Subdomain } from '../../../core/api/meta/names.ts';
+import { OrdinalError } from '../../../core/base/errors.ts';
+import { CLAIM_SUBJECT, otherSubject } from '../objects/set-name.ts';
+import type { Exclusions } from './objects/excluded-objects.ts';
+
+interface Options extends Exclusions {
+  readonly set?: string | undefined;
+  readonly newName?: string | undefined;
+  readonly newNamespace?: string | undefined;
+  readonly storageClass?: unknown;
+  readonly ordinal?: number | undefined;
+  readonly inPlace?: boolean | undefined;
+  readonly isolated?: boolean | undefined;
+}
+
+/** Throws OrdinalError. */
+export function refuseInvalidOptions(options: Options): void {
+  refuseMemberElsewhere(options);
+  const { newName, newNamespace, isolated } = options;
+  for (const [option, name, validate] of [
+    ['--new-name', newName, validateDns1123Subdomain],
+    ['--new-namespace', newNamespace, validateDns1123Label],
+  ] as const) {
+    if (name === undefined || validate(name).length === 0) continue;
+    const action = 'use at most 63 lower-case letters, digits and hyphens';
+    throw new OrdinalError('ORD_RESTORE_NAME', `${option} "${name}" is not a valid name`, {
+      action,
+    });
+  }
+  if (isolated && newNamespace === undefined) {
+    const message = '--isolated cuts off a whole namespace, so the copy needs one of its own';
+    const action =
+      'name an application or a namespace, and add --new-namespace: ordinal restore SOURCE namespace/shop --new-namespace rehearsal --isolated';
+    throw new OrdinalError('ORD_RESTORE_NAME', message, { action });
+  }
+}
+
+function refuseMemberElsewhere(options: Options): void {
+  const { set, ordinal, inPlace, newName, newNamespace } = options;
+  const isOfOriginal = set !== undefined && newName === undefined && newNamespace === undefined;
+  if ((inPlace || ordinal !== undefined) && options.storageClass !== undefined) {
+    const message =
+      '--storage-class cannot be used with --in-place or --ordinal, which keep the volumes';
+    const action = 'restore a copy with --new-name or --new-namespace';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
+    const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
+    const action = 'to replace its data, name the workload that uses it instead';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (
+    (inPlace || ordinal !== undefined) &&
+    (options.excludeKind?.length || options.excludeNamespace?.length)
+  ) {
+    const message =
+      '--exclude-kind and --exclude-namespace cannot be used with --in-place or --ordinal';
+    const action = 'name the application whose data you want to replace';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (inPlace && (!isOfOriginal || ordinal !== undefined)) {
+    const message = '--in-place restores all data of an existing application';
+    const action =
+      'name the set, Deployment, release or namespace, without --ordinal, --new-name or --new-namespace: ordinal restore SOURCE sts/web --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  if (ordinal === undefined || isOfOriginal) return;
+  const message = '--ordinal restores one member of an existing set in place';
+  const action =
+    'name the set, without --new-name or --new-namespace: ordinal restore SOURCE sts/web --ordinal 1';
+  throw new OrdinalError('ORD_RESTORE_MEMBER', message, { action });
+}

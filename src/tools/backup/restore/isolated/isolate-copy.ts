@@ -1,0 +1,157 @@
+// Cuts the namespace of `restore --isolated` off from the cluster before anything is restored into
+// it, with the NetworkPolicies and the test of `backup verify`.
+import type { LabelSelector } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespacedName } from '../../../../core/api/meta/object.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isHidden,
+  isNotFound,
+} from '../../../../core/api/meta/status-error.ts';
+import { networkPolicies } from '../../../../core/api/other-resources.ts';
+import { namespaces } from '../../../../core/api/resources.ts';
+import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
+import { createLeasedJob, newJobName } from '../../../../core/volume-copy/leased-job.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
+import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { podTemplateOf } from '../../objects/claim-users.ts';
+import { listPods } from '../../objects/list-pods.ts';
+import { workloadObjects } from '../../objects/set-objects.ts';
+import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { isOfBackup, titleOf } from '../../objects/stored-objects.ts';
+import { isolate, isolateAndCheck, withFetchers } from '../../verify/isolation.ts';
+import { ISOLATES } from '../../verify/isolation.ts';
+import { listWorkloads } from '../blockers/claim-workloads.ts';
+import type { Wanted } from '../objects/restore-selection.ts';
+
+export interface IsolatedCopy {
+  readonly backup: ReadBackup;
+  readonly wanted: readonly Wanted[];
+  readonly namespace: string;
+  readonly mayReachOriginal?: boolean | undefined;
+}
+
+export interface CopyIsolation {
+  readonly namespace: string;
+  /** Clauses that say in which ways the copy may still reach the original. */
+  readonly notIsolated: readonly string[];
+  /** The command that deletes the NetworkPolicies. */
+  readonly lift: string;
+}
+
+const POLICY = 'ordinal-isolated';
+const OWN_POLICIES = `${ISOLATES}=${POLICY}`;
+
+function cannotIsolate(reason: string, action: string): OrdinalError {
+  const message = `the copy cannot be isolated from the original: ${reason}`;
+  return new OrdinalError('ORD_RESTORE_REACH', message, { action });
+}
+const OVERRIDE =
+  'rehearse in another cluster, or add --may-reach-original if the application never connects to the original';
+
+/**
+ * Changes nothing. Throws OrdinalError `ORD_RESTORE_REACH` if the isolation would cut off another
+ * application, or is known to have a gap that the user has not accepted.
+ */
+export async function planIsolation(client: Client, copy: IsolatedCopy) {
+  const { namespace, wanted } = copy;
+  const { items } = await client.resource(networkPolicies).list({ namespace });
+  const own = items.filter(({ metadata }) => metadata.labels?.[ISOLATES] === POLICY);
+  const pods = (await listPods(client, namespace)).filter((pod) => !isOfBackup(pod));
+  const [present] = [...(await listWorkloads(client, namespace)), ...pods];
+  if (present && !own.some((one) => nameOf(one) === POLICY)) {
+    const reason = `that would also cut off ${titleOf(present)}`;
+    throw cannotIsolate(reason, 'name an unused namespace with --new-namespace');
+  }
+  const allowing = items.filter(
+    (one) => !own.includes(one) && (one.spec?.egress?.length || one.spec?.ingress?.length),
+  );
+  const onHost = objectsOf(wanted).filter((one) => podSpecsOf(one).some((it) => it.hostNetwork));
+  const gaps = [
+    ...allowing.map((one) => `the existing ${titleOf(one)} allows more connections`),
+    ...onHost.map((one) => `the pods of ${titleOf(one)} use the host's network`),
+    ...objectsOf(wanted).flatMap((one) =>
+      podSpecsOf(one)
+        .flatMap(sharedVolumesOf)
+        .map((volume) => `${titleOf(one)} can write to the original's ${volumeText(volume)}`),
+    ),
+  ];
+  if (gaps.length > 0 && !copy.mayReachOriginal) throw cannotIsolate(listOf(gaps, '; '), OVERRIDE);
+  return { gaps, isRunning: !!present };
+}
+
+/** Includes the sets that an operator is going to create. */
+const objectsOf = (wanted: readonly Wanted[]) =>
+  wanted.flatMap(({ object, skipped }) => (!skipped || skipped.by === 'operator' ? object : []));
+
+/** Isolates the namespace, and calls `restore` with the backup to read from. */
+export async function withIsolation<T>(
+  cluster: OpenCluster,
+  { copy, work }: { readonly copy: IsolatedCopy; readonly work: OperationContext },
+  restore: (backup: ReadBackup) => Promise<T>,
+): Promise<T & { readonly isolation: CopyIsolation }> {
+  const { client } = cluster;
+  const { namespace, wanted, mayReachOriginal } = copy;
+  const { gaps, isRunning } = await planIsolation(client, copy);
+  await client
+    .resource(namespaces)
+    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
+    .catch(ignoring((error) => isAlreadyExists(error) || isHidden(error)));
+  // The Job has no pod. It owns the test pods, and the policy for the pods that run restic.
+  const template = { spec: { containers: [{ name: 'lease', image: 'none' }] } };
+  const lease = { namespace, name: newJobName(), template, parallelism: 0 };
+  const job = await createLeasedJob(client, lease, work);
+  try {
+    const { backup, fetchers } = withFetchers(copy.backup, job.owner);
+    const [podTemplate] = objectsOf(wanted).flatMap((one) => podTemplateOf(one) ?? []);
+    const isolation = {
+      scratch: { name: namespace, owner: job.owner },
+      policy: POLICY,
+      member: withoutPlacement({ name: 'the copy', template: podTemplate ?? {} }),
+      apiUsers: apiUsersOf(wanted),
+      fetchers,
+    };
+    const isTested = !!podTemplate && !isRunning && !mayReachOriginal;
+    if (isTested) {
+      // The test needs open connections first, so it cannot use the policies of an earlier run.
+      await deletePolicies(client, namespace);
+      const doubt = await isolateAndCheck(cluster, isolation, work);
+      if (doubt) {
+        await deletePolicies(client, namespace).catch((error) => work.warn(errorMessage(error)));
+        throw cannotIsolate(`${doubt}; nothing was restored into namespace ${namespace}`, OVERRIDE);
+      }
+    } else await isolate(client, isolation);
+    const notIsolated = [
+      ...gaps,
+      ...(podTemplate && !isTested
+        ? ['this run has not tested whether the cluster enforces NetworkPolicies']
+        : []),
+      ...(isolation.apiUsers.length > 0 ? ['pods with RoleBindings reach the API server'] : []),
+    ];
+    const lift = `kubectl delete networkpolicy -n ${namespace} -l ${OWN_POLICIES}`;
+    return { ...(await restore(backup)), isolation: { namespace, notIsolated, lift } };
+  } finally {
+    await job.remove();
+  }
+}
+
+function apiUsersOf(wanted: readonly Wanted[]): LabelSelector[] {
+  const objects = objectsOf(wanted);
+  return objects.flatMap((object) => {
+    const template = podTemplateOf(object);
+    const workload = { ...object, spec: { template } };
+    const needs = template ? workloadObjects(objects, workload) : [];
+    const isBound = needs.some(({ kind }) => kind === 'RoleBinding');
+    return isBound ? { matchLabels: template?.metadata?.labels ?? {} } : [];
+  });
+}
+
+async function deletePolicies(client: Client, namespace: string): Promise<void> {
+  const api = client.resource(networkPolicies);
+  for (const policy of (await api.list({ namespace, labelSelector: OWN_POLICIES })).items)
+    await api.delete(namespacedName(policy)).catch(ignoring(isNotFound));
+}

@@ -1,0 +1,108 @@
+// The objects of `restore --isolated`: a copy that has no effect outside its namespace. Pure.
+import type { Container, CronJob, PodSpec } from '../../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { isCustom, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import type { BackupInfo } from '../../format/backup-format.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { withPodSpec } from '../../objects/claim-users.ts';
+import { isOperated } from '../../objects/operated-objects.ts';
+import type { SetName } from '../../objects/set-name.ts';
+import { isSet } from '../../objects/set-objects.ts';
+import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
+import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
+import { confine, isAlias } from '../../verify/trial-copy.ts';
+import { selectObjects, type Choice, type Wanted } from '../objects/restore-selection.ts';
+
+/** True for an object that attracts traffic from outside the cluster. */
+export const isRoute = (object: KubernetesObject) =>
+  groupKindOf(object) === 'networking.k8s.io/Ingress' ||
+  /^gateway\.networking\.(x-)?k8s\.io$/.test(groupOf(object)) ||
+  (isCustom(object) &&
+    /^(Route|IngressRoute.*|VirtualService|VirtualServer|HTTPProxy)$/.test(object.kind));
+
+/** The objects that a restore creates, isolated if that is asked for. */
+export function objectsToRestore(
+  backup: ReadBackup,
+  choice: Choice & { readonly isolated?: boolean | undefined },
+): Wanted[] {
+  const all = selectObjects(backup, choice);
+  return choice.isolated ? isolatedObjects(all, { info: backup.info, set: choice.set }) : all;
+}
+
+function isolatedObjects(
+  all: readonly Wanted[],
+  { info, set }: { readonly info: BackupInfo; readonly set: SetName | undefined },
+): Wanted[] {
+  const objects = all.map(({ object }) => object);
+  const claims = all.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
+  const isDatabase = (object: KubernetesObject) =>
+    object.kind === set?.custom?.kind || !!storeOf(object) || isOperated(objects, object);
+  return all.map((wanted): Wanted => {
+    if (wanted.skipped) return wanted;
+    const { object, earlier } = wanted;
+    const isOperatorObject = isCustom(object) && !isSet(object);
+    if (isOperatorObject && isDatabase(object))
+      return { ...wanted, caveat: 'its operator, and what that does for it, is not isolated' };
+    const reason = reasonToLeaveOut(object, isOperatorObject);
+    if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };
+    const part = info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));
+    const harmless = <T extends KubernetesObject>(one: T) =>
+      suspended(withReadOnlyShares(confine(one, { claims, cluster: part?.cluster }))) as T;
+    const caveats = [wanted.caveat ?? [], suspensionText(object), readOnlyText(object)].flat();
+    return {
+      ...wanted,
+      object: harmless(object),
+      earlier: earlier && harmless(earlier),
+      caveat: caveats.join('; ') || undefined,
+    };
+  });
+}
+
+function reasonToLeaveOut(object: KubernetesObject, isOperatorObject: boolean) {
+  if (isRoute(object)) return "it would take the original's traffic";
+  if (groupKindOf(object) === 'networking.k8s.io/NetworkPolicy')
+    return 'what it allows would pass through the isolation';
+  if (isAlias(object) || /^(Endpoints|EndpointSlice|ServiceExport)$/.test(object.kind))
+    return 'it connects the namespace with others';
+  return isOperatorObject ? 'its controller would act on it outside the isolation' : undefined;
+}
+
+const isActiveCronJob = (object: KubernetesObject): object is CronJob =>
+  groupKindOf(object) === 'batch/CronJob' && !(object as CronJob).spec?.suspend;
+
+const suspended = (object: KubernetesObject) =>
+  isActiveCronJob(object) ? { ...object, spec: { ...object.spec, suspend: true } } : object;
+
+function suspensionText(object: KubernetesObject): string[] {
+  const name = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
+  const command = `kubectl patch cronjob ${name} -p '{"spec":{"suspend":false}}'`;
+  return isActiveCronJob(object) ? [`it is suspended; to resume it: ${command}`] : [];
+}
+
+/** A workload that has a controller is left as it is, because the controller would undo this. */
+function withReadOnlyShares(object: KubernetesObject): KubernetesObject {
+  if (controllerOf(object)) return object;
+  return withPodSpec(object, (spec: PodSpec) => {
+    const shared = sharedVolumesOf(spec).map(({ name }) => name);
+    const protect = (container: Container) => ({
+      ...container,
+      volumeMounts: container.volumeMounts?.map((mount) =>
+        shared.includes(mount.name) ? { ...mount, readOnly: true } : mount,
+      ),
+    });
+    const initContainers = spec.initContainers?.map(protect);
+    return { ...spec, containers: spec.containers.map(protect), initContainers };
+  });
+}
+
+function readOnlyText(object: KubernetesObject): string[] {
+  const [spec] = controllerOf(object) ? [] : podSpecsOf(object);
+  const volumes = spec ? sharedVolumesOf(spec).map(volumeText) : [];
+  return volumes.map((one) => `it mounts the original's ${one} read-only`);
+}

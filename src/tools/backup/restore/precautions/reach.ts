@@ -1,0 +1,135 @@
+// Finds the ways in which the objects of a restore would reach the original application. Pure.
+import type { CronJob, Secret } from '../../../../core/api/generated/types.ts';
+import {
+  keyOf,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
+import { isCustom } from '../../../catalog/plan/judge-recovery.ts';
+import {
+  containersOf,
+  podSpecsOf,
+  sharedVolumesOf,
+  volumeText,
+  writtenVolumesOf,
+} from '../../objects/shared-volumes.ts';
+import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
+import { isRoute } from '../isolated/isolated-objects.ts';
+
+/** A DNS name has at most this many characters. */
+const HOST_LENGTH_MAX = 253;
+/** The custom resources with which Velero, K8up, CloudNativePG and VolSync schedule backups. */
+const SCHEDULE_KINDS = /^(Schedule|ScheduledBackup|ReplicationSource)$/;
+const REMOTE_LOCATION = /\b(restic:\w+:|(s3|gs|az):\/\/)[^\s'"]+/;
+/** The arguments of the commands of Ordinal that write to a location. */
+const OWN_COMMAND = /(?:^|ordinal\S* )backup (?:verify |prune )?(?!list )([^\s-]\S*)/;
+
+/** The volumes of the original that the pods of `copy` can write to. */
+export function sharedFilesOf(copy: KubernetesObject, stored: readonly KubernetesObject[]) {
+  const isOriginalClaim = (name: string) =>
+    stored.some((one) => isClaim(one) && keyOf(one) === `${namespaceOf(copy)}/${name}`);
+  const texts = podSpecsOf(copy).flatMap((spec) => [
+    ...sharedVolumesOf(spec).map(volumeText),
+    ...writtenVolumesOf(spec)
+      .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+      .filter(isOriginalClaim)
+      .map((name) => `PVC ${name}`),
+  ]);
+  return [...new Set(texts)];
+}
+
+export interface Surroundings {
+  /** The object as the backup has it. */
+  readonly original: KubernetesObject;
+  /** The names of the Services in the original's namespace, as far as the backup has them. */
+  readonly services: readonly string[];
+  /** False if the object keeps its name and namespace. */
+  readonly isCopy: boolean;
+  /** True unless the backup is known to be of this cluster. */
+  readonly isElsewhere: boolean;
+}
+
+/** Predicates that complete a sentence about the object, such as `has the host shop.example`. */
+export function reachOf(object: KubernetesObject, around: Surroundings): string[] {
+  const addresses = around.isCopy ? addressesIn(object, around) : [];
+  // A `hostPath` in another cluster is on another machine.
+  const shares = podSpecsOf(object)
+    .flatMap(sharedVolumesOf)
+    .filter(({ hostPath }) => around.isElsewhere && !hostPath);
+  return [
+    ...(addresses.length > 0 ? [`contains the original's address ${listOf(addresses)}`] : []),
+    ...scheduleReach(object, around),
+    ...(isRoute(object) ? routeReach(object) : []),
+    ...new Set(shares.map((one) => `can write to the original's ${volumeText(one)}`)),
+  ];
+}
+
+function textsIn(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
+}
+
+/** Returns only the host names, because the texts around them may contain passwords. */
+function addressesIn(object: KubernetesObject, { original, services }: Surroundings): string[] {
+  const { metadata: _metadata, apiVersion: _version, ...content } = object;
+  const texts =
+    groupKindOf(object) === '/Secret'
+      ? textsIn((object as Secret).data).map((one) => Buffer.from(one, 'base64').toString())
+      : textsIn(content);
+  const namespace = namespaceOf(original).replace(/[^a-z0-9-]/g, '');
+  // In the same namespace, the short name of a member's host leads to the original too.
+  const isBeside = namespaceOf(object) === namespace;
+  const names = services.filter((name) => /^[a-z0-9-]+$/.test(name)).join('|');
+  const forms = [
+    String.raw`\.${namespace}\.svc(\.cluster\.local)?\b`,
+    ...(names ? [String.raw`(?<![\w-])(${names})\.${namespace}(?![\w.-])`] : []),
+    ...(names && isBeside ? [String.raw`-\d+\.(${names})(?![\w.-])`] : []),
+  ];
+  const pattern = new RegExp(forms.join('|'), 'g');
+  const hosts = texts.flatMap((text) =>
+    [...text.matchAll(pattern)].map(({ 0: ending, index }) => {
+      const before = text.slice(Math.max(0, index - HOST_LENGTH_MAX), index);
+      return before.split(/[^a-z0-9.-]/).at(-1) + ending;
+    }),
+  );
+  return [...new Set(hosts)];
+}
+
+function scheduleReach(object: KubernetesObject, { isCopy }: Surroundings): string[] {
+  const { suspend, paused } = (object as { spec?: Record<string, unknown> }).spec ?? {};
+  if (suspend === true || paused === true) return [];
+  if (isCustom(object) && SCHEDULE_KINDS.test(object.kind))
+    return ["is a schedule that writes to the same location as the original's"];
+  const pod = (object as CronJob).spec?.jobTemplate?.spec?.template.spec;
+  if (groupKindOf(object) !== 'batch/CronJob' || !pod) return [];
+  const locations = containersOf(pod).flatMap(({ command = [], args = [], env = [] }) => {
+    const line = [...command, ...args].join(' ');
+    if (/(^|ordinal\S* )backup list /.test(line)) return [];
+    const remote = REMOTE_LOCATION.exec([line, ...env.map(({ value }) => value)].join(' '))?.[0];
+    // The PVC of a copy is a copy too, so its folder is another location.
+    const isOwnFolder = isCopy && sharedVolumesOf(pod).length === 0;
+    return remote ?? (isOwnFolder ? undefined : OWN_COMMAND.exec(line)?.[1]) ?? [];
+  });
+  return [...new Set(locations)].map(
+    (one) =>
+      `is a schedule that uses the same location as the original's, ${one.replace(/\/\/\S*@/, '//')}`,
+  );
+}
+
+function routeReach(object: KubernetesObject): string[] {
+  const spec = JSON.stringify((object as { spec?: unknown }).spec ?? {});
+  const fields = spec.matchAll(/"(?:hosts?|hostnames?|fqdn)":(\[[^\]]*\]|"[^"]*")|Host\((.*?)\)/g);
+  const hosts = [...fields].flatMap(([, value, rule]) => (value ?? rule)?.match(/[\w*.-]+/g) ?? []);
+  if (hosts.length > 0) return [`has the original's host ${listOf([...new Set(hosts)])}`];
+  return object.kind === 'Ingress' ? ["takes the original's traffic for any host"] : [];
+}
+
+/** The names of the Services in each namespace. */
+export function servicesByNamespace(stored: readonly KubernetesObject[]): Map<string, string[]> {
+  const names = new Map<string, string[]>();
+  for (const one of stored.filter((object) => groupKindOf(object) === '/Service'))
+    names.set(namespaceOf(one), [...(names.get(namespaceOf(one)) ?? []), nameOf(one)]);
+  return names;
+}

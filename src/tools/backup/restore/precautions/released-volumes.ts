@@ -1,0 +1,84 @@
+// Finds the Released volumes that still have the data of the PVCs that a restore is about to fill,
+// and writes the commands that use that data instead. Pure.
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
+import { timeOfName } from '../../format/backup-format.ts';
+import { claimWorkloads } from '../blockers/claim-workloads.ts';
+import { hasUnfinishedCopy, ownVolumeOf } from '../plan/own-volume.ts';
+
+export interface ReleasedVolume {
+  readonly claim: PersistentVolumeClaim;
+  readonly volume: string;
+}
+
+/** Leaves out a volume that the restore binds again, or that was released before the backup. */
+export function releasedVolumes(
+  claims: readonly PersistentVolumeClaim[],
+  { volumes, backup }: { readonly volumes: readonly PersistentVolume[]; readonly backup: string },
+): ReleasedVolume[] {
+  const released = volumes.filter(
+    (one) =>
+      one.status?.phase === 'Released' &&
+      one.spec?.persistentVolumeReclaimPolicy === 'Retain' &&
+      !isTerminating(one) &&
+      !hasUnfinishedCopy(one),
+  );
+  return claims.flatMap((claim) => {
+    const isOfClaim = ({ spec, status }: PersistentVolume) =>
+      keyOf({ metadata: { ...spec?.claimRef } }) === keyOf(claim) &&
+      (spec?.claimRef?.uid === uidOf(claim) ||
+        !(Date.parse(status?.lastPhaseTransitionTime ?? '') < timeOfName(backup)));
+    const former = released.filter(isOfClaim);
+    if (former.length === 0) return [];
+    const own = ownVolumeOf(claim, volumes);
+    return former.filter((one) => one !== own).map((one) => ({ claim, volume: nameOf(one) }));
+  });
+}
+
+const factText = ({ claim, volume }: ReleasedVolume) =>
+  `PersistentVolume ${volume} is Released, and still has the data of PVC ${keyOf(claim)}, which may be newer than the backup`;
+
+/** For a PVC that does not exist yet. */
+export const reservingText = (one: ReleasedVolume) =>
+  `${factText(one)}. To use that data instead, run this before the restore, which then keeps it:\n  ${reserveCommand(one.claim, one.volume)}`;
+
+/** For a PVC that has another volume. `objects` are those of the backup. */
+export function swappingText(one: ReleasedVolume, objects: readonly KubernetesObject[]): string {
+  const [name, namespace] = [nameOf(one.claim), namespaceOf(one.claim)];
+  const stored = objects.filter((object) => namespaceOf(object) === namespace);
+  const users = claimWorkloads([name], { live: [], stored, pods: [] }).map(({ object }) => object);
+  const isScalable = (user: KubernetesObject) =>
+    /^(StatefulSet|OrdinalSet|Deployment)$/.test(user.kind) && !controllerOf(user);
+  const scaled = users.filter(isScalable) as AnySet[];
+  const where = `-n ${shellWord(namespace)}`;
+  const target = (user: AnySet) =>
+    `${shellWord(`${user.kind.toLowerCase()}/${nameOf(user)}`)} ${where}`;
+  const retaining = '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}';
+  const commands = [
+    ...scaled
+      .filter(({ spec }) => spec?.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete')
+      .map((user) => `kubectl patch ${target(user)} --type merge -p '${retaining}'`),
+    ...scaled.map((user) => `kubectl scale ${target(user)} --replicas 0`),
+    `ordinal reassign ${shellWord(`pvc/${name}`)} --to ${shellWord(`${name}-replaced`)} ${where}`,
+    `ordinal reassign pv/${one.volume} --to ${shellWord(name)} ${where}`,
+    ...scaled.map((user) => `kubectl scale ${target(user)} --replicas ${user.spec?.replicas ?? 1}`),
+  ];
+  // Scaling a set down would make its members leave the database.
+  const isByHand = scaled.length < users.length || scaled.some(({ spec }) => spec?.hooks?.leave);
+  const steps = isByHand ? commands.filter((line) => line.startsWith('ordinal ')) : commands;
+  return `${factText(one)}. To use that data instead, ${isByHand ? 'stop the pods that use the PVC, and ' : ''}run:\n  ${steps.join('\n  ')}`;
+}

@@ -1,0 +1,151 @@
+// What a restore refuses, names and asks when its result could reach the original.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { PodSpec } from '../../src/core/api/generated/types.ts';
+import { cronJobs, ingresses, networkPolicies } from '../../src/core/api/other-resources.ts';
+import {
+  deployments,
+  namespaces,
+  persistentVolumeClaims,
+  secrets,
+  services,
+} from '../../src/core/api/resources.ts';
+import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
+import { backup, openCluster, restore } from '../../src/index.ts';
+import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
+import { claimOf, useCluster } from './control-plane.ts';
+
+const [cluster, elsewhere] = [useCluster({}), useCluster({})];
+const root = mkdtempSync(join(tmpdir(), 'ordinal-copies-'));
+afterAll(() => rmSync(root, { recursive: true }));
+const open = (one = cluster) => openCluster({ kubeconfig: one.kubeconfig });
+
+const UPLOADS = {
+  containers: [{ name: 'c', image: 'i', volumeMounts: [{ name: 'uploads', mountPath: '/up' }] }],
+  volumes: [{ name: 'uploads', nfs: { server: 'nas', path: '/uploads' } }],
+};
+
+/** Backs up a namespace with a Deployment, a schedule, an Ingress and a Secret. */
+async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) {
+  const namespace = await cluster.namespace('shop');
+  const [metadata, labels] = [{ namespace, name: 'web' }, { app: 'web' }];
+  const template = { metadata: { labels }, spec: pod };
+  await cluster.create(deployments, {
+    metadata,
+    spec: { replicas: 0, selector: { matchLabels: labels }, template },
+  });
+  const ports = [{ port: 80 }];
+  await cluster.create(services, { metadata, spec: { type: 'NodePort', selector: labels, ports } });
+  const stringData = { url: `redis://:hunter2@db.${namespace}.svc:6379`, api: `web.${namespace}` };
+  await cluster.create(secrets, { metadata, stringData });
+  await cluster.create(ingresses, { metadata, spec: { rules: [{ host: 'shop.example' }] } });
+  const everywhere = { podSelector: {}, policyTypes: ['Egress'], egress: [{}] };
+  await cluster.create(networkPolicies, { metadata, spec: everywhere });
+  const containers = [{ name: 'c', image: 'i', args: ['backup', 's3://bucket/shop', 'sts/db'] }];
+  const jobTemplate = { spec: { template: { spec: { restartPolicy: 'Never', containers } } } };
+  await cluster.create(cronJobs, { metadata, spec: { schedule: '0 0 29 2 *', jobTemplate } });
+  const warnings: string[] = [];
+  const [from, set] = [join(root, namespace), `namespace/${namespace}`];
+  const warn = (text: string) => void warnings.push(text);
+  await backup(open(), { to: from, set, warn });
+  const copy = { namespace: `${namespace}-copy`, name: 'web' };
+  const original = { from, set, warn };
+  const options = { ...original, newNamespace: copy.namespace };
+  return { metadata, copy, original, options, ofBackup: warnings.splice(0), warnings };
+}
+
+test('a copy names what reaches the original, also in a dry run, and asks first', async () => {
+  const { metadata, copy, options, warnings } = await shop();
+  await previewRestore(open(), options);
+  const ofDryRun = warnings.splice(0);
+  const { namespace } = metadata;
+  expect(ofDryRun.join('\n')).toContain(`address web.${namespace}, db.${namespace}.svc`);
+  expect(ofDryRun.join('\n')).toMatch(/CronJob \S+ .* s3:\/\/bucket\/shop/);
+  expect(ofDryRun.join('\n')).toMatch(/Ingress \S+ has the original's host shop.example/);
+  expect(ofDryRun.join('\n')).not.toContain('hunter2');
+  const declined = restore(open(), { ...options, confirm: async () => false });
+  await expect(declined).rejects.toMatchObject({ code: 'ORD_RESTORE_DECLINED' });
+  expect(warnings).toEqual(ofDryRun);
+  expect(await cluster.get(namespaces, { name: copy.namespace })).toBeUndefined();
+  await restore(open(), options);
+  expect((await cluster.get(cronJobs, copy))?.spec?.suspend).toBe(false);
+});
+
+test('the schedule is named in another cluster, and not when the original comes back', async () => {
+  const { metadata, original, warnings } = await shop();
+  await cluster.client.resource(cronJobs).delete(metadata);
+  await restore(open(), { ...original, confirm: async () => false });
+  expect(warnings).toEqual([]);
+  await restore(open(elsewhere), original);
+  expect(warnings.join('\n')).toMatch(/CronJob .*s3:\/\/bucket\/shop.*--exclude-kind/s);
+});
+
+test("a copy that could write to the original's files is refused while that exists", async () => {
+  const { metadata, copy, options, ofBackup } = await shop(UPLOADS);
+  expect(ofBackup).toEqual([expect.stringContaining('nfs volume uploads (nas:/uploads)')]);
+  const refusal = {
+    message: expect.stringMatching(/Deployment \S+ can write to the original's nfs volume uploads/),
+    action: expect.stringContaining('--may-reach-original'),
+  };
+  await expect(restore(open(), options)).rejects.toMatchObject(refusal);
+  await expect(previewRestore(open(), options)).rejects.toMatchObject(refusal);
+  expect(await cluster.get(namespaces, { name: copy.namespace })).toBeUndefined();
+  await previewRestore(open(), { ...options, mayReachOriginal: true });
+  await cluster.client.resource(deployments).delete(metadata);
+  expect(await restore(open(), options)).toMatchObject({ hasWritten: true });
+});
+
+test("an OrdinalSet whose override names the original's PVC is no harmless copy", async () => {
+  const [namespace, labels] = [await cluster.namespace('override'), { app: 'db' }];
+  await cluster.create(persistentVolumeClaims, claimOf(namespace, 'files'));
+  const { containers } = UPLOADS;
+  const volumes = [{ name: 'uploads', persistentVolumeClaim: { claimName: 'files' } }];
+  await cluster.create(ordinalSets, {
+    metadata: { namespace, name: 'db' },
+    spec: {
+      replicas: 0,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } },
+      overrides: [{ ordinals: [0], template: { spec: { containers, volumes } } }],
+    },
+  });
+  const [from, near] = [join(root, namespace), { ...open(), namespace }];
+  await backup(near, { to: from, set: 'oset/db' });
+  await expect(restore(near, { from, newName: 'copy' })).rejects.toThrow("original's PVC files");
+});
+
+test('an isolated copy has no active schedule, route, open policy or writable share', async () => {
+  const { copy, options } = await shop(UPLOADS);
+  // The test of the NetworkPolicies needs nodes; the scenario `rehearsal` has them.
+  const isolated = { ...options, isolated: true, mayReachOriginal: true };
+  const { isolation } = await restore(open(), isolated);
+  expect(isolation?.notIsolated).toEqual([expect.stringContaining('has not tested')]);
+  expect((await cluster.get(cronJobs, copy))?.spec?.suspend).toBe(true);
+  expect((await cluster.get(services, copy))?.spec?.type).toBe('ClusterIP');
+  expect(await cluster.get(ingresses, copy)).toBeUndefined();
+  expect((await cluster.get(deployments, copy))?.spec?.template.spec).toMatchObject({
+    containers: [{ volumeMounts: [{ readOnly: true }] }],
+  });
+  const policies = await cluster.client.resource(networkPolicies).list(copy);
+  expect(policies.items.map(({ metadata }) => metadata.name)).toEqual(['ordinal-isolated']);
+  expect(await restore(open(), isolated)).toMatchObject({ hasWritten: false });
+});
+
+test('the isolation never cuts off a namespace that is in use, and names its gaps', async () => {
+  const { metadata, options, original } = await shop({ ...UPLOADS, hostNetwork: true });
+  const isolate = (more: object) => restore(open(), { ...original, isolated: true, ...more });
+  await expect(isolate({})).rejects.toThrow('needs one of its own');
+  await expect(isolate({ newNamespace: metadata.namespace })).rejects.toThrow('also cut off');
+  await expect(isolate(options)).rejects.toThrow("use the host's network");
+});
+
+test.for([{ newName: 'Fine_2' }, { newNamespace: 'Prod' }])(
+  'a dry run refuses %o',
+  async (name) => {
+    await expect(previewRestore(open(), { from: root, ...name })).rejects.toThrow(
+      'not a valid name',
+    );
+  },
+);
