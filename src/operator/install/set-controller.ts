@@ -8,7 +8,10 @@ import { connectByHttp, followLinks } from '../../core/client/linked-clusters.ts
 import { overLinks } from '../../statefulset/controller/divided/over-links.ts';
 import { engineOptions } from '../../statefulset/controller/engine-options.ts';
 import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
-import { createStatefulSetController } from '../../statefulset/controller/statefulset-controller.ts';
+import {
+  createStatefulSetController,
+  type StatefulSetControllerOptions,
+} from '../../statefulset/controller/statefulset-controller.ts';
 import { defineOperator, type OperatorDefinition } from '../framework/define-operator.ts';
 import type { OperatorContext } from '../framework/reconcile-context.ts';
 import { runOver } from '../../core/workload/run-hook.ts';
@@ -58,18 +61,24 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
     return { ...direct, ...context.whileLeading?.(direct) };
   });
   const runInPod = runOver(present(context.connection, 'the connection to the API server'));
-  const options = { ...controllerOptions(settings), loadDivided: overLinks(links) };
+  const options = {
+    ...controllerOptions(settings),
+    loadDivided: overLinks(links),
+    expectedDefinition: ordinalSetDefinition(),
+  };
   const kind = ordinalSetKind(gatesOf(settings), runInPod);
   return inSequence([links, createStatefulSetController(context, options, kind)]);
 }
 
-function controllerOptions(settings: SetControllerSettings) {
-  const { workers, guardImage, copyImage } = settings;
+function controllerOptions(settings: SetControllerSettings): StatefulSetControllerOptions {
+  const { kinds, workers, guardImage, copyImage } = settings;
   return {
     ...engineOptions(gatesOf(settings)),
     ...(workers !== undefined && { workers }),
     guard: guardImage === undefined ? undefined : { image: guardImage },
     copyImage,
+    // The StatefulSet controller sees every orphan, as that of Kubernetes does.
+    cacheScope: kinds.includes('statefulset') ? 'trimmed' : 'ordinalsets',
     statusPeriodMs: STATUS_PERIOD_MS,
   };
 }

@@ -15,6 +15,7 @@ import {
 } from '../../core/api/resources.ts';
 import type { Informer, InformerFactory, Lister } from '../../core/client/informer.ts';
 import { findDependents } from '../../core/workload/dependents.ts';
+import { SELECTIONS, type CacheScope } from './cache-scope.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isGrowthHeld } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
@@ -60,14 +61,19 @@ const GROUP = 'rollout-group';
 const UNMARKED = 'unmarked';
 const HELD_GROWTH = 'held-growth';
 
-export function createSetCaches(factory: InformerFactory, kind: SetKind): SetCaches {
+export function createSetCaches(
+  factory: InformerFactory,
+  kind: SetKind,
+  scope: CacheScope = 'shared',
+): SetCaches {
+  const selections = SELECTIONS[scope];
   const { resource, read, hasBudgets } = kind;
   const informers = {
-    sets: factory.informer(resource),
-    pods: factory.informer(pods),
-    claims: factory.informer(persistentVolumeClaims),
-    revisions: factory.informer(controllerRevisions),
-    ...(hasBudgets ? { budgets: factory.informer(podDisruptionBudgets) } : {}),
+    sets: factory.informer(resource, selections.others),
+    pods: factory.informer(pods, selections.pods),
+    claims: factory.informer(persistentVolumeClaims, selections.others),
+    revisions: factory.informer(controllerRevisions, selections.revisions),
+    ...(hasBudgets ? { budgets: factory.informer(podDisruptionBudgets, selections.others) } : {}),
   };
   informers.claims.addIndex(NEXT_OF, ({ metadata }) => {
     const set = metadata.annotations?.[NEXT_OF];

@@ -1,5 +1,9 @@
 // The StatefulSet controller: its caches, its queue and its workers.
-import type { PersistentVolumeClaim, Pod } from '../../core/api/generated/types.ts';
+import type {
+  CustomResourceDefinition,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
@@ -8,6 +12,8 @@ import type { ControllerContext } from '../../core/client/controller-context.ts'
 import { createController } from '../../core/client/controller.ts';
 import { createEventRecorder } from '../../core/client/event-recorder.ts';
 import { WriteLog } from '../../core/workload/write-log.ts';
+import type { CacheScope } from './cache-scope.ts';
+import { DefinitionCheck } from './definition-check.ts';
 import { LostVolumes } from './volumes/lost-volumes.ts';
 import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
@@ -26,8 +32,9 @@ import { subscribeTriggers } from './set-triggers.ts';
 import { StatusPace } from './status/status-pace.ts';
 import { SyncFailures } from './status/sync-failures.ts';
 import { VolumeWatcher, type VolumeWatcherOptions } from './volumes/volume-watcher.ts';
+import { UnlabelledDependents } from './unlabelled-dependents.ts';
 import { WaitIndex } from './wait-index.ts';
-import { syncSet } from './sync-set.ts';
+import { syncSet, type SyncContext } from './sync-set.ts';
 
 export interface StatefulSetControllerOptions extends EngineOptions {
   /** Sets synced at once; default 20 (SS-806). */
@@ -45,6 +52,10 @@ export interface StatefulSetControllerOptions extends EngineOptions {
    * sets are rejected.
    */
   readonly loadDivided?: LoadDivided | undefined;
+  /** What the caches receive and keep. Default: `shared`. */
+  readonly cacheScope?: CacheScope;
+  /** The CRD of this build. If it is given, the controller reports an older one in the cluster. */
+  readonly expectedDefinition?: CustomResourceDefinition;
 }
 
 /**
@@ -74,7 +85,7 @@ export function createStatefulSetController(
   kind: SetKind = STATEFUL_SETS,
 ): StatefulSetController {
   const { client, clock, random, logger, metrics } = context;
-  const caches = createSetCaches(context.informers, kind);
+  const caches = createSetCaches(context.informers, kind, options.cacheScope);
   const { forget, ...remembered } = createMemory(clock, options);
   const { writes } = remembered;
   const name = kind.resource.singular;
@@ -97,19 +108,22 @@ export function createStatefulSetController(
     figures.gone(key);
     beside.volumes.forget(key);
     claimNames.forget(key);
+    checks.unlabelled?.forget(key);
   };
   const effects = { client, clock, logger, recorder };
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
   const beside = workersOf(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
   const nodes = new CordonedNodes(context, { sets: caches.sets, enqueueAfter });
   const claimNames = new ClaimNames({ client, sets: caches.sets });
-  const engine = { ...context, ...effects, kind, options, decide, caches, claimNames, onPlan };
+  const checks = checksOf(options, { ...effects, caches, enqueueAfter });
+  const tools = { ...context, ...effects, ...checks };
+  const engine = { ...tools, kind, options, decide, caches, claimNames, onPlan };
   const divided = dividedWhenNeeded(engine, options.loadDivided);
   const told = { onStale, onGone, onDivided: divided.take };
   const sync = { ...engine, ...beside, ...remembered, ...told, nodes };
   const controller = createController({
     name,
-    reconcile: (key) => syncSet(key, sync),
+    reconcile: (key) => reconcile(key, sync),
     retryMsMax: kind === STATEFUL_SETS ? undefined : RETRY_MS_MAX,
     informers: Object.values(caches.informers),
     workers: options.workers ?? SYNCS_AT_ONCE,
@@ -118,21 +132,45 @@ export function createStatefulSetController(
     metrics,
   });
   const unsubscribe = subscribeTriggers(controller, caches, waits);
+  unsubscribe.push(...(checks.unlabelled?.subscribe() ?? []));
   return {
     waits: (key) => waits.of(key),
     async start() {
-      await recorder.start();
-      await controller.start();
+      for (const part of [recorder, checks.definition, controller]) await part?.start();
     },
     async stop() {
       for (const stop of unsubscribe) stop();
       beside.hooks.stop();
       beside.volumes.stop();
-      await controller.stop();
-      await nodes.stop();
-      await divided.stop();
-      await recorder.stop();
+      for (const part of [controller, checks.definition, nodes, divided, recorder])
+        await part?.stop();
     },
+  };
+}
+
+async function reconcile(key: string, context: SyncContext & ReturnType<typeof checksOf>) {
+  try {
+    return await syncSet(key, context);
+  } catch (error) {
+    context.unlabelled?.noteFailure(key, error);
+    throw error;
+  }
+}
+
+/** What a controller checks when it runs as a program of its own, on somebody else's cluster. */
+function checksOf(
+  { cacheScope, expectedDefinition: expected }: StatefulSetControllerOptions,
+  {
+    caches,
+    enqueueAfter,
+    ...tools
+  }: LostPodsOptions & Pick<SyncContext, 'caches' | 'logger' | 'recorder'>,
+) {
+  const onChange = () => caches.sets.list().forEach((set) => enqueueAfter(keyOf(set), 0));
+  const isSelective = cacheScope === 'ordinalsets';
+  return {
+    unlabelled: isSelective ? new UnlabelledDependents(tools.client, caches) : undefined,
+    definition: expected && new DefinitionCheck({ ...tools, expected, onChange }),
   };
 }
 

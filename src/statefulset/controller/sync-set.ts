@@ -30,6 +30,7 @@ import { sortRevisions } from '../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { applyPlan } from './apply-plan.ts';
+import type { DefinitionCheck } from './definition-check.ts';
 import type { LostPods } from './fencing/lost-pods.ts';
 import { handsOver, type CordonedNodes } from './leader/cordoned-nodes.ts';
 import type { LastLeaders } from './leader/last-leaders.ts';
@@ -67,6 +68,7 @@ import { createSetEvents } from './status/set-events.ts';
 import type { StatusPace } from './status/status-pace.ts';
 import type { SyncFailures } from './status/sync-failures.ts';
 import { writeStatus } from './status/write-status.ts';
+import type { UnlabelledDependents } from './unlabelled-dependents.ts';
 import type { ClaimNames } from './volumes/claim-names.ts';
 import type { LostVolumes } from './volumes/lost-volumes.ts';
 import type { VolumeWatcher } from './volumes/volume-watcher.ts';
@@ -83,6 +85,8 @@ export interface SyncContext {
   readonly nodes: Pick<CordonedNodes, 'look'>;
   readonly claimNames: Pick<ClaimNames, 'fault'>;
   readonly caches: SetCaches;
+  readonly unlabelled: Pick<UnlabelledDependents, 'restore'> | undefined;
+  readonly definition: Pick<DefinitionCheck, 'restrict'> | undefined;
   readonly writes: WriteLog<TrackedCache>;
   readonly statusPace: StatusPace;
   readonly failures: SyncFailures;
@@ -168,7 +172,8 @@ async function syncSelected(
   // annotated its pod since then, which makes this snapshot stale.
   requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
-  const decided = withAwaitedPod(snapshot, plan(snapshot));
+  const planned = withAwaitedPod(snapshot, plan(snapshot));
+  const decided = context.definition ? await context.definition.restrict(set, planned) : planned;
   context.onPlan(snapshot, decided);
   const budgetError = await keepBudgets(set, decided, {
     client,
@@ -199,6 +204,7 @@ async function syncSelected(
 async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { client, caches, writes, clock, options, decide } = context;
   const isCordoned = handsOver(set) ? await context.nodes.look() : undefined;
+  if (context.unlabelled) await context.unlabelled.restore(set);
   const nowMs = clock.now();
   const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
 

@@ -41,7 +41,7 @@ export async function runMembers(
     membersIn(observation, context),
   );
   memory.claims = heldClaims(placement);
-  const decided = planMembers(placement, {
+  const planned = planMembers(placement, {
     set,
     revisions,
     heldGrowth: memory.claims.filter(isGrowthHeld),
@@ -52,6 +52,8 @@ export async function runMembers(
     nowMs,
     options,
   });
+  const plan = (await engine.definition?.restrict(set, planned.plan)) ?? planned.plan;
+  const decided = { ...planned, plan };
   engine.onPlan(decided.snapshot, decided.plan);
   // OS-326: store the record first. The status write triggers the next sync, which carries out the
   // plan.

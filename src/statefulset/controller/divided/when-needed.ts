@@ -5,7 +5,15 @@ import type { Controller, ControllerContext } from '../../../core/client/control
 import { refuseSet } from '../status/refuse-set.ts';
 import type { SyncContext } from '../sync-set.ts';
 
-type Shared = 'kind' | 'options' | 'decide' | 'caches' | 'claimNames' | 'recorder' | 'onPlan';
+type Shared =
+  | 'kind'
+  | 'options'
+  | 'decide'
+  | 'caches'
+  | 'claimNames'
+  | 'recorder'
+  | 'onPlan'
+  | 'definition';
 
 /** The dependencies that multi-cluster sets share with ordinary sets. */
 export type Engine = ControllerContext & Pick<SyncContext, Shared>;

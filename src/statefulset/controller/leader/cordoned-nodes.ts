@@ -2,7 +2,7 @@
 // (OS-329). The watch on nodes starts with the first such set. If the controller may not read
 // nodes, everything else still works.
 import type { Node } from '../../../core/api/generated/types.ts';
-import { keyOf } from '../../../core/api/meta/object.ts';
+import { keyOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
@@ -18,6 +18,11 @@ import type { Snapshot } from '../plan/snapshot.ts';
 const FIRST_LIST_MS = 2000;
 
 export const handsOver = ({ spec }: AnySet) => Boolean(spec?.leader && spec.hooks?.handOver);
+
+/** The status and the managed fields are most of a Node. */
+function withoutStatus<T extends KubernetesObject>(node: T): T {
+  return { ...node, metadata: { ...node.metadata, managedFields: undefined }, status: undefined };
+}
 
 interface Subscriber {
   readonly sets: Lister<AnySet>;
@@ -55,7 +60,7 @@ export class CordonedNodes {
   }
 
   async #start(): Promise<void> {
-    const informer = this.#informers.informer(nodes);
+    const informer = this.#informers.informer(nodes, { trim: withoutStatus });
     informer.addEventHandler({
       update: (before, node) => {
         if (isCordoned(before) !== isCordoned(node)) this.#onChange();

@@ -17,11 +17,11 @@ import { createFakeApi, type FakeApi } from '../../../core/client/testing/fake-a
 import { settle } from '../../../core/client/testing/settle.ts';
 import type { TransportRequest } from '../../../core/client/transport.ts';
 import { buildSet, DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
-import type { EngineOptions } from '../plan/snapshot.ts';
 import { type SetKind, STATEFUL_SETS } from '../set-kind.ts';
 import {
   createStatefulSetController,
   type StatefulSetController,
+  type StatefulSetControllerOptions,
 } from '../statefulset-controller.ts';
 
 export const namespace = 'shop';
@@ -37,13 +37,13 @@ function requestText({ method, path, body }: TransportRequest): string {
 
 /** The controller on a fake API, with shortcuts around the set `web`. */
 export class TestController {
-  readonly #options: EngineOptions;
+  readonly #options: StatefulSetControllerOptions;
   readonly #kind: SetKind;
   #parts: Parts | undefined;
   /** The number of requests that `writes` has already reported. */
   #told = 0;
 
-  constructor(options: EngineOptions, kind: SetKind) {
+  constructor(options: StatefulSetControllerOptions, kind: SetKind) {
     this.#options = options;
     this.#kind = kind;
   }
@@ -208,7 +208,7 @@ export class TestController {
 
 /** Starts before each test of the file and stops after it. */
 export function useController(
-  options: EngineOptions = DEFAULT_OPTIONS,
+  options: StatefulSetControllerOptions = DEFAULT_OPTIONS,
   kind: SetKind = STATEFUL_SETS,
 ): TestController {
   const kit = new TestController(options, kind);
@@ -232,7 +232,7 @@ const typeOf = ({ resource }: SetKind) => ({
 });
 
 async function startParts(
-  options: EngineOptions,
+  options: StatefulSetControllerOptions,
   kind: SetKind,
   before?: Pick<Parts, 'clock' | 'api'>,
 ): Promise<Parts> {
