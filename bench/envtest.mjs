@@ -2,17 +2,16 @@
 // `ordinal envtest` and with the real etcd and kube-apiserver in turns. It needs no Go.
 // Usage: K8S_BIN=FOLDER node bench/envtest.mjs [--rounds 5]
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { median, residentMiB, row, stop } from './measures.mjs';
+import { freePort } from './real-api-server.mjs';
 
 const NAME = 'envtest: Environment.Start()';
 /** envtest's own intervals for the health of a program and for the namespace `default`. */
@@ -32,14 +31,6 @@ function createCertificate() {
     '-subj /O=system:masters/CN=admin -addext subjectAltName=IP:127.0.0.1';
   execFileSync('openssl', [...words.split(' '), '-out', cert, '-keyout', key], { stdio: 'ignore' });
   return { cert: readFileSync(cert), key: readFileSync(key), ca: readFileSync(cert) };
-}
-
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  await once(server.close(), 'close');
-  return port;
 }
 
 function statusOf(url, requestOptions) {

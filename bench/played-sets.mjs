@@ -21,10 +21,10 @@ function isSettled({ metadata, spec, status }) {
 }
 
 /** Watches the sets; `settled(generation)` resolves when all of them are, at that generation. */
-export async function watchSets(target, count) {
+export async function watchSets(target, count, path = SETS) {
   const sets = new Map();
   let check = () => {};
-  const stopWatch = await watch(target, SETS, ({ object }) => {
+  const stopWatch = await watch(target, path, ({ object }) => {
     sets.set(object.metadata.name, object);
     check();
   });

@@ -22,6 +22,7 @@ const longFiles: Readonly<Record<string, string>> = {
 const entryPoints = [
   'bin/ordinal.js',
   'bench/bench.mjs',
+  'bench/shared-cluster.mjs',
   'demo/demo.mjs',
   'demo/pod/member.mjs',
   'demo/pod/ready.mjs',

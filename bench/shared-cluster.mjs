@@ -1,0 +1,215 @@
+// `ordinal controller --kinds ordinalset` and kube-controller-manager's StatefulSet controller, in
+// turns on a real API server with played nodes. docs/reference/performance.md has the method.
+// Usage: K8S_BIN=FOLDER node bench/shared-cluster.mjs [--parts sets,limited,members,foreign]
+//          [--sets 100] [--rounds 3] [--foreign 20000]
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { applicationPod, databaseSpec } from './shared-cluster-pods.mjs';
+import { cpuSeconds, median, row, stop } from './measures.mjs';
+import { playNodes } from './played-nodes.mjs';
+import { watchSets } from './played-sets.mjs';
+import { withCluster } from './shared-cluster-setup.mjs';
+import { setOf } from './stateful-set.mjs';
+
+const { values: options } = parseArgs({
+  options: {
+    parts: { type: 'string', default: 'sets,limited,members,foreign' },
+    sets: { type: 'string', default: '100' },
+    rounds: { type: 'string', default: '3' },
+    foreign: { type: 'string', default: '20000' },
+  },
+});
+if (!process.env.K8S_BIN) {
+  console.error('Set K8S_BIN to a folder with etcd, kube-apiserver and kube-controller-manager.');
+  process.exit(2);
+}
+
+let namespaces = 0;
+
+/** A new namespace with `count` sets. Each step resolves when all sets have reached its spec. */
+async function setsOf({ type, api, target }, count) {
+  const namespace = `bench-${++namespaces}`;
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
+  const path = `/apis/${type.apiVersion}/namespaces/${namespace}/${type.kind.toLowerCase()}s`;
+  const watched = await watchSets(target, count, path);
+  const names = Array.from({ length: count }, (_, index) => `db${index}`);
+  let generation = 0;
+  const step = async (nodes, requestFor) => {
+    await Promise.all(names.map((name) => nodes.run(requestFor(name))));
+    await watched.settled(++generation);
+  };
+  return {
+    create: (nodes, more) =>
+      step(nodes, (name) => {
+        const set = { ...setOf(name, databaseSpec('db:1'), more), ...type };
+        return { method: 'POST', path, body: { ...set, metadata: { name, namespace } } };
+      }),
+    change: (nodes, spec) =>
+      step(nodes, (name) => {
+        const merge = 'application/merge-patch+json';
+        return { method: 'PATCH', path: `${path}/${name}`, type: merge, body: { spec } };
+      }),
+    stop: watched.stop,
+    async remove() {
+      watched.stop();
+      await api.call('DELETE', path);
+      await api.call('DELETE', `/api/v1/namespaces/${namespace}/pods`, { gracePeriodSeconds: 0 });
+      await api.call('DELETE', `/apis/apps/v1/namespaces/${namespace}/controllerrevisions`);
+    },
+  };
+}
+
+function peakMiB({ pid }) {
+  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) / 1024;
+}
+
+/** Runs `work` once the controller has filled its caches. Throws if the controller exits. */
+async function withController(controller, work) {
+  const running = controller.start();
+  const exited = once(running.child, 'exit').then(() => {
+    throw new Error(`the controller of ${controller.name} has exited`);
+  });
+  const whenWorking = async () => {
+    const first = await setsOf(controller, 1);
+    const direct = { run: ({ method, path, body }) => controller.api.call(method, path, body) };
+    await first.create(direct, { replicas: 0 });
+    await first.remove();
+    return await work(running.child);
+  };
+  const result = await Promise.race([whenWorking(), exited]);
+  await stop(running);
+  return result;
+}
+
+/** The requests of all clients so far, and those that wrote the status of a set. */
+async function requestCounts(api) {
+  const lines = (await api.call('GET', '/metrics')).match(/^apiserver_request_total\{.*/gm);
+  const sum = (some) => some.reduce((total, line) => total + Number(line.split(' ').at(-1)), 0);
+  const ofStatus = lines.filter((line) => /resource="\w+sets".*subresource="status"/.test(line));
+  return { requests: sum(lines), statusWrites: sum(ofStatus) };
+}
+
+function upUpdateDown(controller) {
+  const { api, target } = controller;
+  return withController(controller, async ({ pid }) => {
+    const sets = await setsOf(controller, Number(options.sets));
+    const nodes = await playNodes(target);
+    const read = () => ({
+      seconds: performance.now() / 1000,
+      ownCpu: cpuSeconds(pid),
+      serverCpu: cpuSeconds(api.pid),
+    });
+    const before = { ...(await requestCounts(api)), ...read() };
+    await sets.create(nodes, { replicas: 3 });
+    await sets.change(nodes, { template: { spec: databaseSpec('db:2') } });
+    await sets.change(nodes, { replicas: 0 });
+    const after = { ...read(), ...(await requestCounts(api)) };
+    nodes.stop();
+    await sets.remove();
+    return Object.fromEntries(Object.keys(after).map((key) => [key, after[key] - before[key]]));
+  });
+}
+
+function reportSets({ name }, rounds) {
+  const of = (key) => median(rounds.map((round) => round[key]));
+  const all = rounds.map(({ seconds }) => seconds.toFixed(1)).join(', ');
+  const perSet = (key) => (of(key) / Number(options.sets)).toFixed(1);
+  row(`${options.sets} sets of 3: ${name}`, `${of('seconds').toFixed(1)} s (rounds: ${all})`);
+  row(
+    '  requests of all clients for a set; its status writes',
+    `${perSet('requests')}; ${perSet('statusWrites')}`,
+  );
+  row(
+    '  CPU of the controller; of the API server',
+    `${of('ownCpu').toFixed(1)} s; ${of('serverCpu').toFixed(1)} s`,
+  );
+}
+
+async function compareSets({ ordinal, peer }) {
+  const [ours, theirs] = [[], []];
+  for (let round = 0; round < Number(options.rounds); round++) {
+    const turns = [
+      async () => ours.push(await upUpdateDown(ordinal)),
+      async () => theirs.push(await upUpdateDown(peer)),
+    ];
+    for (const turn of round % 2 === 0 ? turns : turns.toReversed()) await turn();
+  }
+  reportSets(ordinal, ours);
+  reportSets(peer, theirs);
+  const ratio = median(ours.map(({ seconds }, round) => seconds / theirs[round].seconds));
+  row('  Ordinal takes', `${ratio.toFixed(2)} × as long`);
+}
+
+/** The controller exits if it loses its Lease, so a result means that one leader did it all. */
+async function measureMembers() {
+  for (const [count, replicas] of [
+    [10, 100],
+    [1000, 1],
+    [20, 100],
+  ]) {
+    await withCluster(({ ordinal }) =>
+      withController(ordinal, async (child) => {
+        const sets = await setsOf(ordinal, count);
+        const nodes = await playNodes(ordinal.target);
+        const startMs = performance.now();
+        await sets.create(nodes, { replicas, podManagementPolicy: 'Parallel', storage: '1Gi' });
+        const seconds = (performance.now() - startMs) / 1000;
+        row(
+          `${count} Parallel sets of ${replicas} under one leader`,
+          `ready in ${seconds.toFixed(0)} s, peak memory ${peakMiB(child).toFixed(0)} MiB`,
+        );
+        nodes.stop();
+        sets.stop();
+      }),
+    );
+  }
+}
+
+/** Time for a start's last allocations, after the first set has been reconciled. */
+const SETTLE_MS = 2000;
+const CREATORS = 8;
+
+async function compareMemory({ ordinal, peer }) {
+  const { api } = ordinal;
+  const peakOf = (controller) =>
+    withController(controller, (child) => sleep(SETTLE_MS).then(() => peakMiB(child)));
+  const peaks = async () => [await peakOf(ordinal), await peakOf(peer)];
+  const empty = await peaks();
+  await api.call('POST', '/api/v1/namespaces', { metadata: { name: 'others' } });
+  const path = '/api/v1/namespaces/others/pods';
+  let created = 0;
+  const create = async () => {
+    while (created < Number(options.foreign))
+      await api.call('POST', path, applicationPod(created++));
+  };
+  await Promise.all(Array.from({ length: CREATORS }, create));
+  const bytes = JSON.stringify(await api.call('GET', `${path}/app-0`)).length;
+  const beside = await peaks();
+  for (const [index, name] of ['Ordinal', 'Kubernetes'].entries()) {
+    const [few, many] = [empty[index], beside[index]];
+    row(
+      `peak memory beside ${created} pods of ${(bytes / 1000).toFixed(1)} KB: ${name}`,
+      `${many.toFixed(0)} MiB, ${(many / few).toFixed(2)} × the ${few.toFixed(0)} MiB without them`,
+    );
+  }
+}
+
+// Exit handlers stop the servers, and a signal alone would not run them.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+const PARTS = {
+  sets: () => withCluster(compareSets),
+  limited: () =>
+    withCluster(async ({ limitedPeer }) =>
+      reportSets(limitedPeer, [await upUpdateDown(limitedPeer)]),
+    ),
+  members: measureMembers,
+  foreign: () => withCluster(compareMemory),
+};
+for (const name of options.parts.split(',')) {
+  if (!Object.hasOwn(PARTS, name)) throw new Error(`--parts takes ${Object.keys(PARTS).join()}`);
+  await PARTS[name]();
+}
+process.exit();
