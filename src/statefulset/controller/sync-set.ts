@@ -55,7 +55,6 @@ import type { EngineOptions, Plan, Snapshot } from './plan/snapshot.ts';
 import {
   finishStatus,
   nextAvailabilityCheckMs,
-  onlyCountsDiffer,
   onlyMessageDiffers,
   recordAhead,
 } from './plan/status.ts';
@@ -351,7 +350,7 @@ async function carryOut(
   const messageDueMs = onlyMessageDiffers(set, status) ? messageDelayMs(status, clock.now()) : 0;
   if (messageDueMs > 0) return { status, error, statusDueMs: messageDueMs };
   const isSettled = decided.stages.length === 0 && decided.waits.length === 0;
-  if (!isSettled && onlyCountsDiffer(set, status)) {
+  if (!isSettled && statusPace.mayWait(set, status)) {
     const statusDueMs = statusPace.waitMs(key, steadyMs(clock));
     if (statusDueMs > 0) return { status, error, statusDueMs };
   }

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
+import { buildSet } from '../plan/testing/set-builder.ts';
 import { StatusPace } from './status-pace.ts';
 
 function paceOf(sets: number): StatusPace {
@@ -20,4 +22,22 @@ test('SS-549: sets that have come to rest or are gone hold up nobody', () => {
   const gone = paceOf(5);
   gone.forget('set-4');
   expect(gone.waitMs('set-0', 0)).toBe(100);
+});
+
+function updating(done: number, reason = 'Updating'): AnySetStatus {
+  const lastUpdateTime = `2026-01-01T00:00:0${done}Z`;
+  const progressing = { type: 'Progressing', status: 'True', reason, lastUpdateTime };
+  const counts = { replicas: 3, updatedReplicas: done, updatedAvailableReplicas: done };
+  return { ...counts, conditions: [{ ...progressing, message: `waiting for pod ${done}` }] };
+}
+
+test('SS-549: the progress of an update waits only while many sets are busy, and a record or a new reason never does', () => {
+  const set: AnySet = { ...buildSet({}), status: updating(1) };
+  expect([4, 5].map((sets) => paceOf(sets).mayWait(set, updating(2)))).toEqual([false, true]);
+  const urgent: AnySetStatus[] = [
+    updating(2, 'Complete'),
+    { ...updating(2), startedMembers: '0-2' },
+    { ...updating(2), rollout: { revision: 'b', updated: '1-2' } },
+  ];
+  expect(urgent.filter((status) => paceOf(100).mayWait(set, status))).toEqual([]);
 });

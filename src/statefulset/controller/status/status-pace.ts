@@ -1,6 +1,9 @@
 // Rate-limits status writes in which only counts have changed (SS-549). All sets share one rate,
 // because the API server is the bottleneck when many change at once.
+import { findCondition } from '../../../core/api/meta/conditions.ts';
+import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { WritePace } from '../../../core/workload/write-pace.ts';
+import { onlyCountsDiffer } from '../plan/status.ts';
 
 /**
  * The number of sets that can be busy at the normal write period. With more busy sets, the period
@@ -27,6 +30,16 @@ export class StatusPace {
     this.#busy.set(key, nowMs);
   }
 
+  /**
+   * True if the status may wait for its turn. While many sets are busy, that includes the progress
+   * of an update. The next write still finds the counts higher, and restarts the progress deadline.
+   */
+  mayWait(set: AnySet, status: AnySetStatus): boolean {
+    if (onlyCountsDiffer(set, status)) return true;
+    const isCrowded = this.#busy.size > SETS_AT_FULL_RATE;
+    return isCrowded && onlyCountsDiffer(set, withStoredProgress(set, status));
+  }
+
   /** Milliseconds until the status may be written again; 0: now. */
   waitMs(key: string, nowMs: number): number {
     for (const [other, writtenMs] of this.#busy) {
@@ -47,4 +60,14 @@ export class StatusPace {
     const periods = Math.ceil(this.#busy.size / SETS_AT_FULL_RATE);
     return this.#periodMs * Math.min(PERIODS_MAX, periods);
   }
+}
+
+/** The status with the stored values of what follows from the counts during an update. */
+function withStoredProgress({ status: stored }: AnySet, status: AnySetStatus): AnySetStatus {
+  const before = findCondition(stored?.conditions, 'Progressing');
+  if (before?.reason !== 'Updating') return status;
+  const conditions = status.conditions?.map((one) =>
+    one.type === 'Progressing' ? { ...one, lastUpdateTime: before.lastUpdateTime } : one,
+  );
+  return { ...status, conditions, updatedAvailableReplicas: stored?.updatedAvailableReplicas };
 }
