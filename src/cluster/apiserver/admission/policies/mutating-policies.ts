@@ -8,7 +8,7 @@ import type {
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { mergeTyped } from '../../../../core/api/meta/apply/merge.ts';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { applyJsonPatch } from '../../../../core/api/meta/patch/json-patch.ts';
+import { applyIfTestsPass } from '../../../../core/api/meta/patch/json-patch.ts';
 import { forbidden, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { mutatingPolicies, mutatingPolicyBindings } from '../../../../core/api/other-resources.ts';
 import { typingOf } from '../../handlers/field-tracking.ts';
@@ -94,23 +94,14 @@ function mutated(
   return mergeTyped(typingOf(resource).schema, document, configuration);
 }
 
-/**
- * Applies a JSON patch. Returns undefined, which skips the mutation, if a patch with a `test`
- * operation fails.
- */
+/** Applies a JSON patch. Returns undefined, which skips the mutation, if a `test` fails. */
 function patched(document: Json, patch: Json): Json | undefined {
   try {
-    return applyJsonPatch(document, patch);
+    return applyIfTestsPass(document, patch);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    const tests = Array.isArray(patch) && patch.some((step) => isTest(step));
-    if (tests) return undefined;
     throw new ExpressionError(`JSON Patch: ${error.message}`);
   }
-}
-
-function isTest(step: Json): boolean {
-  return typeof step === 'object' && step !== null && Reflect.get(step, 'op') === 'test';
 }
 
 function denial(

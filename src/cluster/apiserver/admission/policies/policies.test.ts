@@ -321,6 +321,17 @@ describe('mutating admission policies', () => {
     expect((await create('other', { a: 'x' })).body).not.toHaveProperty('metadata.annotations');
   });
 
+  it('API-931: a patch that fails after its test has passed denies the request', async () => {
+    await mutation([
+      patch(
+        "[JSONPatch{op: 'test', path: '/metadata/name', value: 'm'}, " +
+          "JSONPatch{op: 'add', path: '/metadata/labels/backup', value: 'daily'}]",
+      ),
+    ]);
+    expect((await create('m', { a: 'x' })).body).toMatchObject({ code: 422 });
+    expect((await create('other', { a: 'x' })).body).toMatchObject({ kind: 'ConfigMap' });
+  });
+
   it('API-931: a configuration is merged, lists by their keys', async () => {
     const matchConstraints = {
       resourceRules: [{ ...matchMaps(['CREATE']).resourceRules[0], resources: ['pods'] }],

@@ -220,6 +220,13 @@ function isDeeper(value: Json, levels: number): boolean {
  * fails or costs too much.
  */
 export function applyJsonPatch(document: Json, patch: Json): Json {
+  const patched = applyIfTestsPass(document, patch);
+  if (patched === undefined) throw inapplicablePatch();
+  return patched;
+}
+
+/** As `applyJsonPatch`, but returns undefined if a `test` operation finds another value. */
+export function applyIfTestsPass(document: Json, patch: Json): Json | undefined {
   const steps = readSteps(patch);
   try {
     const patcher = new Patcher(copyJson(document));
@@ -227,10 +234,14 @@ export function applyJsonPatch(document: Json, patch: Json): Json {
     return patcher.result();
   } catch (error) {
     if (error instanceof StatusError) throw error;
+    if (isFailedTest(error)) return undefined;
     if (isPatchFailure(error)) throw inapplicablePatch();
     throw error;
   }
 }
+
+const isFailedTest = (error: unknown) =>
+  error instanceof jsonPatch.JsonPatchError && error.name === 'TEST_OPERATION_FAILED';
 
 /** The library throws its own error, and a TypeError for `__proto__`. */
 function isPatchFailure(error: unknown): boolean {
