@@ -60,6 +60,17 @@ describeWithPods('stopping', () => {
     await expect.poll(() => leftovers(data)).toEqual([]);
   });
 
+  test('the API server answers until the last pod has ended', async () => {
+    const terminal = up();
+    await terminal.shows('is ready');
+    await runStubborn(60);
+    terminal.type(CTRL_C);
+    await terminal.shows('waiting for default/stubborn');
+    const env = { KUBECONFIG: join(data, 'kubeconfig') };
+    const words = [kubectlPath ?? '', 'create', 'configmap', 'released'];
+    expect(await runCommand(words, { env })).toMatchObject({ code: 0 });
+  });
+
   test('a second Ctrl-C ends at once and says what stays; `down --now` ends that', async () => {
     const terminal = up();
     await terminal.shows('is ready');

@@ -61,12 +61,15 @@ export interface ClusterCore {
   readonly onSynced: () => void;
 }
 
-/** Calls `onDefaults` when the default objects exist. */
+/**
+ * Calls `onDefaults` when the default objects exist. Resolves with the controllers and the
+ * kubelets, which are started last.
+ */
 export async function completeCluster(
   options: EmbeddedOptions,
   core: ClusterCore,
   onDefaults: () => void,
-): Promise<void> {
+): Promise<Runnable[]> {
   const { isNew, api, certificates, admin, starter, start } = core;
   const context = { ...options, client: admin, informers: core.context.informers };
   const policies = await createPolicies(options, context);
@@ -92,8 +95,10 @@ export async function completeCluster(
   await start(context.informers);
   core.onSynced();
   for (const part of [traffic, policies, ingress]) if (part) await start(part);
-  await Promise.all([...controllers, ...machines.values()].map(start));
+  const last = [...controllers, ...machines.values()];
+  await Promise.all(last.map(start));
   await markNodes(options, starter);
+  return last;
 }
 
 async function createKubelets(

@@ -39,6 +39,11 @@ export interface Embedded {
   readonly prepare: () => Promise<void>;
   /** Serves a connection to the address in `apiServer`, with the certificate given there. */
   readonly accept: ApiServer['accept'];
+  /**
+   * Stops the controllers and the kubelets, so that nothing restarts a container. Pods can still
+   * reach the API server, DNS and Services.
+   */
+  stopControllers(): Promise<void>;
   /** Stops all components. Pods keep running. */
   stop(): Promise<void>;
 }
@@ -63,7 +68,9 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
     const defaults = promised<void>();
     const beforeServing = () => defaults.promise;
     const { core, server, dns } = await startCore(options, { state, start, beforeServing });
-    await completeCluster(options, core, defaults.resolve);
+    const controllers = new Set(await completeCluster(options, core, defaults.resolve));
+    const stopControllers = () =>
+      stopAll(started.splice(0, started.findLastIndex((part) => controllers.has(part)) + 1));
     state.isReady = true;
     return {
       server: core.server.url,
@@ -72,6 +79,7 @@ export async function startEmbedded(options: EmbeddedOptions): Promise<Embedded>
       client: core.admin,
       prepare: server.prepare,
       accept: server.accept,
+      stopControllers,
       stop,
     };
   } catch (error) {

@@ -241,11 +241,13 @@ function watchOver(watched: WatchedServer): RunningServer {
       const { items } = await embedded.client.resource(pods).list();
       await announceShutdown(items, { client: embedded.client, logger });
       await (await requests?.catch(() => undefined))?.stop();
+      // The API server stays until the pods have ended, which may need it to release a lock.
+      await embedded.stopControllers();
+      const left = await nodesFor(nodes.length);
+      await stopPods({ ...tellingWaits(how, tell), nodes: left, pods: items, logger });
       await embedded.stop();
       watched.registry?.stop();
       await auditLog?.flush();
-      const left = await nodesFor(nodes.length);
-      await stopPods({ ...tellingWaits(how, tell), nodes: left, pods: items, logger });
       await network?.end();
       endClusterNamespace(directory.runtime);
       watched.releaseAddresses();

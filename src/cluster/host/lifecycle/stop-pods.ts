@@ -96,7 +96,7 @@ function stopsOf(
     const sandbox = sandboxes.get(status.sandboxId);
     const pod = sandbox && byUid.get(sandbox.uid);
     const graceSeconds = pod?.spec?.terminationGracePeriodSeconds ?? GRACE_SECONDS;
-    // Events are discarded, because the API server has already stopped.
+    // Events are discarded, because the kubelet that records them has already stopped.
     const events = createPodEvents({ event() {} });
     const tools = { runtime, clock: systemClock, logger, events, userAgent: 'kube-probe/ordinal' };
     const request = { ...requestFor(status, sandbox, pod), graceSeconds };
