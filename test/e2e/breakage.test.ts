@@ -109,6 +109,18 @@ describeWithPods('things broken on purpose', () => {
     await server.kubectl('delete', 'pvc', 'data', '--timeout=30s');
   });
 
+  test('a node that is off stays away when it is deleted, until the cluster starts again', async () => {
+    await run('break', 'node/ordinal-1', '--stop');
+    await server.kubectl('delete', 'node', 'ordinal-1');
+    // The controller of faults has seen the deletion when it has handled a later request.
+    await run('break', 'node/ordinal-0', '--stop');
+    await run('heal', 'node/ordinal-0');
+    expect(await server.kubectl('get', 'nodes', '-o', 'name')).not.toContain('ordinal-1');
+    await server.down('--now');
+    await server.start();
+    await isReady('node ordinal-1', 'True');
+  });
+
   test('a missing object or an impossible fault is reported', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
       ['node/none --cut', /^ordinal: nodes "none" not found/],

@@ -45,7 +45,9 @@ export function createBreakageController(
   const volumes = context.informers.informer(persistentVolumes);
   const nodeAct =
     (breakage: NodeBreakage): Act<KubernetesObject> =>
-    async (_node, name, sinceMs) => {
+    async (node, name, sinceMs) => {
+      // Deleting a Node does not switch its machine on, so a permanent loss can be rehearsed.
+      if (!node && breakage !== 'cut') return false;
       await backend.breakNode(name, breakage, sinceMs !== undefined);
       return sinceMs !== undefined;
     };
