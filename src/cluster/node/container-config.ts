@@ -18,6 +18,7 @@ import type {
   ContainerMount,
   MountPropagation,
 } from './runtime/runtime.ts';
+import { HOST_IMAGE } from './plan/choose-root.ts';
 import { resolveSubPath } from './volume/sub-path.ts';
 import type { MountedVolume, MountedVolumes } from './volume/volume-manager.ts';
 
@@ -69,9 +70,16 @@ function argumentVector(input: ContainerConfigInput): string[] {
   if (all.length > 0) return all;
   throw configError(
     image === undefined
-      ? `container ${name} has no image, so \`command\` must specify a program on this machine`
+      ? withoutImageText(container)
       : `no command specified: neither container ${name} nor its image has a command`,
   );
+}
+
+function withoutImageText({ name, image }: Container): string {
+  const remedy = '`command` must specify a program on this machine';
+  return image === HOST_IMAGE
+    ? `container ${name} has the image ${HOST_IMAGE}, so ${remedy}`
+    : `this cluster runs pods without their images, so the entry point of ${image} is not available to container ${name}; either ${remedy}, or the cluster needs images (see \`ordinal doctor\`, and the option --images of \`ordinal up\`)`;
 }
 
 /** Expands `subPathExpr`. All its variables must be defined. */

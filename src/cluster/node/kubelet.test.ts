@@ -264,8 +264,8 @@ describe('pod life', () => {
       (one) =>
         one.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CreateContainerConfigError',
     );
-    expect(pod.status?.containerStatuses?.[0]?.state?.waiting?.message).toBe(
-      'container main has no image, so `command` must specify a program on this machine',
+    expect(pod.status?.containerStatuses?.[0]?.state?.waiting?.message).toContain(
+      `the entry point of ${containers[0]?.image} is not available to container main`,
     );
     await until('event', () => reasons().includes('Failed'));
   });
