@@ -12,6 +12,17 @@ describe('a pod', () => {
   const ports = [{ containerPort: 8080, name: 'web' }];
   const probe = { httpGet: { port: 80 } };
 
+  test('that does not run still names the deleted PVC that it holds', () => {
+    const pod = podNamed('a', { status: CRASHED });
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+    const metadata = { name: 'data', namespace: 'shop', deletionTimestamp: secondsAgo(5) };
+    const claims = [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata } as const];
+    const pods = [{ ...pod, spec: { containers: [], ...pod.spec, volumes } }];
+    expect(JSON.stringify(explainNamespace(buildFacts({ pods, claims })))).toContain(
+      'PVC data is being deleted, but is still in use by a',
+    );
+  });
+
   test('whose probe asks at another port says which the container names', () => {
     const pod = podNamed('a', { container: { ports, readinessProbe: probe }, status: {} });
     const text = (said: string) =>

@@ -119,3 +119,18 @@ describe('claims', () => {
     ]);
   });
 });
+
+it('a ReadWriteOncePod PVC that another pod uses is explained with that pod', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const claim: PersistentVolumeClaim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data' },
+    spec: { accessModes: ['ReadWriteOncePod'] },
+    status: { phase: 'Bound' },
+  };
+  const pods = [buildPod('holder', { spec: { volumes, nodeName: 'a' } })];
+  const [reason] = explain({ volumes }, { claims: [claim], pods });
+  expect(reason?.message).toContain('ReadWriteOncePod, and pod holder uses it');
+  expect(reason?.opens[0]?.how).toMatch(/^stop holder/);
+});

@@ -2,7 +2,7 @@
 import { EXISTING_ANTI_AFFINITY } from '../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
-import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { isOnNoNode } from '../../../core/api/storage/lost-volume.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
@@ -51,7 +51,32 @@ export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
   const blocker = explainBlocker(pod, facts) ?? explainBackup(pod, facts);
   if (blocker) return [blocker];
   const claims = explainClaims(pod, facts);
-  return claims.length > 0 ? claims : [explainLostVolume(pod, facts) ?? explainNodes(pod, facts)];
+  if (claims.length > 0) return claims;
+  return [
+    explainLostVolume(pod, facts) ?? explainExclusive(pod, facts) ?? explainNodes(pod, facts),
+  ];
+}
+
+/** Explains a ReadWriteOncePod PVC that another pod has. */
+function explainExclusive(pod: Pod, { claims = [], pods }: Facts): Reason | undefined {
+  const exclusive = claims
+    .filter(({ spec }) => spec?.accessModes?.includes('ReadWriteOncePod'))
+    .map(nameOf)
+    .filter((name) => claimNames(pod).includes(name));
+  const holdersOf = (name: string) =>
+    pods.filter((one) => one.spec?.nodeName && !isTerminal(one) && claimNames(one).includes(name));
+  const name = exclusive.find((one) => holdersOf(one).length > 0);
+  const [holder] = name === undefined ? [] : holdersOf(name);
+  if (!holder) return undefined;
+  const isLeaving = isTerminating(holder);
+  return makeReason('NoNodeFits', {
+    message: `PVC ${name} has the access mode ReadWriteOncePod, and pod ${nameOf(holder)} uses it`,
+    since: pod.metadata.creationTimestamp,
+    opens: isLeaving
+      ? `wait until ${nameOf(holder)} has stopped`
+      : `stop ${nameOf(holder)}, or give each pod its own PVC. A Deployment with such a PVC needs one replica and the strategy Recreate`,
+    byItself: isLeaving,
+  });
 }
 
 function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {

@@ -53,12 +53,14 @@ export function explainPod(pod: Pod, facts: Facts): Reason[] {
   const lost = explainLostNode(pod, facts);
   if (lost) return [lost];
   const faults = [...explainFullClaims(pod, facts), ...explainCrashLoops(pod, facts)];
-  if (!isRunningReady(pod)) return [...faults, ...explainContainers(pod, facts)];
-  const own = claimNames(pod).flatMap((name) => {
-    const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
-    return (claim && explainClaim(claim, facts)) ?? [];
-  });
-  return [faults, explainEviction(pod, facts) ?? [], own].flat();
+  const claims = claimNames(pod).flatMap(
+    (name) => facts.claims?.find((candidate) => nameOf(candidate) === name) ?? [],
+  );
+  const ofClaims = (some: typeof claims) => some.flatMap((one) => explainClaim(one, facts) ?? []);
+  if (isRunningReady(pod))
+    return [faults, explainEviction(pod, facts) ?? [], ofClaims(claims)].flat();
+  // A pod that does not run holds its deleted PVCs too, and replacing it would lose their data.
+  return [...faults, ...explainContainers(pod, facts), ...ofClaims(claims.filter(isTerminating))];
 }
 
 /** The time a kubelet needs to clean up and report after the last container has exited. */

@@ -170,6 +170,12 @@ export const POSTGRESQL: Database = {
     { sign: /database files are incompatible with server/, cause: 'version' },
     { sign: /data directory .* has wrong ownership/, cause: 'owner' },
     {
+      sign: /could not change permissions of directory .*Operation not permitted/,
+      cause: 'owner',
+      advice:
+        'The data directory belongs to another user, as the root of a new volume does. Set PGDATA to a subdirectory of the volume and set fsGroup, or change the owner with chown in an init container.',
+    },
+    {
       sign: /Permissions should be u=rwx|data directory .* has (invalid permissions|group or world access)/,
       cause: 'mode',
     },
