@@ -6,6 +6,9 @@ import { STEPS } from '../../src/tools/lesson/steps.ts';
 import { noBrowser, TestPage } from './browser.ts';
 import { describeUnless } from './server.ts';
 
+/** What a browser leaves of a screen of 1280 by 800 pixels. */
+const LAPTOP = { width: 1280, height: 680 };
+
 describeUnless(noBrowser, 'ordinal learn', () => {
   test('asks for a guess, does it live, and throws its cluster away', async () => {
     const [ui, browser] = await Promise.all([startPage(['learn', '--step', '3']), startBrowser()]);
@@ -14,6 +17,13 @@ describeUnless(noBrowser, 'ordinal learn', () => {
     const [first, second] = STEPS.slice(2).flatMap(({ experiments }) => experiments);
     const { question = '', choices = [], answer = 0, claims = {}, moral = '' } = first ?? {};
     const cluster = at.page.getByRole('region', { name: 'Your cluster' });
+    await at.page.setViewportSize(LAPTOP);
+    await at.go('learn/1');
+    const lastChoice = await at
+      .button(STEPS[0]?.experiments[0]?.choices.at(-1) ?? '')
+      .boundingBox();
+    expect((lastChoice?.y ?? NaN) + (lastChoice?.height ?? NaN)).toBeLessThan(LAPTOP.height);
+    await at.go('learn/3');
     await at.sees(question);
     expect(await at.page.locator('main').innerText()).not.toContain(moral);
 

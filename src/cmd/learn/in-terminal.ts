@@ -9,7 +9,14 @@ import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { createLearner } from './learner.ts';
 import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
-import { answerText, eventText, heading, paragraph, questionText } from './lesson-text.ts';
+import {
+  answerText,
+  eventText,
+  heading,
+  paragraph,
+  questionText,
+  wordsText,
+} from './lesson-text.ts';
 
 export interface LearnOptions {
   /** Where to begin, from 1. */
@@ -84,6 +91,7 @@ async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): P
       const guess = await learner.guess(experiment.choices.length);
       if (guess === 'quit') return false;
       say('\n');
+      if (experiment.laterWords) say(`${wordsText(experiment.laterWords)}\n`);
       const findings = await lesson.run(experiment.id, (event) => say(eventText(event)));
       say(answerText(experiment, guess, findings));
       progress.guesses += Number(guess !== undefined);

@@ -27,11 +27,15 @@ export function heading(title: string): string {
   return `\n${title}\n${'='.repeat(title.length)}\n`;
 }
 
+export function wordsText(words: Experiment['words']): string {
+  const width = Math.max(0, ...words.map(({ word }) => word.length));
+  return words.map(({ word, meaning }) => paragraph(meaning, `  ${word.padEnd(width)}  `)).join('');
+}
+
 /** The text that is shown before the learner guesses. */
 export function questionText({ words, intro, manifests, question, choices }: Experiment): string {
-  const width = Math.max(0, ...words.map(({ word }) => word.length));
   const parts = [
-    words.map(({ word, meaning }) => paragraph(meaning, `  ${word.padEnd(width)}  `)).join(''),
+    wordsText(words),
     ...manifests.map((name) => `${name}:\n${MANIFESTS[name].replace(/^(?=.)/gm, '  │ ')}`),
     paragraph(intro),
     paragraph(question) + choices.map((choice, at) => paragraph(choice, `  ${at + 1}) `)).join(''),

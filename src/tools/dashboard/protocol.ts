@@ -351,6 +351,7 @@ export interface ExperimentView {
   /** The step number, starting at 1. */
   readonly step: number;
   readonly words: readonly { readonly word: string; readonly meaning: string }[];
+  readonly laterWords: readonly { readonly word: string; readonly meaning: string }[];
   readonly manifests: readonly { readonly name: string; readonly text: string }[];
   readonly intro: string;
   readonly question: string;

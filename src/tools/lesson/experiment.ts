@@ -14,6 +14,8 @@ export interface Experiment {
   readonly id: string;
   /** The terms that this experiment introduces. */
   readonly words: readonly Word[];
+  /** Words that the question does not need. They are explained after the guess. */
+  readonly laterWords?: readonly Word[];
   readonly intro: string;
   /** The manifests that this experiment introduces. */
   readonly manifests: readonly ManifestName[];

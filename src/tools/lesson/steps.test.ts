@@ -19,42 +19,28 @@ test('every experiment has an answer among its choices, and claims something', (
   }
 });
 
-/** After its words. */
-function stepText({
-  intro,
-  manifests,
-  question,
-  choices,
-  claims,
-  mistake,
-  moral,
-}: Experiment): string {
+const explained = (words: Experiment['words'] = []) =>
+  words.map(({ word, meaning }) => ({ explains: word, text: `${word} ${meaning}` }));
+
+function passagesOf(experiment: Experiment) {
+  const { intro, manifests, question, choices, claims, mistake, moral } = experiment;
   const comments = manifests.flatMap((name) => MANIFESTS[name].match(/#.*/g) ?? []);
   return [
-    intro,
-    ...comments,
-    question,
-    ...choices,
-    ...Object.values(claims),
-    mistake?.text,
-    moral,
-  ].join('\n');
+    ...explained(experiment.words),
+    { explains: '', text: [intro, ...comments, question, ...choices].join('\n') },
+    ...explained(experiment.laterWords),
+    { explains: '', text: [...Object.values(claims), mistake?.text, moral].join('\n') },
+  ];
 }
 
 /** In the order of reading. */
 const passages = [
   { explains: '', text: WELCOME },
-  ...experiments.flatMap((experiment) => [
-    ...experiment.words.map(({ word, meaning }) => ({
-      explains: word,
-      text: `${word} ${meaning}`,
-    })),
-    { explains: '', text: stepText(experiment) },
-  ]),
+  ...experiments.flatMap(passagesOf),
   { explains: '', text: FAREWELL },
 ];
 
-test.each(experiments.flatMap(({ words }) => words.map(({ word }) => word)))(
+test.each(passages.map(({ explains }) => explains).filter(Boolean))(
   '"%s" is explained where it first stands',
   (word) => {
     const first = passages.find(({ text }) => new RegExp(`\\b${word}`, 'i').test(text));

@@ -15,12 +15,6 @@ export const FAREWELL =
 const podsComeAndGo = {
   id: 'pods-come-and-go',
   words: [
-    {
-      word: 'cluster',
-      meaning:
-        'A group of computers on which Kubernetes runs applications. Yours has one computer.',
-    },
-    { word: 'node', meaning: 'One computer of a cluster.' },
     { word: 'container', meaning: 'A running program that is isolated from other programs.' },
     {
       word: 'pod',
@@ -34,6 +28,14 @@ const podsComeAndGo = {
         'A request for a number of identical pods ("replicas"), ' +
         'created from one description (the "template").',
     },
+  ],
+  laterWords: [
+    {
+      word: 'cluster',
+      meaning:
+        'A group of computers on which Kubernetes runs applications. Yours has one computer.',
+    },
+    { word: 'node', meaning: 'One computer of a cluster.' },
     {
       word: 'controller',
       meaning:

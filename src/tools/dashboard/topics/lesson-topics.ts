@@ -32,10 +32,22 @@ export function lessonTopics(
   };
   const experiments = STEPS.flatMap((step, at) =>
     step.experiments.map(
-      ({ id, words, intro, manifests, question, choices, answer, mistake, moral }) => ({
+      ({
+        id,
+        words,
+        laterWords = [],
+        intro,
+        manifests,
+        question,
+        choices,
+        answer,
+        mistake,
+        moral,
+      }) => ({
         id,
         step: at + 1,
         words,
+        laterWords,
         intro,
         question,
         choices,

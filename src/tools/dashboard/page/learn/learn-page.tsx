@@ -58,7 +58,6 @@ export function LearnPage() {
       </nav>
       <div class="two even">
         <div class="stack wide-gaps lesson">
-          {at === 0 && <p class="card">{lesson.welcome}</p>}
           {experiment ? (
             <Experiment
               key={experiment.id}
@@ -70,6 +69,7 @@ export function LearnPage() {
           )}
         </div>
         <div class="stack wide-gaps beside">
+          {at === 0 && <p class="card">{lesson.welcome}</p>}
           <LiveCluster />
           {experiment && (
             <Transcript attempt={attempts.value[experiment.id]} entrance={lesson.entrance} />
@@ -100,14 +100,7 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
           step {step} of {lesson.titles.length}
         </small>
       </h1>
-      {words.length > 0 && (
-        <dl class="words">
-          {words.flatMap(({ word, meaning }) => [
-            <dt key={word}>{word}</dt>,
-            <dd key={meaning}>{meaning}</dd>,
-          ])}
-        </dl>
-      )}
+      <Words words={words} />
       {manifests.map(({ name, text }) => (
         <details key={name}>
           <summary>The manifest {name}</summary>
@@ -132,7 +125,20 @@ function Experiment(props: { experiment: ExperimentView; lesson: LessonView; nex
         ))}
       </section>
       <div role="status">{attempt && <Outcome {...{ experiment, attempt, next }} />}</div>
+      <Words words={experiment.laterWords} />
     </>
+  );
+}
+
+function Words({ words }: Pick<ExperimentView, 'words'>) {
+  if (words.length === 0) return null;
+  return (
+    <dl class="words">
+      {words.flatMap(({ word, meaning }) => [
+        <dt key={word}>{word}</dt>,
+        <dd key={meaning}>{meaning}</dd>,
+      ])}
+    </dl>
   );
 }
 
