@@ -91,14 +91,15 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
     'core/shell',
     'statefulset/controller',
     ...cluster('controllers', 'net/policy/plan'),
-    ...tools('catalog', 'backup/plan', 'backup/unfinished'),
+    ...tools('catalog', 'owners/plan', 'backup/plan', 'backup/unfinished'),
   ],
+  'tools/apply': [...WORKLOAD, 'core/user-files', 'statefulset', ...tools('explain', 'lint')],
   'tools/lesson': [...WORKLOAD, ...cluster('faults', 'host/lifecycle'), 'tools/explain'],
   'tools/dashboard': [
     ...WORKLOAD,
     'core/shell',
     'statefulset',
-    ...tools('audit', 'explain', 'lesson'),
+    ...tools('apply', 'audit', 'explain', 'lesson'),
   ],
   'tools/check': [
     ...WORKLOAD,

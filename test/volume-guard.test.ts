@@ -48,7 +48,6 @@ const RULES: readonly Rule[] = [
       !/\bdiscarded\(|\bdeleteClaim\(/.test(code),
     example: "kubectlWords('delete', `pvc/${name}`)",
     except: {
-      'src/tools/explain/plan/workarounds.ts': 'it only prints commands, which patch the PVCs',
       'src/tools/lesson/bench.ts': 'it only shows the command; stage.ts deletes through the guard',
     },
   },

@@ -6,7 +6,7 @@ import type { Forecast } from '../../tools/explain/forecast.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
 import type { Rollout } from '../../tools/explain/plan/forecast-set.ts';
 import type { ForecastStep } from '../../tools/explain/plan/simulate-rollout.ts';
-import { durationText } from '../../tools/explain/explanation-text.ts';
+import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {
   return forecasts.map(formatForecast).join('');
@@ -80,7 +80,7 @@ function rolloutLines(rollout: Rollout<string>, isAround: boolean): string[] {
     const time = isMeasured.start || !rollout.reachesEnd ? `${end}; ` : '';
     const isNew = leastAvailable === 0 && steps.every(({ does }) => does === 'start') && !isAround;
     if (!isNew) {
-      lines.push(`  ${time}at least ${leastAvailable} of ${replicas} pods stay available`);
+      lines.push(`  ${time}${availabilityText(rollout)}`);
     } else if (!rollout.reachesEnd) lines.push(`  ${end}`);
   }
   const starts = steps.some(({ does }) => does === 'start' || does === 'restart');
@@ -115,10 +115,14 @@ const VERBS: Readonly<Record<ForecastStep['does'], string>> = {
 
 /** A long list is shortened to its first and last steps. */
 function stepLines(steps: readonly ForecastStep[]): string[] {
-  const texts = steps.map(({ pod, does, atMs, takesMs }, index) => {
+  const texts = steps.map(({ pod, does, atMs, turn, takesMs }, index) => {
     const [what = ''] = VERBS[does].split(',');
     const verb = takesMs === undefined ? what : `${VERBS[does]} ${aboutText(takesMs)}`;
-    return `  ${index + 1}. after ${durationText(atMs)}: ${pod} ${verb}`;
+    // Without a known duration, the step that it waits for shows the order.
+    const before = steps[index - 1];
+    const isNext =
+      before && before.takesMs === undefined && before.atMs === atMs && before.turn < turn;
+    return `  ${index + 1}. after ${isNext ? before.pod : durationText(atMs)}: ${pod} ${verb}`;
   });
   if (texts.length <= LISTED_MAX) return texts;
   const half = LISTED_MAX / 2;

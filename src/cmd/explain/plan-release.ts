@@ -14,8 +14,9 @@ import {
 import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
 import type { Effect } from '../../tools/lint/plan/effect/effect.ts';
-import type { Acceptance } from '../../tools/lint/plan/finding.ts';
+import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
 import { identityOf } from '../../tools/lint/plan/object-names.ts';
+import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
 export interface Leaving extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
@@ -28,8 +29,6 @@ interface Setting {
   readonly options: ForecastOptions;
 }
 
-/** Replaces the forecast's workaround, whose commands are for `kubectl apply` and not for Helm. */
-const SEE_FINDINGS = { how: 'follow the commands of the finding upgrade-rejected', commands: [] };
 const REUSES_VALUES =
   'this previews `helm upgrade --reset-then-reuse-values`; without that flag, --set and --values make Helm forget the installed values';
 
@@ -48,9 +47,14 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     const wanted = upgraded.filter(
       (one) => !isHook(one) && (one.kind !== 'CustomResourceDefinition' || appliedOf(one)),
     );
+    const printed = result.findings.filter(({ accepted }) => accepted === undefined);
+    const given = printed.flatMap(({ steps }) =>
+      steps.map(({ how, commands = [] }) => ({ how, commands })),
+    );
     const forecasts = await forecast(cluster.client, wanted.map(managed), {
       ...options,
       appliedOf,
+      given,
     });
     const staying = new Set(wanted.map(identityOf));
     const { live, effect } = result.change;
@@ -60,15 +64,30 @@ export async function planRelease(flags: ApplicationFlags, setting: Setting) {
     return {
       result,
       forecasts: forecasts.map((one) => ({
-        ...one,
+        ...withStepsOf(printed, one),
         fields: hidden(one.fields, secrets),
-        ...(one.wayAround?.length ? { wayAround: [SEE_FINDINGS] } : {}),
       })),
       leaving,
     };
   } finally {
     folder.remove();
   }
+}
+
+/** Refers to the findings whose commands the forecast assumes. Without any, a refusal is final. */
+function withStepsOf(findings: readonly Finding[], one: Forecast): Forecast {
+  const { rollout, wayAround = [], ...rest } = one;
+  if (!rollout) return one;
+  const [kind = '', name = ''] = one.object.split('/');
+  const set = { apiVersion: '', kind, metadata: { name, namespace: one.namespace ?? '' } };
+  const deleting = findings.filter(({ steps }) => {
+    const commands = steps.flatMap((step) => step.commands ?? []);
+    return effectOnSet(commands, set).deletesSet;
+  });
+  if (deleting.length === 0) return one.change === 'refused' ? { ...rest, wayAround: [] } : one;
+  const rules = [...new Set(deleting.map(({ rule }) => rule))].join(' and ');
+  const how = `follow the commands of the finding ${rules}`;
+  return { ...one, wayAround: [{ how, commands: [] }, ...wayAround] };
 }
 
 /** Helm gives this label to all objects. */

@@ -158,6 +158,8 @@ export interface StepView {
   readonly does: 'start' | 'restart' | 'resize' | 'end';
   /** Counted from now. */
   readonly atMs: number;
+  /** Steps with the same turn run together. */
+  readonly turn: number;
   readonly takesMs?: number;
 }
 
@@ -299,6 +301,8 @@ export interface PlannedObject {
   readonly steps: readonly StepView[];
   readonly refusal: string | undefined;
   readonly notes: readonly string[];
+  /** How the change loses data. */
+  readonly losses: readonly string[];
   readonly advice: readonly Advice[];
 }
 
@@ -307,7 +311,7 @@ export interface Action {
   readonly type: ActionType;
   readonly target: Ref;
   readonly value?: string;
-  /** A second value, such as the name of a copy or the text before an edit. */
+  /** A second value, such as the name of a copy, the text before an edit, or `loses data`. */
   readonly other?: string;
 }
 

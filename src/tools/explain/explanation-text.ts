@@ -66,6 +66,13 @@ function ageText(since: string | undefined, nowMs: number): string {
   return sinceMs === undefined ? '' : ` for ${durationText(Math.max(nowMs - sinceMs, 0))}`;
 }
 
+export function availabilityText(rollout: Record<'leastAvailable' | 'replicas', number>): string {
+  const { leastAvailable, replicas } = rollout;
+  return leastAvailable === 0 && replicas > 0
+    ? 'for a while, no pod is available'
+    : `at least ${leastAvailable} of ${replicas} pods stay available`;
+}
+
 const UNITS = [
   ['d', 86_400_000],
   ['h', 3_600_000],

@@ -21,10 +21,12 @@ import { wordsFor } from './plan/command.ts';
 import { warningsOfRelease } from './plan/deleted-claims.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided } from './plan/kinds/explain-divided.ts';
+import type { Step } from './plan/reason.ts';
+import { immutableChanges } from './plan/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { refusalOfUnserved } from '../../core/api/unserved-kind.ts';
 import { readFacts } from './read-facts.ts';
-import { tryApply, tryCreate } from './try-apply.ts';
+import { placeManifest, tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep } from './written.ts';
 
@@ -52,6 +54,8 @@ export interface ForecastOptions {
    * kubectl's annotation.
    */
   readonly appliedOf?: (manifest: KubernetesObject) => KubernetesObject | undefined;
+  /** For a Helm upgrade: the steps that the caller prints in place of the workaround. */
+  readonly given?: readonly Step[];
   /**
    * Predicts how a custom resource's operator would react. Returns undefined if that is unknown.
    */
@@ -91,8 +95,10 @@ export async function forecast(
         write,
         foresee,
         applied: options.appliedOf?.(manifest),
+        given: options.given,
       };
-      const { sets = [], ...own } = await forecastOne(manifest, target);
+      const { sets = [], ...alone } = await forecastOne(manifest, target);
+      const own = afterEarlier(alone, forecasts);
       const ofSets = await forecast(client, sets, { ...options, ...place });
       forecasts.push(
         { ...known, ...place, ...own },
@@ -111,6 +117,21 @@ export async function forecast(
   return forecasts;
 }
 
+/** Drops a refusal whose only cause is that an earlier object of the manifests is still missing. */
+function afterEarlier(own: Omit<Forecast, 'object'>, earlier: readonly Forecast[]) {
+  const { refusal = '', ...rest } = own;
+  const [, quoted, ofPriority] = MISSING.exec(refusal) ?? [];
+  const needed = earlier.find(
+    ({ object, change }) => change === 'create' && object.split('/')[1] === (quoted ?? ofPriority),
+  );
+  if (!needed || own.fields.length > 0) return own;
+  const untried = `${needed.object.toLowerCase()} does not exist yet`;
+  return { ...rest, change: 'create', untried } as const;
+}
+
+const MISSING =
+  /(?:serviceaccount|RuntimeClass|roles?\S*) "([^"]+)" not found|no PriorityClass with name (\S+)/;
+
 const SET_KINDS = [
   STATEFUL_SETS,
   ordinalSetKind({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
@@ -125,22 +146,21 @@ interface Target {
   readonly write: WriteStep;
   readonly foresee: ForecastOptions['foresee'];
   readonly applied: KubernetesObject | undefined;
+  readonly given: ForecastOptions['given'];
 }
 
 async function forecastOne(
   manifest: KubernetesObject,
-  { client, kind, namespace, clock, write, foresee, applied }: Target,
+  { client, kind, namespace, clock, write, foresee, applied, given }: Target,
 ): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
   const nowMs = clock.now();
-  const place = namespace === undefined ? {} : { namespace };
-  const placed = { ...manifest, metadata: { ...manifest.metadata, ...place } };
-  const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-  const path = `${kind.root}${scope}/${kind.name}`;
+  const { placed, path } = placeManifest(manifest, kind, namespace);
   const { live, wanted, refusal, untried } = await tryApply(placed, {
     client,
     path,
     nowMs,
     applied,
+    isOfHelm: given !== undefined,
   });
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
@@ -162,10 +182,10 @@ async function forecastOne(
   );
   if (namespace === undefined) return known;
   if (!kindOfSet) {
-    const notes = live && isTaken ? await notesOnClaims(client, live, changes) : [];
-    if (isTaken && manifest.kind === 'PodDisruptionBudget')
-      notes.push(...(await notesOnNewBudget(client, wanted)));
-    return notes.length > 0 ? { ...known, notes } : known;
+    const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
+    const isBudget = isTaken && manifest.kind === 'PodDisruptionBudget';
+    const notes = isBudget ? await notesOnNewBudget(client, wanted) : losses;
+    return notes.length > 0 ? { ...known, notes, losses } : known;
   }
   if (live && known.change === 'none') {
     const notes = await notesOnRollout(kindOfSet.read(live), { client, clock, write });
@@ -173,6 +193,13 @@ async function forecastOne(
   }
   // A rejected OrdinalSet has no workaround, and may even be malformed.
   if (refusal !== undefined && kindOfSet !== STATEFUL_SETS) return known;
+  if (refusal !== undefined) {
+    if (immutableChanges(changes).length === 0) return known;
+    // The workaround deletes the set, so first make sure that the server would accept the new one.
+    const obstacle = await tryCreate(placed, { client, path });
+    const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
+    if (obstacle !== undefined) return obstacle === refusal ? known : { ...known, notes: [note] };
+  }
   const wantedSet = kindOfSet.read(wanted);
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
@@ -182,14 +209,11 @@ async function forecastOne(
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
   const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
-  const foretold = forecastSet({ live: live && kindOfSet.read(live), wanted: wantedSet }, facts);
-  if (refusal === undefined) return { ...known, ...writeForecast(foretold, write) };
-  if (foretold.immutable.length === 0) return known;
-  // The workaround deletes the set, so first make sure that the server would accept the new one.
-  const obstacle = await tryCreate(placed, { client, path });
-  if (obstacle === undefined) return { ...known, ...writeForecast(foretold, write) };
-  const note = `do not delete the set, because the new one would be rejected too: ${obstacle}`;
-  return obstacle === refusal ? known : { ...known, notes: [note] };
+  const foretold = forecastSet(
+    { live: live && kindOfSet.read(live), wanted: wantedSet, given },
+    facts,
+  );
+  return { ...known, ...writeForecast(foretold, write) };
 }
 
 /**

@@ -1,4 +1,4 @@
-// Asks the API server what an object would be after `kubectl apply`, and changes nothing.
+// The request of `kubectl apply`. `plan` sends it as a dry run, and `apply` for real.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import {
   isJsonObject,
@@ -21,7 +21,13 @@ import type { StatefulSet } from '../../core/api/generated/types.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { applyPatch, lastApplied, withAnnotations } from '../../core/api/meta/patch/apply-patch.ts';
+import {
+  applyPatch,
+  lastApplied,
+  withAnnotations,
+  withLastApplied,
+} from '../../core/api/meta/patch/apply-patch.ts';
+import type { ServedKind } from '../../core/client/kind-finder.ts';
 import { DecodeError, plainMessage } from '../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../core/api/meta/decode.ts';
 
@@ -43,16 +49,16 @@ interface Target {
   readonly nowMs: number;
   /** The manifest that was applied before. Default: the one that kubectl has recorded. */
   readonly applied?: KubernetesObject | undefined;
+  /** Helm does not record the manifest in the object, whose annotations have a size limit. */
+  readonly isOfHelm?: boolean;
 }
 
-const DRY_RUN = {
-  dryRun: 'All',
-  fieldValidation: 'Strict',
-  fieldManager: 'kubectl-client-side-apply',
-};
+/** With kubectl's field manager, so that both programs can take turns on an object. */
+const WRITE = { fieldValidation: 'Strict', fieldManager: 'kubectl-client-side-apply' };
+const DRY_RUN = { ...WRITE, dryRun: 'All' };
 
-/** Throws StatusError for errors that are not a verdict on the change itself. */
-export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
+/** Reads the object, and prepares the request that creates or patches it. */
+async function prepare(manifest: KubernetesObject, target: Omit<Target, 'nowMs'>) {
   const { client, path } = target;
   const { transport } = client;
   const object = `${path}/${encodeURIComponent(nameOf(manifest))}`;
@@ -61,35 +67,51 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
   const schema = {
     model: builtinTypes,
     type: type ? ({ form: 'object', name: type } as const) : undefined,
+    retainsKeys: !target.isOfHelm,
   };
   const applied = target.applied as JsonObject | undefined;
+  const recorded = target.isOfHelm ? manifest : withLastApplied(manifest);
   const body = live
-    ? applyPatch(applied ?? lastApplied(live), withAnnotations(manifest), schema)
-    : manifest;
+    ? applyPatch(applied ?? lastApplied(live), withAnnotations(recorded), schema)
+    : forCreation(recorded);
   const contentType = `application/${type ? 'strategic-merge-patch' : 'merge-patch'}+json`;
+  const send = async (query: typeof WRITE) =>
+    (await transport.request(
+      live
+        ? { method: 'PATCH', path: object, query, body, contentType }
+        : { method: 'POST', path, query, body },
+    )) as unknown as KubernetesObject;
+  return { live, type, body, send };
+}
+
+/** As kubectl does, drops `resourceVersion` and the fields that are null. */
+function forCreation(manifest: KubernetesObject): JsonObject {
+  const metadata = { ...manifest.metadata, resourceVersion: null };
+  return applyMergePatch({}, { ...manifest, metadata } as unknown as JsonObject) as JsonObject;
+}
+
+/** Returns the object before and after the change. Throws StatusError. */
+export async function applyObject(
+  manifest: KubernetesObject,
+  target: Pick<Target, 'client' | 'path'>,
+) {
+  const { live, send } = await prepare(manifest, target);
+  return { live, stored: await send(WRITE) };
+}
+
+/** Changes nothing. Throws StatusError for errors that are not a verdict on the change itself. */
+export async function tryApply(manifest: KubernetesObject, target: Target): Promise<Attempt> {
+  const { live, type, body, send } = await prepare(manifest, target);
   try {
-    const answer = live
-      ? await transport.request({
-          method: 'PATCH',
-          path: object,
-          query: DRY_RUN,
-          body,
-          contentType,
-        })
-      : await transport.request({ method: 'POST', path, query: DRY_RUN, body });
-    return {
-      live,
-      wanted: answer as unknown as KubernetesObject,
-      refusal: undefined,
-      untried: undefined,
-    };
+    return { live, wanted: await send(DRY_RUN), refusal: undefined, untried: undefined };
   } catch (error) {
-    const merged = live
-      ? merge(live, body as JsonObject, type)
-      : (manifest as unknown as JsonObject);
+    const merged = live ? merge(live, body, type) : (manifest as unknown as JsonObject);
     const wanted = withDefaults(merged, target.nowMs);
     const untried = reasonNotToTry(error);
-    if (untried !== undefined) return { live, wanted, refusal: undefined, untried };
+    if (untried !== undefined) {
+      const refusal = untried === NO_NAMESPACE ? await tryElsewhere(manifest, target) : undefined;
+      return { live, wanted, refusal, untried: refusal === undefined ? untried : undefined };
+    }
     if (!REFUSALS.some((isRefusal) => isRefusal(error))) throw error;
     const message = errorMessage(error);
     // For a patch that it cannot decode, the server quotes the whole object and may name no field.
@@ -102,6 +124,18 @@ export async function tryApply(manifest: KubernetesObject, target: Target): Prom
         : undefined;
     return { live, wanted, refusal: ofQuantity ?? clearer ?? message, untried: undefined };
   }
+}
+
+/**
+ * Finds the mistakes of an object whose namespace is yet to be created, with a dry run in the
+ * namespace `default`. What the policies of that namespace deny does not count.
+ */
+async function tryElsewhere(manifest: KubernetesObject, { client, path }: Target) {
+  const moved = { ...manifest, metadata: { ...manifest.metadata, namespace: 'default' } };
+  const other = path.replace(/\/namespaces\/[^/]+\//, '/namespaces/default/');
+  const refusal = await tryCreate(moved, { client, path: other });
+  const isMistake = / is invalid: |cannot be handled as/.test(refusal ?? '');
+  return isMistake ? refusal : undefined;
 }
 
 function decodeFault(manifest: KubernetesObject, type: string): string | undefined {
@@ -122,8 +156,7 @@ export async function tryCreate(
   manifest: KubernetesObject,
   { client, path }: Pick<Target, 'client' | 'path'>,
 ): Promise<string | undefined> {
-  // kubectl also drops `resourceVersion` when it creates an object.
-  const body = { ...manifest, metadata: { ...manifest.metadata, resourceVersion: undefined } };
+  const body = forCreation(manifest);
   try {
     await client.transport.request({ method: 'POST', path, query: DRY_RUN, body });
     return undefined;
@@ -134,6 +167,18 @@ export async function tryCreate(
     // deleted.
     return isAlreadyExists(error) || message.includes('exceeded quota') ? undefined : message;
   }
+}
+
+export const NO_NAMESPACE = 'its namespace does not exist yet';
+export const NO_PERMISSION = 'you have no permission to change it';
+
+/** Puts the manifest into the namespace, or into none, and returns the path of its collection. */
+export function placeManifest(manifest: KubernetesObject, kind: ServedKind, namespace?: string) {
+  const { namespace: _given, ...metadata } = manifest.metadata;
+  const place = namespace === undefined ? {} : { namespace };
+  const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  const placed = { ...manifest, metadata: { ...metadata, ...place } };
+  return { placed, path: `${kind.root}${scope}/${kind.name}` };
 }
 
 /** Rejections by validation, by admission and for malformed bodies. */
@@ -148,9 +193,9 @@ const hasCode = (error: unknown, code: number) =>
  */
 function reasonNotToTry(error: unknown): string | undefined {
   const message = errorMessage(error);
-  if (isNotFound(error)) return 'its namespace does not exist yet';
+  if (isNotFound(error)) return message.startsWith('namespaces ') ? NO_NAMESPACE : message;
   if (isForbidden(error) && / cannot (create|patch) resource /.test(message)) {
-    return 'you have no permission to change it';
+    return NO_PERMISSION;
   }
   return message.includes('does not support dry run') ? message : undefined;
 }

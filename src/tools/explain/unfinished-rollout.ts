@@ -10,6 +10,7 @@ import type { Client } from '../../core/client/client.ts';
 import { OTHER_BUDGET } from '../../statefulset/controller/plan/membership/other-budgets.ts';
 import { desiredOrdinals } from '../../statefulset/controller/plan/ordinals.ts';
 import { whyCommand } from './plan/command.ts';
+import { needsUser } from './plan/reason.ts';
 import { why } from './why.ts';
 import type { WriteStep } from './written.ts';
 
@@ -18,9 +19,6 @@ interface Context {
   readonly clock: Clock;
   readonly write: WriteStep;
 }
-
-/** The waits that the spec asks for, which are therefore not problems. */
-const INTENDED = new Set(['Paused', 'Partition', 'OnDelete']);
 
 /** Empty if the rollout is complete, is making progress, or is held as the spec asks. */
 export async function notesOnRollout(set: AnySet, context: Context): Promise<string[]> {
@@ -53,10 +51,7 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
     [];
   const [first] = (explained?.members ?? []).flatMap(({ object: pod, waits }) =>
     waits
-      .filter(({ byItself, waitsFor, reason }) => {
-        const isBehindAnother = waitsFor?.startsWith('Pod/') === true && waitsFor !== pod;
-        return !byItself && !isBehindAnother && !INTENDED.has(reason);
-      })
+      .filter((wait) => needsUser(wait, pod))
       .map(({ message }) => `its rollout is stuck at ${pod.toLowerCase()}: ${message}`),
   );
   return first;

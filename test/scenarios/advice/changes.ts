@@ -96,7 +96,7 @@ export const changes: readonly Change[] = [
   {
     name: 'expansion',
     change: from(STS, { claims: { data: sized('64Mi') } }),
-    says: [/expand the PVCs/],
+    says: [/Expand the existing PVCs/],
     mayNeedWhy: true,
     solved({ namespace }) {
       const sizes = namespace.claimNames().map((name) => namespace.claim(name)?.status?.capacity);

@@ -1,7 +1,7 @@
 // A forecast of `ordinal plan` as the page shows it.
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
-import { durationText } from '../../explain/explanation-text.ts';
+import { availabilityText, durationText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
 import type { Rollout } from '../../explain/plan/forecast-set.ts';
 import type { PlannedObject } from '../protocol.ts';
@@ -10,6 +10,7 @@ const VALUE_LENGTH_MAX = 300;
 
 export function plannedObject(forecast: Forecast): PlannedObject {
   const { object, namespace, change, refusal, untried, rollout, immutable = [] } = forecast;
+  const { notes = [], losses = [] } = forecast;
   return {
     object,
     namespace,
@@ -25,8 +26,9 @@ export function plannedObject(forecast: Forecast): PlannedObject {
     notes: [
       ...(untried === undefined ? [] : [`not validated by the API server: ${untried}`]),
       ...(rollout ? rolloutNotes(rollout, change === 'create') : []),
-      ...(forecast.notes ?? []),
+      ...notes.filter((note) => !losses.includes(note)),
     ],
+    losses,
     advice: [...(forecast.wayAround ?? []), ...(rollout?.stuck ?? [])].map(({ how, commands }) => ({
       how,
       commands: commands.map((text) => ({ text, canRun: false })),
@@ -41,7 +43,7 @@ function valueText(value: Json | undefined): string {
 }
 
 function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
-  const { steps, leastAvailable, replicas, takesMs, reachesEnd, isMeasured } = rollout;
+  const { steps, takesMs, reachesEnd, isMeasured } = rollout;
   const listed = (what: string, names: readonly string[]) =>
     names.length > 0 && `${what}: ${names.join(', ')}`;
   const moves = steps.length > 0;
@@ -51,7 +53,7 @@ function rolloutNotes(rollout: Rollout<string>, isNew: boolean): string[] {
   return [
     !moves && !mayMove && 'no pod is affected',
     listed('pods that restart if their file systems cannot grow while mounted', rollout.mayRestart),
-    (moves || mayMove) && !isNew && `at least ${leastAvailable} of ${replicas} pods stay available`,
+    (moves || mayMove) && !isNew && availabilityText(rollout),
     moves && reachesEnd && isMeasured.start && `done in ${time}`,
     !reachesEnd && 'the rollout will not complete',
     moves &&

@@ -14,14 +14,23 @@ export function warningsOfRelease(
 ): string[] {
   return claims.filter(isTerminating).map((claim) => {
     const name = claim.spec?.volumeName ?? '';
-    const policy = volumes.find((one) => nameOf(one) === name)?.spec?.persistentVolumeReclaimPolicy;
-    const fate =
-      policy === 'Retain'
-        ? `Its volume ${name} is retained, but no new pod gets it until you run \`ordinal reassign pv/${name}\``
-        : `Its data is deleted with it, unless you first set the reclaim policy of PersistentVolume ${name} to Retain`;
+    const fate = isRetained(claim, volumes)
+      ? `Its volume ${name} is retained, but no new pod gets it until you run \`ordinal reassign pv/${name}\``
+      : `Its data is deleted with it, unless you first set the reclaim policy of PersistentVolume ${name} to Retain`;
     return `warning: PVC ${nameOf(claim)} is being deleted, and exists only until this change stops ${pods}. ${fate}.`;
   });
 }
+
+/** Those of `warningsOfRelease` whose volumes are deleted with their PVCs. */
+export const lossesOfRelease: typeof warningsOfRelease = (claims, pods, volumes = []) =>
+  warningsOfRelease(
+    claims.filter((claim) => !isRetained(claim, volumes)),
+    pods,
+  );
+
+const isRetained = ({ spec }: PersistentVolumeClaim, volumes: NonNullable<Facts['volumes']>) =>
+  volumes.find((one) => nameOf(one) === spec?.volumeName)?.spec?.persistentVolumeReclaimPolicy ===
+  'Retain';
 
 export function isClaimOfSet(set: AnySet, claim: string): boolean {
   const { parent, ordinal } = parsePodName(claim);

@@ -15,6 +15,7 @@ import { writeForecast, writeStep } from '../written.ts';
 import { explainRefusal } from './explain-creation.ts';
 import { buildFacts, memberOf, observed } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';
+import { kubectl } from './command.ts';
 import { forecastSet } from './forecast-set.ts';
 
 const SECOND_MS = 1000;
@@ -62,6 +63,7 @@ describe('steps', () => {
         pod: `web-${ordinal}`,
         does: 'restart',
         atMs: index * 25 * SECOND_MS,
+        turn: index,
         takesMs: 25 * SECOND_MS,
       })),
     );
@@ -162,7 +164,7 @@ it('a pod that no node can hold ends the update, and says why', () => {
   const resources = { requests: { cpu: '100' } };
   const template = { ...NEXT, spec: { containers: [{ name: 'c', image: 'b', resources }] } };
   const { rollout } = forecast(web, { template });
-  expect(rollout.steps).toEqual([{ pod: 'web-2', does: 'restart', atMs: 0 }]);
+  expect(rollout.steps).toEqual([{ pod: 'web-2', does: 'restart', atMs: 0, turn: 0 }]);
   expect(rollout).toMatchObject({ reachesEnd: false, leastAvailable: 2 });
   expect(rollout.stuck[0]?.how).toContain(
     'web-2 cannot be scheduled: none of 2 nodes fits: a, b lack cpu',
@@ -173,31 +175,48 @@ describe('fields that can not change', () => {
   it('never delete a set together with the PVCs that it owns', () => {
     const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
     const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
-    const selector = { matchLabels: { app: 'other' } };
-    const { wayAround } = forecast(owning as StatefulSet, { selector });
+    const selector = { matchExpressions: [{ key: 'app', operator: 'Exists' }] };
+    const { wayAround, rollout } = forecast(owning as StatefulSet, { selector });
     expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
-      'kubectl delete statefulset/web -n shop --cascade=orphan',
-      expect.stringMatching(/seq 0 2.*kubectl delete pod "web-\$i" -n shop/),
+      'kubectl delete statefulset/web --cascade=orphan --ignore-not-found -n shop',
+      'kubectl delete pod web-0 web-1 web-2 --ignore-not-found -n shop',
       'kubectl apply -f MANIFEST -n shop',
     ]);
+    expect(rollout.leastAvailable).toBe(0);
   });
 
   it('need a new set around the running pods', () => {
     const { immutable, wayAround, rollout } = forecast(web, { serviceName: 'other' });
     expect(immutable).toEqual(['spec.serviceName']);
     expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
-      'kubectl delete statefulset/web -n shop --cascade=orphan',
+      'kubectl delete statefulset/web --cascade=orphan --ignore-not-found -n shop',
       'kubectl apply -f MANIFEST -n shop',
     ]);
     expect(rollout).toMatchObject({ leastAvailable: 3 });
   });
 
-  it('take the pods with them when they are the selector', () => {
+  it('relabel the pods for a new selector, which then roll one at a time', () => {
     const labels = { app: 'new' };
     const selected = { selector: { matchLabels: labels }, template: { metadata: { labels } } };
     const { rollout } = forecast(web, selected);
-    expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-0', 'web-1', 'web-2']);
-    expect(rollout.leastAvailable).toBe(0);
+    expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
+    expect(rollout.leastAvailable).toBe(2);
+  });
+
+  it.each([
+    ['--cascade=orphan', 3],
+    ['--cascade=foreground', 0],
+  ])('are forecast by the given command with %s', (cascade, leastAvailable) => {
+    const wanted = { ...web, spec: { ...web.spec, serviceName: 'other' } } as StatefulSet;
+    const given = [{ how: '', commands: [kubectl('delete', web, cascade)] }];
+    const revisions = [
+      { ...NEW, metadata: { name: 'web-new', labels: { app: 'web' } }, data: revisionData(web) },
+    ];
+    const facts = buildFacts({ pods: readyPods(web), revisions });
+    expect(forecastSet({ live: web, wanted, given }, facts)).toMatchObject({
+      wayAround: [],
+      rollout: { leastAvailable },
+    });
   });
 
   it('let volumes grow one by one, if their class can', () => {
@@ -207,12 +226,22 @@ describe('fields that can not change', () => {
       [
         { ...template, spec: { ...template?.spec, resources: { requests: { storage } } } },
       ] as StatefulSetSpec['volumeClaimTemplates'];
-    const wayTo = (storage: string) => forecast(set, { volumeClaimTemplates: ofSize(storage) });
+    const wayTo = (storage: string) =>
+      forecast(set, { volumeClaimTemplates: ofSize(storage) }, { claims: undefined });
     expect(wayTo('2Gi').wayAround[0]?.commands[0]).toContain(
-      'for i in $(seq 0 2); do kubectl patch pvc',
+      'kubectl patch pvc data-web-0 data-web-1 data-web-2 -p',
     );
-    expect(wayTo('1Mi').wayAround[0]?.how).toContain('cannot shrink');
+    expect(wayTo('1Mi').wayAround[0]?.how).toMatch(/cannot shrink.*is replaced, gets only 1Mi/);
   });
+});
+
+it.each([
+  ['OrderedReady', [0, 1, 2]],
+  ['Parallel', [0, 0, 0]],
+])('a new %s set starts its pods in the turns %j', (podManagementPolicy, turns) => {
+  const wanted = { ...web, spec: { ...web.spec, podManagementPolicy } } as StatefulSet;
+  const { steps } = forecastSet({ live: undefined, wanted }, buildFacts({ pods: [] })).rollout;
+  expect(steps.map(({ turn }) => turn)).toEqual(turns);
 });
 
 it('a restart only for changed labels or annotations is reported', () => {
@@ -309,7 +338,7 @@ describe('of an OrdinalSet', () => {
     ];
     const grown = forecast(set, withSize(set, '2Gi'), { claims, storageClasses });
     expect(grown.rollout.grownClaims).toEqual([]);
-    expect(grown.notes[0]).toContain('the StorageClass local does not allow volume expansion');
+    expect(grown.notes[0]).toContain('Its storage class local does not set allowVolumeExpansion');
     expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('cannot shrink');
   });
 

@@ -22,7 +22,8 @@ import {
 } from '../../../statefulset/controller/plan/volumes/same-claims.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
-import { warningsOfRelease } from './deleted-claims.ts';
+import { effectOnSet, type EffectOnSet } from '../../owners/plan/recreation.ts';
+import { lossesOfRelease, warningsOfRelease } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { isOfLeaving, notesOnLeaving, stuckAtLeaving } from './explain-leaving.ts';
@@ -39,7 +40,6 @@ import {
   catchUpStep,
   growthObstacle,
   immutableChanges,
-  losesPods,
   replacementSteps,
   workaroundFor,
 } from './workarounds.ts';
@@ -81,24 +81,34 @@ export interface SetForecast<C = Command> {
   readonly wayAround: readonly Step<C>[];
   readonly rollout: Rollout<C>;
   readonly notes: readonly string[];
+  /** Those of `notes` that report a loss of data. */
+  readonly losses: readonly string[];
 }
 
-/** `live` is the existing set, if any. `wanted` is the set after the apply, with all defaults. */
-export function forecastSet(
-  { live, wanted }: { live: AnySet | undefined; wanted: AnySet },
-  facts: Facts,
-): SetForecast {
+interface SetChange {
+  /** The existing set, if any. */
+  readonly live: AnySet | undefined;
+  /** The set after the apply, with all defaults. */
+  readonly wanted: AnySet;
+  /** The steps that the user is given for a Helm upgrade, in place of those for an apply. */
+  readonly given?: readonly Step[] | undefined;
+}
+
+/** The forecast assumes that the user runs the commands of the steps. */
+export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): SetForecast {
   const fields = live ? changedFields(live, wanted) : [];
   const immutable = wanted.kind === 'OrdinalSet' ? [] : immutableChanges(fields);
-  const isCreated = live === undefined || immutable.length > 0;
+  const steps =
+    live && immutable.length > 0 && !given ? workaroundFor({ live, wanted }, facts) : [];
+  const commands = (given ?? steps).flatMap((step) => step.commands);
+  const effect = effectOnSet(commands, live ?? wanted);
+  const isCreated = live === undefined || effect.deletesSet || immutable.length > 0;
   const members = membersOf(live ?? bornAgain(wanted), facts.pods);
   const catchUp = isCreated ? undefined : catchUpStep(live, wanted, members);
   const next = isCreated
     ? bornAgain(wanted)
     : withGeneration(wanted, catchUp ? caughtUp(live) : live);
-  const known = isCreated ? withOrphans(live, facts, losesPods(immutable)) : facts;
-  const steps =
-    live && immutable.length > 0 ? workaroundFor(live, { changes: immutable, facts }) : [];
+  const known = live && isCreated ? afterDeletion(live, facts, effect) : facts;
   // Timings come from all current `members`, including pods that would be deleted with their set.
   const snapshot = snapshotOf(next, known);
   const rollout = unforeseen(next) ?? rolloutOf(snapshot, members, known);
@@ -107,29 +117,33 @@ export function forecastSet(
     ...(rollout.reachesEnd ? notesOnLeaving(snapshot, []) : []),
     ...notesOnBudgets(snapshot),
   ];
+  const stopped = effect.stopsPods ? members : stoppedBy(rollout, facts);
+  const released = (describe: typeof warningsOfRelease) =>
+    stopped.flatMap((pod) => describe(deletedClaimsOf(pod, facts), nameOf(pod), facts.volumes));
+  const removal = live && noteOnRemovedClaims(live, wanted);
+  const isLoss = removal && retentionPolicy(wanted).whenScaled === 'Delete';
   return {
     fields,
     immutable: immutable.map(({ field }) => field),
     wayAround: [...(catchUp ? [catchUp] : []), ...steps, ...replacementSteps(next, lacking)],
     rollout,
     notes: [
-      ...releasedBy(rollout, facts),
-      ...notesOn({ live, wanted, fields, facts }),
+      ...released(warningsOfRelease),
+      ...notesOn({ live, wanted, fields, facts, keepsPods: !effect.stopsPods }),
+      ...(removal ? [removal] : []),
       ...ofMembers,
     ],
+    losses: [...released(lossesOfRelease), ...(isLoss ? [removal] : [])],
   };
 }
 
-function releasedBy({ steps }: Rollout, { pods, claims = [], volumes }: Facts): string[] {
+function stoppedBy({ steps }: Rollout, { pods }: Facts): Pod[] {
   const stopped = new Set(steps.filter(({ does }) => does !== 'resize').map(({ pod }) => pod));
-  const deleted = claims.filter(isTerminating);
-  return pods
-    .filter((pod) => stopped.has(nameOf(pod)))
-    .flatMap((pod) => {
-      const held = deleted.filter((claim) => claimNames(pod).includes(nameOf(claim)));
-      return warningsOfRelease(held, nameOf(pod), volumes);
-    });
+  return pods.filter((pod) => stopped.has(nameOf(pod)));
 }
+
+const deletedClaimsOf = (pod: Pod, { claims = [] }: Facts) =>
+  claims.filter((claim) => isTerminating(claim) && claimNames(pod).includes(nameOf(claim)));
 
 /**
  * The largest set that gets a forecast. The planner runs once for every change of every pod, which
@@ -190,15 +204,19 @@ function bornAgain({ status: _status, ...set }: AnySet): AnySet {
 }
 
 /** The facts after the set was deleted, either with `--cascade=orphan` or with its pods. */
-function withOrphans(live: AnySet | undefined, facts: Facts, withoutPods: boolean): Facts {
+function afterDeletion(live: AnySet, facts: Facts, { stopsPods, labels }: EffectOnSet): Facts {
   const isOwned = (object: { metadata: AnySet['metadata'] }) =>
-    object.metadata.ownerReferences?.some(({ uid }) => uid === live?.metadata.uid) === true;
+    object.metadata.ownerReferences?.some(({ uid }) => uid === live.metadata.uid) === true;
   const orphaned = <T extends { metadata: AnySet['metadata'] }>(object: T): T =>
     isOwned(object) ? { ...object, metadata: { ...object.metadata, ownerReferences: [] } } : object;
+  const relabelled = (pod: Pod): Pod => {
+    const metadata = { ...pod.metadata, labels: { ...pod.metadata.labels, ...labels } };
+    return isOwned(pod) ? orphaned({ ...pod, metadata }) : pod;
+  };
   return {
     ...facts,
-    pods: withoutPods ? facts.pods.filter((pod) => !isOwned(pod)) : facts.pods.map(orphaned),
-    allPods: withoutPods ? facts.allPods?.filter((pod) => !isOwned(pod)) : facts.allPods,
+    pods: stopsPods ? facts.pods.filter((pod) => !isOwned(pod)) : facts.pods.map(relabelled),
+    allPods: stopsPods ? facts.allPods?.filter((pod) => !isOwned(pod)) : facts.allPods,
     revisions: facts.revisions?.map(orphaned),
   };
 }
@@ -307,6 +325,7 @@ interface Change {
   readonly wanted: AnySet;
   readonly fields: readonly FieldChange[];
   readonly facts: Facts;
+  readonly keepsPods: boolean;
 }
 
 const mountsOurs = ({ set, template }: NameCollision, pod: Pod) =>
@@ -329,11 +348,11 @@ function storageClassNote({ field }: FieldChange, { kind }: AnySet): string | un
 }
 
 /** Notes on consequences that often surprise users. */
-function notesOn({ live, wanted, fields, facts }: Change): string[] {
+function notesOn({ live, wanted, fields, facts, keepsPods }: Change): string[] {
   const ofTemplate = fields.filter(({ field }) => field.startsWith('spec.template'));
   const isMetadata = ({ field }: FieldChange) => field.startsWith('spec.template.metadata');
   const notes: string[] = [];
-  if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && !losesPods(fields)) {
+  if (ofTemplate.length > 0 && ofTemplate.every(isMetadata) && keepsPods) {
     notes.push(
       'The pods restart only because their labels or annotations ' +
         'change; their containers stay the same.',
@@ -349,7 +368,7 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
   if (live && group !== undefined && ofTemplate.length > 0) {
     notes.push(`The update waits for its turn in the rollout group ${group}.`);
   }
-  if (fields.some(({ field }) => field === 'spec.serviceName')) {
+  if (keepsPods && fields.some(({ field }) => field === 'spec.serviceName')) {
     notes.push('Running pods keep their old DNS names until they restart.');
   }
   if (live?.kind === 'OrdinalSet') {
@@ -368,14 +387,13 @@ function notesOn({ live, wanted, fields, facts }: Change): string[] {
         `to one volume. Rename the volume claim template ${ofOurs}.`,
     );
   }
-  const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
-  if (live && hasClaims && desiredOrdinals(wanted).count < desiredOrdinals(live).count) {
-    const isKept = retentionPolicy(wanted).whenScaled === 'Retain';
-    notes.push(
-      isKept
-        ? 'The PVCs of the removed pods are retained, with their data.'
-        : `The PVCs of the removed pods are deleted, with their data (whenScaled: Delete)${wanted.spec?.hooks?.leave ? ', once hooks.leave has succeeded' : ''}.`,
-    );
-  }
   return notes;
+}
+
+function noteOnRemovedClaims(live: AnySet, wanted: AnySet): string | undefined {
+  const hasClaims = (wanted.spec?.volumeClaimTemplates ?? []).length > 0;
+  if (!hasClaims || desiredOrdinals(wanted).count >= desiredOrdinals(live).count) return undefined;
+  return retentionPolicy(wanted).whenScaled === 'Retain'
+    ? 'The PVCs of the removed pods are retained, with their data.'
+    : `The PVCs of the removed pods are deleted, with their data (whenScaled: Delete)${wanted.spec?.hooks?.leave ? ', once hooks.leave has succeeded' : ''}.`;
 }

@@ -85,6 +85,16 @@ export function severityOf(waits: readonly Reason[], works: boolean): Severity {
   return works ? 'degraded' : 'down';
 }
 
+/** Whether the spec asks for this wait, which is therefore not a problem. */
+export const isIntended = ({ reason }: Reason<unknown>) =>
+  ['Paused', 'Partition', 'OnDelete'].includes(reason);
+
+/** Whether the user has to act on `object` itself, and not on a pod that it waits for. */
+export function needsUser(wait: Reason<unknown>, object: string): boolean {
+  const isBehindAnother = wait.waitsFor?.startsWith('Pod/') === true && wait.waitsFor !== object;
+  return !wait.byItself && !isBehindAnother && !isIntended(wait);
+}
+
 interface Findings {
   readonly summary: string;
   readonly waits: readonly Reason[];

@@ -43,6 +43,8 @@ export interface ForecastStep {
   readonly does: 'start' | 'restart' | 'resize' | 'end';
   /** Counted from now. */
   readonly atMs: number;
+  /** Steps with the same turn run together. It shows the order even if no time is known. */
+  readonly turn: number;
   /** The time until the pod is ready, or until it is gone if it is removed. Absent if unknown. */
   readonly takesMs?: number;
 }
@@ -76,6 +78,7 @@ interface Step {
   readonly pod: string;
   does: ForecastStep['does'];
   readonly atMs: number;
+  readonly turn: number;
   takesMs?: number;
 }
 
@@ -121,6 +124,7 @@ class World {
   readonly #grownClaims = new Set<string>();
   readonly #migratedClaims = new Set<string>();
   #runsHooks = false;
+  #turn = 0;
   #minAvailable: number | undefined;
   readonly #placement: Placement;
   readonly #canGrow: Surroundings['canGrow'];
@@ -222,6 +226,7 @@ class World {
     const next = [...[...this.#changes.values()].map(({ atMs }) => atMs), ...opens];
     if (next.length === 0) return false;
     this.#nowMs = Math.max(this.#nowMs, Math.min(...next));
+    if (this.#steps.at(-1)?.turn === this.#turn) this.#turn++;
     for (const [name, { atMs, becomes }] of this.#changes) {
       if (atMs > this.#nowMs) continue;
       this.#changes.delete(name);
@@ -283,6 +288,10 @@ class World {
       case 'migrate-claim':
         return this.#migrate(action.migration);
     }
+  }
+
+  #begin(pod: string, does: Step['does']): void {
+    this.#steps.push({ pod, does, atMs: this.#nowMs - this.#start.nowMs, turn: this.#turn });
   }
 
   #put(name: string, pod: Pod | undefined): void {
@@ -355,7 +364,7 @@ class World {
       this.#put(name, { ...pod, status: { ...pod.status, conditions } });
       return true;
     }
-    this.#steps.push({ pod: name, does: 'resize', atMs: this.#nowMs - this.#start.nowMs });
+    this.#begin(name, 'resize');
     const labels = { ...pod.metadata.labels, [REVISION_LABEL]: revision };
     this.#put(name, { ...pod, metadata: { ...pod.metadata, labels } });
     return true;
@@ -364,8 +373,7 @@ class World {
   #delete(name: string, why: 'terminal' | 'condemned' | 'update'): boolean {
     const pod = this.#pods.get(name);
     if (!pod || isTerminating(pod)) return false;
-    const atMs = this.#nowMs - this.#start.nowMs;
-    this.#steps.push({ pod: name, does: why === 'condemned' ? 'end' : 'restart', atMs });
+    this.#begin(name, why === 'condemned' ? 'end' : 'restart');
     const deletionTimestamp = formatTime(this.#nowMs + this.#timings.stopMs);
     const going = { ...pod, metadata: { ...pod.metadata, deletionTimestamp } };
     this.#put(name, going);
@@ -376,9 +384,7 @@ class World {
   #create(pod: Pod): boolean {
     const name = nameOf(pod);
     if (this.#pods.has(name)) return false;
-    const atMs = this.#nowMs - this.#start.nowMs;
-    if (this.#openStep(name)?.does !== 'restart')
-      this.#steps.push({ pod: name, does: 'start', atMs });
+    if (this.#openStep(name)?.does !== 'restart') this.#begin(name, 'start');
     const created = { ...pod, status: { phase: 'Pending' } };
     this.#put(name, created);
     const reason = this.#placement.place(created);

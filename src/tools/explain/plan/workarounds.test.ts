@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import {
   buildOrdinalSet,
   claimTemplate,
@@ -13,9 +12,8 @@ it('says first that a renamed claim template leaves the data behind', () => {
     buildOrdinalSet({ volumeClaimTemplates: names.map((name) => claimTemplate(name)) });
   const firstStep = (wanted: AnySet) => {
     const live = setWith('data');
-    return workaroundFor(live, { changes: changedFields(live, wanted), facts: buildFacts({}) })[0]!
-      .how;
+    return workaroundFor({ live, wanted }, buildFacts({}))[0]!.how;
   };
   expect(firstStep(setWith('pgdata'))).toMatch(/empty volume pgdata.*PVCs of data unused/);
-  expect(firstStep(setWith('data', 'logs'))).toMatch(/^recreate the set/);
+  expect(firstStep(setWith('data', 'logs'))).toMatch(/^Delete the set without its pods/);
 });

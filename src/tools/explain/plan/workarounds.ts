@@ -2,14 +2,15 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { claimName } from '../../../statefulset/controller/plan/claims.ts';
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
+import { recreationSteps, resizeObstacle } from '../../owners/plan/recreation.ts';
+import { membersOf } from './engine-view.ts';
 import type { Facts } from './facts.ts';
 import { applyCommand, kubectl, kubectlWords, patchCommand } from './command.ts';
 import type { Step } from './reason.ts';
-import { ordinalStart, desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
+import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import {
   ordinalOf,
   parsePodName,
@@ -24,30 +25,43 @@ export function immutableChanges(changes: readonly FieldChange[]): FieldChange[]
   return changes.filter(({ field }) => IMMUTABLE.test(field));
 }
 
-/** Whether the pods must be deleted, because the new selector would not adopt them. */
-export function losesPods(changes: readonly FieldChange[]): boolean {
-  return changes.some(({ field }) => field.startsWith('spec.selector'));
-}
-
 /** The steps of the workaround in order, with their consequences. */
 export function workaroundFor(
-  live: AnySet,
-  { changes, facts }: { changes: readonly FieldChange[]; facts: Facts },
+  { live, wanted }: { live: AnySet; wanted: AnySet },
+  facts: Facts,
 ): Step[] {
-  const growth = changes.flatMap((change) => growthSteps(live, change, facts));
-  const isLost = losesPods(changes);
-  const recreation: Step = {
-    how: isLost
-      ? 'the selector does not match the running pods, so recreate ' +
-        'the set and its pods; all members are down meanwhile, and the PVCs are retained:'
-      : 'recreate the set; its pods keep running, but a pod that ' +
-        'fails in the meantime is not replaced:',
-    commands: [
-      ...(isLost ? deletionWithPods(live) : [kubectl('delete', live, '--cascade=orphan')]),
-      applyCommand(live),
-    ],
-  };
-  return [...renameWarning(changes), ...growth, recreation];
+  const steps = recreationSteps({
+    old: live,
+    wanted,
+    pods: membersOf(live, facts.pods).map(nameOf),
+    claimsOf: (template) => claimsOf(live, template, facts),
+    storage: storageOf(facts),
+    allowsLaterSteps: true,
+  });
+  return [
+    ...renameWarning(changedFields(live, wanted)),
+    ...steps.map(({ how, commands = [] }) => ({ how, commands })),
+    { how: 'Apply the manifest:', commands: [applyCommand(live)] },
+  ];
+}
+
+const storageOf = ({ volumes = [], storageClasses = [] }: Facts) => ({
+  volumes,
+  classes: storageClasses,
+});
+
+/** The members' PVCs of a claim template. If PVCs may not be read, each pod has one. */
+function claimsOf(set: AnySet, template: string, { claims, pods }: Facts): PersistentVolumeClaim[] {
+  const { indexOf } = desiredOrdinals(set);
+  const ofPod = (pod: Pod) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: `${template}-${nameOf(pod)}` },
+  });
+  return (claims ?? pods.map(ofPod)).filter((claim) => {
+    const { ordinal } = parsePodName(nameOf(claim));
+    return indexOf(ordinal) >= 0 && claimName(template, set, ordinal) === nameOf(claim);
+  });
 }
 
 function renameWarning(changes: readonly FieldChange[]): Step[] {
@@ -58,25 +72,9 @@ function renameWarning(changes: readonly FieldChange[]): Step[] {
   const [[added], [removed]] = [templatesWithout('from'), templatesWithout('to')];
   if (added === undefined || removed === undefined) return [];
   const how =
-    `the next steps start every member on an empty volume ${added}, and leave the PVCs of ${removed} unused. ` +
+    `The next steps start every member on an empty volume ${added}, and leave the PVCs of ${removed} unused. ` +
     'To keep using that data, skip them, and follow the finding data-left-behind instead';
   return [{ how, commands: [] }];
-}
-
-/**
- * The commands that delete the set and its pods, but keep its PVCs. With `whenDeleted: Delete` the
- * set owns the PVCs, so everything is orphaned first and the pods are deleted separately.
- */
-function deletionWithPods(live: AnySet): Step['commands'] {
-  const policy = live.spec?.persistentVolumeClaimRetentionPolicy;
-  if (policy?.whenDeleted !== 'Delete') return [kubectl('delete', live)];
-  const first = ordinalStart(live);
-  const pod = ['pod', `${nameOf(live)}-$i`, '-n', namespaceOf(live), '--ignore-not-found'];
-  const ordinals = { first, last: first + desiredOrdinals(live).count - 1 };
-  return [
-    kubectl('delete', live, '--cascade=orphan'),
-    { ...kubectlWords('delete', ...pod), ordinals },
-  ];
 }
 
 /**
@@ -96,7 +94,7 @@ export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
     followedBy: [waitFor('create'), waitFor('condition=Ready')],
   };
   const how =
-    'a StatefulSet cannot add a volume to a running pod, so after the apply, delete the pods one ' +
+    'A StatefulSet cannot add a volume to a running pod, so after the apply, delete the pods one ' +
     'at a time, the lowest first (an OrdinalSet does all this itself; see `ordinal adopt`):';
   return [{ how, commands: [deletion] }];
 }
@@ -134,34 +132,6 @@ export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]):
 
 const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
 
-/**
- * The steps that expand each existing PVC, because a changed claim template affects only new PVCs.
- */
-function growthSteps(live: AnySet, { field, from, to }: FieldChange, facts: Facts): Step[] {
-  const template = STORAGE.exec(field)?.[1];
-  if (template === undefined || typeof from !== 'string' || typeof to !== 'string') return [];
-  const obstacle = growthObstacle(live, { field, from, to }, facts);
-  if (obstacle !== undefined) return [{ how: obstacle, commands: [] }];
-  const first = ordinalStart(live);
-  const change = JSON.stringify({ spec: { resources: { requests: { storage: to } } } });
-  const name = claimName(template, live, first).replace(/\d+$/, '$i');
-  const last = first + desiredOrdinals(live).count - 1;
-  const claim = ['pvc', name, '-n', namespaceOf(live)];
-  return [
-    {
-      how:
-        `expand the PVCs of ${template} from ${from} to ${to}; ` +
-        'if a file system then needs a restart of its pod, `ordinal why` says so:',
-      commands: [
-        {
-          ...kubectlWords('patch', ...claim, '--type=merge', '-p', change),
-          ordinals: { first, last },
-        },
-      ],
-    },
-  ];
-}
-
 /** Why existing PVCs cannot get the template's new size, or undefined if they can. */
 export function growthObstacle(
   live: AnySet,
@@ -171,19 +141,8 @@ export function growthObstacle(
   const template = STORAGE.exec(field)?.[1];
   if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
     return undefined;
-  if (compareQuantities(parseQuantity(to), parseQuantity(from)) <= 0) {
-    return `volumes cannot shrink: the existing PVCs of ${template} stay at ${from}`;
-  }
-  const { indexOf } = desiredOrdinals(live);
-  const claim = facts.claims?.find((candidate) => {
-    const { ordinal } = parsePodName(nameOf(candidate));
-    return indexOf(ordinal) >= 0 && claimName(template, live, ordinal) === nameOf(candidate);
-  });
-  if (!claim || canGrow(claim, facts)) return undefined;
-  return (
-    `the StorageClass ${classOf(claim)} does not allow volume ` +
-    `expansion: ${template} stays at ${from}`
-  );
+  const [claim] = claimsOf(live, template, facts);
+  return resizeObstacle({ template, from, to }, claim, storageOf(facts));
 }
 
 /** Also true if the StorageClass is unknown. */

@@ -1,5 +1,6 @@
 // The commands that several rules print. They can be run more than once.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import { deletionWithPods } from '../../owners/plan/recreation.ts';
 import type { Change } from './change.ts';
 import type { Command } from './finding.ts';
 import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
@@ -53,15 +54,8 @@ export function markCommand(
 }
 
 /** Deletes a workload and its pods, but never its PVCs. */
-export function stopCommands({ object, members, deletesClaims }: Workload): Command[] {
-  if (!deletesClaims) return [deleteCommand(object, '--cascade=foreground')];
-  // The set owns its PVCs, so it is deleted with `--cascade=orphan`. That orphans the pods too, so
-  // they are deleted separately.
-  return [
-    deleteCommand(object, '--cascade=orphan'),
-    kubectlNear(object, 'delete', 'pod', ...members, '--ignore-not-found'),
-  ];
-}
+export const stopCommands = ({ object, members, deletesClaims }: Workload): Command[] =>
+  deletionWithPods(object, { pods: members, ownsClaims: deletesClaims });
 
 /** Stops two versions of a workload when it is not known which of them runs. */
 export function stopEither(old: Workload, next: Workload | undefined): Command[] {

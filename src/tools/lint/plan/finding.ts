@@ -99,6 +99,8 @@ export interface Problem {
    * version to find out.
    */
   readonly isUnchanged?: boolean;
+  /** The upgrade can lose data, even if this is only a warning. `ordinal apply` stops for it. */
+  readonly losesData?: boolean;
   /** The scenarios of `ordinal check` that show what really happens. */
   readonly scenarios?: readonly string[];
 }

@@ -1,6 +1,7 @@
 // Computes the patch that `kubectl apply` sends: the manifest, plus deletions of the fields that
 // only the last applied manifest had. Fields that other clients have set are kept.
-import { mergeRule } from '../merge-keys.ts';
+import { canonicalJson } from '../canonical-json.ts';
+import { mergeRule, retainKeysFields } from '../merge-keys.ts';
 import {
   isJsonObject,
   memberOf,
@@ -19,6 +20,8 @@ interface Schema {
    * replaced whole.
    */
   readonly type: TypeRef | undefined;
+  /** Sends `$retainKeys`, which a server-side apply has no counterpart of. */
+  readonly retainsKeys?: boolean;
 }
 
 /** A strategic merge patch; a plain merge patch for a type that the model does not know. */
@@ -30,7 +33,10 @@ export function applyPatch(before: JsonObject, manifest: JsonObject, schema: Sch
     const old = memberOf(before, key);
     if (isJsonObject(value)) {
       const replaces = field.rule?.strategy === 'replace';
-      patch[key] = replaces ? value : applyPatch(isJsonObject(old) ? old : {}, value, field.schema);
+      const inner = replaces
+        ? value
+        : applyPatch(isJsonObject(old) ? old : {}, value, field.schema);
+      patch[key] = field.isUnion ? withRetainedKeys(inner) : inner;
     } else if (Array.isArray(value) && field.rule?.strategy === 'merge') {
       const items = { old: Array.isArray(old) ? old : [], wanted: value };
       Object.assign(patch, mergedList(key, items, { ...field, mergeKey: field.rule.key }));
@@ -39,18 +45,33 @@ export function applyPatch(before: JsonObject, manifest: JsonObject, schema: Sch
   return patch;
 }
 
-function fieldOf({ model, type }: Schema, name: string) {
-  if (type?.form === 'map') return { schema: { model, type: type.value }, rule: undefined };
-  if (type?.form !== 'object') return { schema: { model, type: undefined }, rule: undefined };
+function fieldOf(schema: Schema, name: string) {
+  const { model, type, retainsKeys } = schema;
+  if (type?.form === 'map') return { schema: { ...schema, type: type.value }, rule: undefined };
+  if (type?.form !== 'object') return { schema: { ...schema, type: undefined }, rule: undefined };
   const found = model.type(type.name)?.fields.get(name)?.type;
-  return { schema: { model, type: found }, rule: mergeRule(type.name, name) };
+  const isUnion = retainsKeys && retainKeysFields.has(`${type.name}.${name}`);
+  return { schema: { ...schema, type: found }, rule: mergeRule(type.name, name), isUnion };
+}
+
+/**
+ * Also removes the alternatives that the server has filled in, such as `rollingUpdate` when the
+ * strategy of a Deployment becomes `Recreate`.
+ */
+function withRetainedKeys(patch: JsonObject): JsonObject {
+  const keys = Object.keys(patch).filter((key) => patch[key] !== null && !key.startsWith('$'));
+  return keys.length === 0 ? patch : { ...patch, $retainKeys: keys };
 }
 
 /** Items are identified by their merge key, or by value when they are scalars. */
 function mergedList(
   key: string,
   { old, wanted }: { old: readonly Json[]; wanted: readonly Json[] },
-  { schema, mergeKey }: { schema: Schema; mergeKey: string },
+  {
+    schema,
+    mergeKey,
+    isUnion,
+  }: { schema: Schema; mergeKey: string; isUnion?: boolean | undefined },
 ): JsonObject {
   const idOf = (item: Json) => (isJsonObject(item) ? memberOf(item, mergeKey) : item);
   const removed = old.filter((item) => !wanted.some((other) => idOf(other) === idOf(item)));
@@ -62,8 +83,9 @@ function mergedList(
   const merged = wanted.map((value): Json => {
     if (!isJsonObject(value)) return value;
     const before = old.find((other) => idOf(other) === idOf(value));
-    const type = { model: schema.model, type: item };
-    return applyPatch(isJsonObject(before) ? before : {}, value, type);
+    const type = { ...schema, type: item };
+    const inner = applyPatch(isJsonObject(before) ? before : {}, value, type);
+    return isUnion ? withRetainedKeys(inner) : inner;
   });
   const deletions = removed.map((value): Json => ({
     [mergeKey]: idOf(value) ?? null,
@@ -81,6 +103,19 @@ export function withAnnotations(manifest: KubernetesObject): JsonObject {
   const { metadata } = manifest;
   const annotations = metadata.annotations ?? {};
   return { ...manifest, metadata: { ...metadata, annotations } } as unknown as JsonObject;
+}
+
+/** Records the manifest in its own annotation, byte for byte as kubectl does. */
+export function withLastApplied(manifest: KubernetesObject): KubernetesObject {
+  // The server reports annotations of a wrong type.
+  if (!isJsonObject(manifest.metadata.annotations ?? {})) return manifest;
+  const { [LAST_APPLIED]: _earlier, ...annotations } = manifest.metadata.annotations ?? {};
+  const annotated = (all: Record<string, string>) => ({
+    ...manifest,
+    metadata: { ...manifest.metadata, annotations: all },
+  });
+  const text = `${canonicalJson(annotated(annotations))}\n`;
+  return annotated({ ...annotations, [LAST_APPLIED]: text });
 }
 
 /** The last applied manifest; empty if the object was not created by `kubectl apply`. */

@@ -7,8 +7,7 @@ const STEP_MS_MIN = 300;
 /** The bars start at `from` percent of the lane's width. */
 export function PlannedBars(props: { steps: readonly StepView[]; pod: string; from: number }) {
   const { steps, pod, from } = props;
-  const starts = [...new Set(steps.map(({ atMs }) => atMs))].sort((a, b) => a - b);
-  const startOf = ({ atMs }: StepView) => atMs + STEP_MS_MIN * starts.indexOf(atMs);
+  const startOf = ({ atMs, turn }: StepView) => atMs + STEP_MS_MIN * turn;
   const endOf = (step: StepView) => startOf(step) + (step.takesMs ?? 0) + STEP_MS_MIN;
   const totalMs = 1.15 * Math.max(...steps.map(endOf));
   const bar = (look: string, fromMs: number, toMs: number) => {

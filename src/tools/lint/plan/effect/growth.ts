@@ -11,7 +11,7 @@ export interface Growth {
 
 export const sizeOf = ({ spec }: PersistentVolumeClaim) => spec?.resources?.requests?.['storage'];
 
-export function largerSize(stored: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
+function largerSize(stored: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
   const [from, to] = [stored, wanted].map(sizeOf);
   return from && to && from !== to && compareQuantities(parseQuantity(to), parseQuantity(from)) > 0
     ? { field: 'spec.resources.requests.storage', from, to }

@@ -2,6 +2,7 @@
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { ephemeralStorageOf } from '../../../catalog/plan/ephemeral-resources.ts';
+import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import type { Application } from '../application.ts';
 import type { Rule } from '../change.ts';
 import {
@@ -21,13 +22,27 @@ import type { Workload } from '../workload.ts';
 export const dataNotOnPvc: Rule = ({ before, after }) => [
   ...[...after.workloads].flatMap(([identity, workload]) => {
     const old = before.workloads.get(identity);
-    const isMeantToStay = old && old.disks.length + workload.disks.length > 0;
-    const lostNow = isMeantToStay && !jsonEqual(old.pod, workload.pod) && lostWithPod(old, before);
+    const lostNow = old && losesDirectory(old, workload, before);
     const standing = lostWithPod(workload, after) ?? unmounted(workload);
-    return lostNow ? lostInUpgrade(lostNow, workload, standing) : (standing ?? []);
+    if (lostNow) return lostInUpgrade(lostNow, workload, standing);
+    return (old && replacedEmptyDir(old, workload, standing)) ?? standing ?? [];
   }),
   ...[...after.objects.values()].flatMap((object) => withoutStorage(object) ?? []),
 ];
+
+/** Finds data of a known server that is meant to last, but is lost when the pods are replaced. */
+export function losesDirectory(old: Workload, next: Workload, before: Application) {
+  const isMeantToStay = old.disks.length + next.disks.length > 0;
+  return isMeantToStay && !jsonEqual(old.pod, next.pod) ? lostWithPod(old, before) : undefined;
+}
+
+function replacedEmptyDir(old: Workload, { object }: Workload, standing?: Problem) {
+  const message = emptyDirWarning(old.object, object);
+  if (message === undefined) return undefined;
+  const steps = standing?.steps ?? [{ how: 'If the files are not needed, accept this finding.' }];
+  const problem = { object, message, steps, isUnchanged: false, losesData: true };
+  return { severity: 'warning', ...problem } satisfies Problem;
+}
 
 function lostWithPod(workload: Workload, application: Application): Problem | undefined {
   const server = serverIn(workload, application);
@@ -45,6 +60,7 @@ const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): 
   message: `Copy the data out of the pods before they are replaced for this upgrade. In the previous version, ${old.message}`,
   steps: [{ how: 'Take a dump now, and load it after the upgrade.' }, ...(standing?.steps ?? [])],
   isUnchanged: false,
+  losesData: true,
 });
 
 function placeText({ storage, source, path }: Directory, { container }: Server): string {

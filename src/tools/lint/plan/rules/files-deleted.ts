@@ -28,6 +28,7 @@ export const filesDeleted: Rule = (change) =>
         steps: [
           { how: 'Read under which conditions it does, and take a backup before you upgrade.' },
         ],
+        losesData: true,
         scenarios: ['upgrade'],
       },
     ];

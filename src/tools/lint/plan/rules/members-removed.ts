@@ -63,6 +63,7 @@ function problemOf(old: Workload, next: Workload, change: Change): Problem | und
       { how: `To upgrade the rest now, keep the number of replicas at ${from}.` },
       { how: advice },
     ],
+    losesData: !losesQuorum && database?.members?.isSharded === true,
     scenarios: ['upgrade'],
   };
 }

@@ -5,13 +5,15 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { expansionObstacle, type Storage } from '../../../owners/plan/storage.ts';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.ts';
+import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { deleteCommand, kubectlNear, stopCommands, stopEither } from '../commands.ts';
+import { deleteCommand, kubectlNear, stopEither } from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
-import { hinderedGrowth, largerSize, type Growth } from '../effect/growth.ts';
+import { hinderedGrowth, type Growth } from '../effect/growth.ts';
 import {
   changesOnlyFreeFields,
   namesBoundVolume,
@@ -25,6 +27,7 @@ import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { fieldsText, rejectedFields } from '../rejected-fields.ts';
 import type { Workload } from '../workload.ts';
+import { losesDirectory } from './data-not-on-pvc.ts';
 
 /** Deleting one of these loses data. */
 export const HAS_DATA = /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
@@ -164,69 +167,43 @@ function wayThrough(
     return { steps: [{ how }] };
   }
   const [old, next] = [before, after].map(({ workloads }) => workloads.get(identityOf(object)));
-  if (old && next && object.kind === 'StatefulSet') {
-    const how = `Delete ${labelOf(object)} again, because its immutable fields change back:`;
-    // After a failed upgrade, the pods may be those of either version, or may not exist.
-    const undo =
-      jsonEqual(old.selector, next.selector) && !needsNewPods(old, next, fields)
-        ? [{ how, commands: [deleteCommand(object, '--cascade=orphan')] }]
-        : [{ how, commands: stopEither(old, next) }];
-    return {
-      steps: [...growthSteps(old, next, effect.storage), recreation(old, next, fields)],
-      solved: { undo },
-    };
-  }
-  const how = `Delete the ${object.kind}, which is unavailable until the upgrade creates it again${old ? '. Its PVCs stay' : ''}:`;
-  const commands = old ? stopEither(old, next) : [deleteCommand(object)];
   const back = `Delete ${labelOf(object)} again, because its immutable fields change back:`;
-  return { steps: [{ how, commands }], solved: { undo: [{ how: back, commands }] } };
-}
-
-function needsNewPods(old: Workload, next: Workload, fields: readonly FieldChange[]): boolean {
-  const claimsOf = ({ disks }: Workload) => disks.map(({ claims }) => claims[0] ?? '').sort();
-  return (
-    // A pod keeps its DNS name for life, and changing only `serviceName` does not make the set
-    // replace the pod.
-    fields.some(({ field }) => field === 'spec.serviceName') ||
-    // A set cannot adopt pods that lack its volumes, or pods that cannot be relabelled to match its
-    // selector.
-    !jsonEqual(claimsOf(old), claimsOf(next)) ||
-    (!jsonEqual(old.selector, next.selector) && next.selector?.matchExpressions !== undefined)
-  );
-}
-
-function recreation(old: Workload, next: Workload, fields: readonly FieldChange[]): Step {
-  const { object, members } = old;
-  const isRelabelled = !jsonEqual(old.selector, next.selector);
-  if (needsNewPods(old, next, fields)) {
-    const how =
-      'Delete the set and its pods. The PVCs stay, and the upgrade creates the set again:';
-    return { how, commands: stopCommands(old) };
+  // The finding about this loss comes later in the report than the deletion that causes it.
+  const emptied = old && next && emptyDirWarning(old.object, next.object);
+  const dump = old && next && !emptied && losesDirectory(old, next, before) ? [DUMP_NOW] : [];
+  if (old && next && object.kind === 'StatefulSet') {
+    const [from, to] = [old.object as AnySet, next.object as AnySet];
+    const stops = (one: AnySet, wanted: AnySet) =>
+      needsNewPods({ old: one, wanted, allowsLaterSteps: false });
+    // After a failed upgrade, the pods may be those of either version, or may not exist.
+    const keepsPods =
+      jsonEqual(old.selector, next.selector) && !stops(from, to) && !stops(to, from);
+    const commands = keepsPods
+      ? [deleteCommand(object, '--cascade=orphan')]
+      : stopEither(old, next);
+    const steps = recreationSteps({
+      old: from,
+      wanted: to,
+      pods: old.replicas > 0 ? old.members : [],
+      claimsOf: (template) => claimsOf(old, template),
+      storage: effect.storage,
+      allowsLaterSteps: false,
+    });
+    return { steps: [...dump, ...steps], solved: { undo: [{ how: back, commands }] } };
   }
-  const labels = Object.entries(next.selector?.matchLabels ?? {}).map((label) => label.join('='));
-  const relabel = kubectlNear(object, 'label', 'pod', ...members, ...labels, '--overwrite');
+  const how = `Delete the ${object.kind}, which is unavailable until the upgrade creates it again${old?.disks.length ? '. Its PVCs stay' : ''}:`;
+  const commands = old ? stopEither(old, next) : [deleteCommand(object)];
   return {
-    how: 'Delete the set without its pods and PVCs. The upgrade creates it again around them:',
-    commands: [
-      deleteCommand(object, '--cascade=orphan'),
-      ...(isRelabelled && old.replicas > 0 ? [relabel] : []),
-    ],
+    steps: [...(emptied ? [{ how: emptied }] : dump), { how, commands }],
+    solved: { undo: [{ how: back, commands }] },
   };
 }
 
-/** A claim template applies only to PVCs that are created later. */
-function growthSteps(old: Workload, next: Workload, known: Storage): Step[] {
-  return old.disks.flatMap(({ template, claims }): Step[] => {
-    const wanted = next.disks.find(({ volume }) => template && volume === nameOf(template));
-    const size = template && wanted?.template && largerSize(template, wanted.template);
-    if (!template || !size) return [];
-    const obstacle = expansionObstacle(template, known);
-    if (obstacle?.isCertain) {
-      return [{ how: `${listText(claims)} cannot grow to ${size.to}. ${obstacle.reason}` }];
-    }
-    const storage = size.to;
-    const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
-    const how = `Expand the existing PVCs to ${storage}, if their storage class allows it:`;
-    return [{ how, commands: [kubectlNear(old.object, 'patch', 'pvc', ...claims, '-p', patch)] }];
-  });
+const DUMP_NOW: Step = {
+  how: 'First take a dump, because the old pods keep data outside a PVC (see data-not-on-pvc).',
+};
+
+function claimsOf({ disks }: Workload, name: string): PersistentVolumeClaim[] {
+  const { template, claims = [] } = disks.find(({ volume }) => volume === name) ?? {};
+  return template ? claims.map((claim) => ({ ...template, metadata: { name: claim } })) : [];
 }

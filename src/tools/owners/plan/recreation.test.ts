@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { effectOnSet, recreationSteps } from './recreation.ts';
+import { emptyDirWarning } from './replaced-empty-dirs.ts';
+
+/** The volumes are `NAME:PATH`. Those of `claims` come from claim templates. */
+function setWith(volumes: { claims?: string[]; emptyDirs?: string[] }): AnySet {
+  const { claims = [], emptyDirs = [] } = volumes;
+  const nameIn = (volume: string) => volume.split(':')[0];
+  const volumeMounts = [...claims, ...emptyDirs].map((one) => ({
+    name: nameIn(one),
+    mountPath: one.split(':')[1],
+  }));
+  const pod = {
+    containers: [{ name: 'c', image: 'store:1', volumeMounts }],
+    volumes: emptyDirs.map((one) => ({ name: nameIn(one), emptyDir: {} })),
+  };
+  const volumeClaimTemplates = claims.map((one) => ({ metadata: { name: nameIn(one) } }));
+  const spec = { selector: {}, template: { spec: pod }, volumeClaimTemplates };
+  const metadata = { name: 'db', namespace: 'shop' };
+  return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec } as AnySet;
+}
+
+const stepsOf = (old: AnySet, wanted: AnySet, allowsLaterSteps: boolean) =>
+  recreationSteps({
+    old,
+    wanted,
+    allowsLaterSteps,
+    pods: ['db-0'],
+    claimsOf: () => [],
+    storage: { volumes: [], classes: [] },
+  });
+
+test.each([true, false])(
+  'a PVC in place of an emptyDir is reported before the deletion (later steps: %s)',
+  (allowsLaterSteps) => {
+    const [old, wanted] = [setWith({ emptyDirs: ['d:/data'] }), setWith({ claims: ['d:/data'] })];
+    const [warning, deletion] = stepsOf(old, wanted, allowsLaterSteps);
+    expect(warning?.how).toContain('A PVC replaces the emptyDir at /data');
+    expect(deletion?.commands?.[0]?.args[0]).toBe('delete');
+    expect(deletion?.how).not.toContain('The PVCs stay');
+  },
+);
+
+test.each([
+  [{ claims: ['other:/data/'] }, true],
+  [{ claims: ['other:/data/db'], emptyDirs: ['d:/data'] }, true],
+  [{ claims: ['other:/'] }, true],
+  [{ claims: ['other:/database'], emptyDirs: ['d:/data'] }, false],
+  [{ claims: ['other:/'], emptyDirs: ['d:/data'] }, false],
+])('an emptyDir at /data is replaced by %j: %s', (volumes, isReplaced) => {
+  const warning = emptyDirWarning(setWith({ emptyDirs: ['d:/data'] }), setWith(volumes));
+  expect(warning !== undefined).toBe(isReplaced);
+});
+
+test.each([
+  ['an added template under Helm', ['a:/a', 'b:/b', 'c:/c'], false, true],
+  ['an added template with later steps', ['a:/a', 'b:/b', 'c:/c'], true, false],
+  ['a removed template under Helm', ['a:/a'], false, false],
+])('the steps for %s stop the pods or keep them', (_, claims, allowsLaterSteps, stopsPods) => {
+  const old = setWith({ claims: ['a:/a', 'b:/b'] });
+  const steps = stepsOf(old, setWith({ claims }), allowsLaterSteps);
+  const commands = steps.flatMap((step) => step.commands ?? []);
+  expect(effectOnSet(commands, old)).toEqual({ deletesSet: true, stopsPods, labels: {} });
+  const namesake = { ...old, metadata: { name: 'db', namespace: 'other' } };
+  expect(effectOnSet(commands, namesake).deletesSet).toBe(false);
+});
