@@ -42,6 +42,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'container build': ['ordinal container build --in podman --tag ordinal-cluster:dev'],
   'container serve': ['ordinal container serve --hand-out nobody'],
   audit: ['ordinal audit', 'ordinal audit -n shop --max-age 2h --output json'],
+  apply: ['ordinal apply -f web.yaml --wait', 'ordinal example web | ordinal apply -f -'],
   why: ['ordinal why', 'ordinal why sts/web', 'ordinal why pod/web-0 --to svc/db:5432'],
   watch: ['ordinal watch sts/web'],
   plan: ['ordinal plan -f web.yaml', 'ordinal plan --release db --chart ./chart'],

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import type { ProgramHost } from '../cluster/host/run-program.ts';
 import { runCommandLine } from './command-line.ts';
 import { adoptCommand } from './commands/adopt.ts';
+import { applyCommand } from './commands/apply.ts';
 import { auditCommand } from './commands/audit.ts';
 import { backupCommand } from './commands/backup.ts';
 import { breakCommand } from './commands/break.ts';
@@ -63,7 +64,8 @@ export function visibleCommands(host?: ProgramHost): Command[] {
       containerCommand,
       doctorCommand,
     ],
-    'Watch and explain sets on any cluster:': [
+    'Apply, watch and explain sets on any cluster:': [
+      applyCommand,
       whyCommand,
       watchCommand,
       planCommand,

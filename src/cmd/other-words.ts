@@ -8,6 +8,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   why: ['explain', 'reason'],
   watch: ['events', 'follow', 'tail'],
   learn: ['tutorial', 'tour', 'lesson'],
+  apply: ['deploy'],
   plan: ['diff', 'preview'],
   heal: ['fix', 'repair'],
   example: ['examples', 'sample', 'samples', 'template'],
@@ -18,7 +19,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 const OF_KUBECTL =
-  'annotate apply attach autoscale config cordon cp debug describe drain edit exec expose get label ' +
+  'annotate attach autoscale config cordon cp debug describe drain edit exec expose get label ' +
   'patch port-forward proxy replace scale set taint top uncordon wait';
 
 /** The whole command that was probably meant: `ordinal up`, `kubectl get`. */

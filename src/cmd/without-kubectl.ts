@@ -2,5 +2,5 @@
 
 export const WITHOUT_KUBECTL = [
   'kubectl was not found in the PATH. To install it, see https://kubernetes.io/docs/tasks/tools/',
-  'These work without it: `ordinal learn`, the views of `ordinal ui`, why, plan, lint, audit and backup.',
+  'These work without it: `ordinal apply`, `ordinal learn`, why, plan, lint, audit, backup, and most of `ordinal ui`.',
 ];

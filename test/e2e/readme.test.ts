@@ -1,6 +1,9 @@
 // The first steps as the documents have them, pasted into a shell by somebody who has installed the
 // package: the tutorial, and the project without an image.
+import { execFile } from 'node:child_process';
 import {
+  chmodSync,
+  constants,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -12,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { missingTools } from '../../src/cluster/node/runtime/command-runner.ts';
 import { skipWithout } from '../../src/cluster/node/runtime/needs-tools.fixture.ts';
@@ -23,6 +27,7 @@ import { word } from '../../src/core/shell/printed-commands.ts';
 
 /** Another one than people have in use. */
 const PORT = 18_080;
+const NOBODY = 65_534;
 /** Where there is no bash, sh is that of BusyBox. */
 const SHELL = missingTools(['bash']).length > 0 ? 'sh' : 'bash';
 const LOOK = `echo "page of $(curl -s --retry 20 --retry-delay 1 --retry-all-errors localhost:${PORT})"`;
@@ -35,6 +40,49 @@ function commandsIn(path: string, from: string, to: string): string {
   expect(blocks).not.toEqual([]);
   return blocks.join('\n');
 }
+
+test('the README runs a manifest with Node.js alone, without root, kubectl or a registry', async () => {
+  const home = mkdtempSync(join(tmpdir(), 'ordinal-alone-'));
+  const [bin, clone] = [join(home, 'bin'), join(home, 'clone')];
+  for (const name of ['package.json', 'bin', 'examples', 'dist']) {
+    cpSync(at(name), join(clone, name), { recursive: true });
+  }
+  for (const name of ['node-sqlite3-wasm', 'undici']) {
+    const path = join('node_modules', name);
+    cpSync(at(path), join(clone, path), { recursive: true, dereference: true });
+  }
+  mkdirSync(bin);
+  cpSync(process.execPath, join(bin, 'node'), { mode: constants.COPYFILE_FICLONE });
+  writeFileSync(join(bin, 'kubectl'), '#!/bin/sh\necho kubectl was run >&2; exit 1', {
+    mode: 0o755,
+  });
+  chmodSync(home, 0o777);
+  const env = {
+    HOME: home,
+    PATH: `${bin}:/usr/bin:/bin`,
+    HTTPS_PROXY: 'http://127.0.0.1:1',
+    no_proxy: '127.0.0.1',
+  };
+  const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
+  const run = (script: string) =>
+    promisify(execFile)('sh', ['-ec', script], { env, cwd: clone, ...user });
+  // The dashboard runs until Ctrl-C, and has its own tests.
+  const lines = commandsIn('README.md', '## Run your own', '## What a set').replace(
+    /^.* ui .*$/m,
+    '',
+  );
+  try {
+    const { stdout } = await run(lines);
+    expect(stdout).toMatch(
+      /web-0 is ready[^]*web-1 was created[^]*web-1 is ready[^]*web-2 was created/,
+    );
+    expect(stdout).toMatch(/^web-2 +web-2.nginx.default.svc.cluster.local +www-web-2$/m);
+    expect(stdout).toContain('ordinal stopped');
+  } finally {
+    await run('node bin/ordinal.js down --now --wipe');
+    rmSync(home, { recursive: true, force: true });
+  }
+});
 
 describeWithKubectl('the first steps of the documents', () => {
   const home = mkdtempSync(join(tmpdir(), 'ordinal-first-'));

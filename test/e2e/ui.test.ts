@@ -115,7 +115,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     );
     expect(await uidOf('sts/db')).toBe('');
     await at.isAccessible();
-    await at.act(at.button('Apply'), /^kubectl --context ordinal apply -f - <<'EOF' apiVersion/);
+    await at.act(at.button('Apply'), / apply -f - --context ordinal <<'EOF' apiVersion/);
     await at.sees('db default · StatefulSet · 2 of 2 ready');
   });
 

@@ -2,11 +2,11 @@
 import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
-import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { forecast, type Forecast, type ForecastOptions } from '../../tools/explain/forecast.ts';
+import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
+import { foresee } from './foresee.ts';
 import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
@@ -14,11 +14,10 @@ import { lintApply } from '../../tools/lint/render/lint-in-cluster.ts';
 import {
   buildKustomization,
   hasValues,
-  readManifestsBesideOptions,
+  readFilesBesideOptions,
   type ApplicationFlags,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { loadOperators } from '../../cluster/host/bundled-operators.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
@@ -33,18 +32,6 @@ import { leavingLine, planRelease, type Leaving } from './plan-release.ts';
 interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
   readonly output: 'text' | 'json' | 'yaml';
 }
-
-type Foresight = Pick<ForecastOptions, 'foresee'>;
-
-/**
- * Forecasts a change to a custom resource of a bundled operator. The operator's name is the
- * resource's kind in lower case.
- */
-const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
-  if (!wanted.apiVersion.startsWith(`${DATABASES_GROUP}/`)) return undefined;
-  const { operators } = loadOperators<{ operators: Record<string, Foresight> }>();
-  return operators[wanted.kind.toLowerCase()]?.foresee?.(wanted, live);
-};
 
 /**
  * Resolves with the exit code: 0 if nothing would change, 2 if something would, and 1 if the
@@ -124,7 +111,7 @@ async function manifestsOf(flags: PlanCommandOptions) {
     throw inputError('specify either -f, -k, or --release with --chart and its values');
   }
   const manifests = filename
-    ? readManifestsBesideOptions(filename, flags)
+    ? readFilesBesideOptions(filename, flags).flatMap(({ objects }) => objects)
     : await built(kustomize ?? '');
   if (manifests.length > 0) return manifests;
   const action = 'pass files, directories or - (standard input) with -f';

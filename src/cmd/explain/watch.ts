@@ -53,11 +53,14 @@ function concerns({ object, owners }: ClusterEvent, wanted: WhyOptions['object']
 }
 
 function lineOf(clusterEvent: ClusterEvent, atMs: number, options: WatchCommandOptions): string {
+  if (options.output === 'text') return eventLine(clusterEvent, atMs, options.allNamespaces);
+  return JSON.stringify({ time: new Date(atMs).toISOString(), ...clusterEvent });
+}
+
+export function eventLine(clusterEvent: ClusterEvent, atMs: number, withNamespace = false): string {
   const time = new Date(atMs);
-  if (options.output === 'json')
-    return JSON.stringify({ time: time.toISOString(), ...clusterEvent });
   const { namespace, message, isTrouble } = clusterEvent;
-  const place = options.allNamespaces && namespace !== '' ? `${namespace}: ` : '';
+  const place = withNamespace && namespace !== '' ? `${namespace}: ` : '';
   // Show tenths of a second, because a whole set can start in less than a second.
   const clock = `${time.toTimeString().slice(0, 8)}.${Math.floor(time.getMilliseconds() / 100)}`;
   return terminalLine(`${clock} ${isTrouble ? '!' : ' '} ${place}${message}`);

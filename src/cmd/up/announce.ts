@@ -46,14 +46,11 @@ function describeAccess({ context }: Announcement, setKubeconfig: string): strin
   const missing = hasKubectl ? [] : WITHOUT_KUBECTL.map((line) => `  ${line}`);
   if (!context) return [...missing, `Next: ${setKubeconfig}`];
   const forScripts = `  Optional, for scripts: ${setKubeconfig}`;
-  if (!hasKubectl) {
-    return [
-      ...missing,
-      forScripts,
-      `Next: \`${ordinalCommand('learn')}\` starts the interactive lesson`,
-    ];
-  }
   const other = context.isCurrent ? [] : ['--context', context.name];
+  if (!hasKubectl) {
+    const apply = ordinalCommand('apply', ...other, '--wait', '-f', 'FILE');
+    return [...missing, forScripts, `Next: \`${apply}\` runs your manifest`];
+  }
   return [
     `  \`${['kubectl', ...other].join(' ')}\` is configured`,
     forScripts,

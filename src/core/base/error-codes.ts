@@ -262,6 +262,23 @@ export const ERRORS_BY_TOPIC = {
       cause: 'The lesson has no experiment with this identifier.',
       remedy: 'Reload the lesson and choose one of its experiments.',
     },
+    ORD_APPLY_DATA_LOSS: {
+      cause: '`ordinal apply` changed nothing, because the change would lose data.',
+      remedy: 'Follow the advice of `ordinal plan`, or confirm the loss with `--allow-data-loss`.',
+    },
+    ORD_APPLY_NO_CLUSTER: {
+      cause: '`ordinal apply` cannot reach the cluster of the context.',
+      remedy: 'Start a cluster with `ordinal up --detach`, or choose another with `--context`.',
+    },
+    ORD_APPLY_PARTIAL: {
+      cause: 'An object passed its dry run, but then failed. The objects before it are applied.',
+      remedy: 'Correct the cause, and run the same command again.',
+    },
+    ORD_APPLY_REFUSED: {
+      cause: '`ordinal apply` changed nothing, because the cluster would reject an object.',
+      remedy:
+        'Correct the line that the message names. For an immutable field, see `ordinal plan`.',
+    },
     ORD_MANIFEST: {
       cause:
         'A manifest is missing, unreadable, too large or invalid, or the cluster does not serve its kind.',

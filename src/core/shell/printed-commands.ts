@@ -100,7 +100,7 @@ export function ordinalCommand(...args: readonly string[]): string {
 }
 
 const VERBS =
-  'adopt|audit|backup|break|container|controller|df|doctor|down|example|heal|image|install|integration|' +
+  'adopt|apply|audit|backup|break|container|controller|df|doctor|down|example|heal|image|install|integration|' +
   'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|status|ui|uninstall|up|watch|why';
 
 /** Replaces `ordinal` in the commands of a message with the way to invoke this installation. */

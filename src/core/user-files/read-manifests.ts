@@ -3,6 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
 import type { KubernetesObject } from '../api/meta/object.ts';
+import { errorMessage } from '../base/errors.ts';
 import { isGivenText } from '../base/given-text.ts';
 import { objectsOf } from '../client/manifest-objects.ts';
 import { readUserFile } from './user-file.ts';
@@ -11,22 +12,48 @@ const EXTENSIONS = ['.json', '.yaml', '.yml'];
 /** The size limit of a manifest file. The largest charts render a few MiB, most of it CRDs. */
 const FILE_MIB_MAX = 64;
 
+export interface ManifestFile {
+  /** Its path, or how errors name it. */
+  readonly name: string;
+  readonly text: string;
+  readonly objects: readonly KubernetesObject[];
+}
+
 /**
  * Throws OrdinalError `ORD_MANIFEST`. `-` is standard input; inline YAML or JSON is parsed
  * directly.
  */
-export function readManifests(
+export function readManifestFiles(
   paths: readonly string[],
   recursive: boolean,
   isSkipped: (nameInFolder: string) => boolean = () => false,
-): KubernetesObject[] {
+): ManifestFile[] {
   return paths.flatMap((path) => {
-    if (isGivenText(path)) return objectsOf(path, 'the given text');
+    if (isGivenText(path)) return [parsed(path, 'the given text')];
     const files = path === '-' ? [path] : filesOf(path, recursive);
     return files
       .filter((file) => file === path || !isSkipped(basename(file)))
-      .flatMap((file) => objectsOf(read(file), file));
+      .map((file) => parsed(read(file), file));
   });
+}
+
+export const readManifests = (...input: Parameters<typeof readManifestFiles>) =>
+  readManifestFiles(...input).flatMap(({ objects }) => objects);
+
+function parsed(text: string, name: string): ManifestFile {
+  try {
+    return { name, text, objects: objectsOf(text, name) };
+  } catch (error) {
+    if (/\bline \d/.test(errorMessage(error))) throw error;
+    // Fails again at the faulty document, this time with the line at which that starts.
+    let line = 1;
+    for (const document of text.split(/^---(?=\s|$)/m)) {
+      const start = document.split('\n').findIndex((one) => /^\s*[^\s#]/.test(one));
+      objectsOf(document, `${name}:${line + Math.max(start, 0)}`);
+      line += document.split('\n').length - 1;
+    }
+    throw error;
+  }
 }
 
 function filesOf(path: string, recursive: boolean): string[] {

@@ -1,5 +1,5 @@
 // Builds the commands for each dashboard button. Pure: it sends no request and runs nothing.
-import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import type { Deployment, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import { isJsonObject, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -25,7 +25,7 @@ import type { Action, ActionType } from '../protocol.ts';
 import { canRun } from '../views/diagnosis.ts';
 import { revisionsOf, yamlOf } from '../views/revision-views.ts';
 import { snapshotProblem } from '../views/snapshot-rows.ts';
-import type { Job } from './job.ts';
+import type { Invocation, Job } from './job.ts';
 
 export interface Situation {
   readonly object: KubernetesObject;
@@ -54,15 +54,19 @@ function demand(holds: unknown, sentence: string): asserts holds {
 const NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
 const NAME_RULE = 'A name may contain only lower-case letters, digits and dashes.';
 const ordinal = (...args: string[]): Command => ({ program: 'ordinal', args });
-const patch = (object: KubernetesObject, type: string, body: unknown) =>
-  kubectl('patch', object, `--type=${type}`, '-p', jsonText(body));
-const patchSet = (object: KubernetesObject, { type, body }: SetPatch) => patch(object, type, body);
+const patchSet = (object: KubernetesObject, patch: SetPatch): Invocation => ({
+  ...kubectl('patch', object, `--type=${patch.type}`, '-p', jsonText(patch.body)),
+  request: { object, patch, done: 'patched' },
+});
+const merge = (object: KubernetesObject, body: object) => patchSet(object, { type: 'merge', body });
 
 const CONFIRMED = { is: 'asked', by: 'the confirmation of the command' } as const;
 
 const scale: Maker = ({ object, workload }, value) => {
   demand(/^\d{1,9}$/.test(value), 'The number of replicas must be a whole number, 0 or more.');
-  const commands = [kubectl('scale', object, `--replicas=${value}`)];
+  const patch = { type: 'merge', body: { spec: { replicas: Number(value) } } } as const;
+  const request = { object, patch, subresource: 'scale', done: 'scaled' } as const;
+  const commands = [{ ...kubectl('scale', object, `--replicas=${value}`), request }];
   const spec = workload?.set?.spec;
   if (!spec || Number(value) === spec.replicas) return { commands, note: '' };
   if (Number(value) > (spec.replicas ?? 1)) {
@@ -80,16 +84,19 @@ const scale: Maker = ({ object, workload }, value) => {
 };
 
 /**
- * Restarts a workload. An OrdinalSet is patched with the time in `value`, because `kubectl rollout`
- * supports only built-in kinds.
+ * Restarts a workload at the time in `value`. For an OrdinalSet, the command is a patch, because
+ * `kubectl rollout` supports only built-in kinds.
  */
 const restart: Maker = ({ object, workload }, value) => {
+  const isPaused = object.kind === 'Deployment' && (object as Deployment).spec?.paused === true;
+  demand(!isPaused, 'A paused Deployment cannot be restarted. Resume it first.');
+  const request = { object, patch: restartPatch(value), done: 'restarted' };
   const isByHand = workload?.set?.spec?.updateStrategy?.type === 'OnDelete';
   return {
     commands: [
       object.kind === 'OrdinalSet'
-        ? patchSet(object, restartPatch(value))
-        : kubectlWords('rollout', 'restart', ...wordsFor(object)),
+        ? patchSet(object, request.patch)
+        : { ...kubectlWords('rollout', 'restart', ...wordsFor(object)), request },
     ],
     note: isByHand
       ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
@@ -119,7 +126,9 @@ const undo: Maker = ({ object, workload }, value) => {
 };
 
 const replace: Maker = ({ object, workload }) => ({
-  commands: [kubectl('delete', object, '--wait=false')],
+  commands: [
+    { ...kubectl('delete', object, '--wait=false'), request: { object, done: 'deleted' } },
+  ],
   note: workload?.set
     ? 'The pod is recreated with the same name and the same volumes.'
     : workload?.ref.kind === 'Pod'
@@ -147,7 +156,7 @@ const grow: Maker = ({ object }, value) => {
   const now = (object as PersistentVolumeClaim).status?.capacity?.['storage'];
   demand(amountOf(value) > amountOf(now), `The current size is ${now}, and volumes cannot shrink.`);
   return {
-    commands: [patch(object, 'merge', { spec: { resources: { requests: { storage: value } } } })],
+    commands: [merge(object, { spec: { resources: { requests: { storage: value } } } })],
     note:
       'The StorageClass must allow volume expansion. Some volumes ' +
       'are expanded only when their pod restarts.',
@@ -244,7 +253,7 @@ const breakIt: Maker = ({ object }, value) => {
 
 /** `value` is the edited text, `other` the text before. Only what differs is sent. */
 const edit: Maker = ({ object }, value, other) => ({
-  commands: [patch(object, 'merge', editedFields(object, { before: other, after: value }))],
+  commands: [merge(object, editedFields(object, { before: other, after: value }))],
   note: 'Only the fields that you have changed are sent.',
 });
 

@@ -1,9 +1,23 @@
-// The kubectl and ordinal commands behind a button. The dashboard runs exactly the commands that it
-// shows.
+// The kubectl and ordinal commands behind a button. The dashboard runs the commands that it shows,
+// or sends the one request of such a command itself.
+import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import type { SetPatch } from '../../../statefulset/rollout/plan/rollout-changes.ts';
 import type { Command } from '../../explain/plan/command.ts';
+
+/** The request that a kubectl command would send. */
+export interface DirectRequest {
+  readonly object: KubernetesObject;
+  /** Without a patch, the object must be a pod, and is deleted. */
+  readonly patch?: SetPatch;
+  readonly subresource?: 'scale';
+  /** The word that reports success, such as `scaled`. */
+  readonly done: string;
+}
 
 export interface Invocation extends Command {
   readonly stdin?: string;
+  /** It is sent in place of running the command, so that kubectl is not needed. */
+  readonly request?: DirectRequest;
 }
 
 export interface Job {

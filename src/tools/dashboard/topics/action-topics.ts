@@ -1,19 +1,27 @@
 // The topics that change a cluster, and those that preview such a change.
 import type { Service } from '../../../core/api/generated/types.ts';
-import { uidOf, type JsonObject, type KubernetesObject } from '../../../core/api/meta/object.ts';
+import {
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type JsonObject,
+  type KubernetesObject,
+} from '../../../core/api/meta/object.ts';
 import { resourcePath } from '../../../core/api/resource-definition.ts';
+import { pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { assert } from '../../../core/base/pure/assert.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { forecast, type Forecast } from '../../explain/forecast.ts';
+import { inOrderOfApply, reviewApply } from '../../apply/review.ts';
+import type { Forecast } from '../../explain/forecast.ts';
 import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
 import { changedFields } from '../../../core/api/meta/changed-fields.ts';
-import { kubectlWords } from '../../explain/plan/command.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import { forecastSet } from '../../explain/plan/forecast-set.ts';
 import { writeForecast, type WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
-import type { Job, Programs } from '../actions/job.ts';
+import type { DirectRequest, Job, Programs } from '../actions/job.ts';
 import { neededRights, Rights, rightsForAdvice, type Need } from '../actions/needed-rights.ts';
 import { PortForwards } from '../actions/port-forwards.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
@@ -50,7 +58,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
   });
   const refusalOf = async (action: Action) =>
     (action.type === 'break' && !state.cache.server.isOrdinal ? NOT_OURS : undefined) ??
-    (BY_OURSELVES.includes(action.type) ? undefined : programs.missing('kubectl')) ??
+    (BY_OURSELVES.test(action.type) ? undefined : programs.missing('kubectl')) ??
     (await rights.refusal(needsOf(action, tools)));
   return {
     async yaml({ asManifest, ...ref }, channel) {
@@ -75,7 +83,8 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
           const target = { ...action.target, port: Number(action.value) };
           const { url } = await forwards.open(target, command, podsBehind(state, target));
           onOutput(url);
-        } else await programs.run(command, { onOutput, signal });
+        } else if (command.request) onOutput(await send(command.request, tools));
+        else await programs.run(command, { onOutput, signal });
       }
     },
     forwards(_, channel) {
@@ -88,7 +97,27 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
 const NOT_OURS = 'Faults can be injected only into clusters started with ordinal up.';
 
 /** The actions that do not need kubectl. */
-const BY_OURSELVES = ['backup', 'restore', 'break', 'mend', 'shell', 'logs'];
+const BY_OURSELVES =
+  /^(apply|backup|restore|break|mend|shell|logs|scale|restart|replace|edit|grow)$/;
+
+/** Resolves with the line that reports the change. Throws StatusError. */
+async function send(request: DirectRequest, { state, cluster }: ActionTools): Promise<string> {
+  const { object, patch, subresource, done } = request;
+  const resource = state.cache.kindOf(object.kind)?.resource;
+  if (!resource) throw new Error(`A ${object.kind} cannot be changed here.`);
+  const name = { namespace: namespaceOf(object), name: nameOf(object) };
+  const own = resourcePath(resource, name);
+  const path = subresource ? `${own}/${subresource}` : own;
+  const { transport } = cluster.client;
+  assert(patch !== undefined || object.kind === 'Pod', 'only pods are deleted directly');
+  if (patch) {
+    const contentType = `application/${patch.type}-patch+json`;
+    // kubectl's field manager, so that the result is that of the command that the page shows.
+    const query = { fieldManager: done === 'restarted' ? 'kubectl-rollout' : 'kubectl-patch' };
+    await transport.request({ method: 'PATCH', path, query, contentType, body: patch.body });
+  } else await cluster.client.resource(pods).delete(name);
+  return `${object.kind.toLowerCase()}/${nameOf(object)} ${done}\n`;
+}
 
 function needsOf(action: Action, tools: ActionTools): Need[] {
   const { cache } = tools.state;
@@ -115,7 +144,9 @@ function jobOf(action: Action, { state, cluster, programs, isOneNamespace }: Act
   if (action.type === 'apply') {
     const place = isOneNamespace ? ['-n', cluster.namespace] : [];
     const stdin = cleaned(action.value);
-    return { commands: [{ ...kubectlWords('apply', ...place, '-f', '-'), stdin }], note: '' };
+    const isConfirmed = action.other === 'loses data';
+    const args = ['apply', ...place, '-f', '-', ...(isConfirmed ? ['--allow-data-loss'] : [])];
+    return { commands: [{ program: 'ordinal', args, stdin }], note: '' };
   }
   const object = objectOf(state, action.target);
   const ref = action.type === 'advice' ? action.target : workloadRefOf(state.cache, object);
@@ -137,8 +168,21 @@ async function checkManifests({ value }: Action, tools: ActionTools): Promise<Fo
   const { cluster, state, write } = tools;
   const manifests = objectsOf(cleaned(value), 'the manifest');
   if (manifests.length === 0) throw new Error('There is no object in the manifest.');
-  const options = { clock: state.clock, namespace: cluster.namespace, writeStep: write };
-  return await forecast(cluster.client, manifests, options);
+  const options = { clock: state.clock, writeStep: write };
+  const { forecasts, refused, losses } = await reviewApply(
+    cluster,
+    inOrderOfApply(manifests),
+    options,
+  );
+  return forecasts.map((one, index): Forecast => {
+    const refusal = refused.find(({ forecast }) => forecast === one)?.reason;
+    if (refusal !== undefined) return { ...one, change: 'refused', refusal };
+    // A loss that is about no object of the manifests is shown with the first one.
+    const indexOf = (label: string) =>
+      forecasts.findIndex(({ object }) => object.toLowerCase() === label);
+    const own = losses.filter(({ object }) => Math.max(indexOf(object), 0) === index);
+    return { ...one, losses: own.map(({ message }) => message) };
+  });
 }
 
 /** Dry-runs exactly the patch that would be sent. */

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
 import { objectsOf } from '../../../core/client/manifest-objects.ts';
-import { readManifests } from '../../../core/user-files/read-manifests.ts';
+import { readManifestFiles, type ManifestFile } from '../../../core/user-files/read-manifests.ts';
 import { runTool } from '../../../core/shell/run-tool.ts';
 import {
   inputError,
@@ -169,7 +169,7 @@ async function resolveManifests(
   }
   const objects = flags.kustomize
     ? await buildKustomization(paths[0] ?? '', options)
-    : readManifestsBesideOptions(paths, flags);
+    : readFilesBesideOptions(paths, flags).flatMap((file) => file.objects);
   // Only core objects other than Pods certainly create no pods. Any other kind might, such as a
   // custom resource or the Deployment of an operator.
   const isPassive = ({ apiVersion, kind }: KubernetesObject) =>
@@ -182,14 +182,18 @@ async function resolveManifests(
   return { kind: 'manifests', objects, namespace: flags.namespace ?? 'default' };
 }
 
-export function readManifestsBesideOptions(
+export function readFilesBesideOptions(
   paths: readonly string[],
   { recursive = false, config }: Pick<ApplicationFlags, 'recursive' | 'config'>,
-): KubernetesObject[] {
+): ManifestFile[] {
   const optionFiles = [...OPTIONS_FILES, basename(config ?? OPTIONS_FILE)];
   const met = new Set<string>();
   try {
-    return readManifests(paths, recursive, (name) => met.add(name) && optionFiles.includes(name));
+    return readManifestFiles(
+      paths,
+      recursive,
+      (name) => met.add(name) && optionFiles.includes(name),
+    );
   } catch (error) {
     const names = [...met, ...paths.map((path) => basename(path))];
     const other = names.find((name) => /^(kustomization\.ya?ml|Chart\.yaml)$/.test(name));

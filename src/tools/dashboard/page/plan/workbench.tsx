@@ -32,6 +32,7 @@ export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
   const { data: planned = [], error, isStale } = useTopic('check', action);
   const changes = planned.map(({ change }) => change);
   const isChecked = action && !isStale && text === settled && !changes.includes('refused');
+  const losesData = planned.some(({ losses }) => losses.length > 0);
   return (
     <div class="two even">
       <Editor initial={initial} onChange={setText} />
@@ -44,7 +45,11 @@ export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
         {isChecked && changes.some((change) => change !== 'none') && (
           <p>
             <ActionButton
-              {...{ action, verb }}
+              action={
+                losesData && action.type === 'apply' ? { ...action, other: 'loses data' } : action
+              }
+              verb={verb}
+              {...(losesData && { confirm: 'lose data' })}
               title={`${verb} the changes`}
               onDone={() => onDone(planned)}
               isMain
@@ -64,7 +69,7 @@ const CHANGES: Readonly<Record<PlannedObject['change'], readonly [Tone, string]>
 };
 
 function Planned({ planned }: { planned: PlannedObject }) {
-  const { object, namespace, change, fields, steps, refusal, notes, advice } = planned;
+  const { object, namespace, change, fields, steps, refusal, notes, losses, advice } = planned;
   const [tone, words] = CHANGES[change];
   return (
     <article class="card stack">
@@ -84,6 +89,11 @@ function Planned({ planned }: { planned: PlannedObject }) {
         </div>
       ))}
       {refusal !== undefined && <p class="failure">{refusal}</p>}
+      {losses.map((loss) => (
+        <p key={loss} class="failure">
+          {loss}
+        </p>
+      ))}
       <Steps advice={advice} />
       {steps.length > 0 && <Order steps={steps} />}
       {notes.length > 0 && <p>{notes.map((note) => `${sentence(note)}.`).join(' ')}</p>}

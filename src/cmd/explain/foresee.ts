@@ -1,0 +1,13 @@
+// Forecasts a change to a custom resource of a bundled operator.
+import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
+import { loadOperators } from '../../cluster/host/bundled-operators.ts';
+import type { ForecastOptions } from '../../tools/explain/forecast.ts';
+
+type Foresight = Pick<ForecastOptions, 'foresee'>;
+
+/** The operator's name is the resource's kind in lower case. */
+export const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
+  if (!wanted.apiVersion.startsWith(`${DATABASES_GROUP}/`)) return undefined;
+  const { operators } = loadOperators<{ operators: Record<string, Foresight> }>();
+  return operators[wanted.kind.toLowerCase()]?.foresee?.(wanted, live);
+};

@@ -1,0 +1,61 @@
+// Creates or updates objects one after the other, as `kubectl apply` does.
+import { changedFields } from '../../core/api/meta/changed-fields.ts';
+import { namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
+import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
+import type { OpenCluster } from '../../core/client/open-cluster.ts';
+import { poll } from '../../core/client/until-seen.ts';
+import { applyObject, placeManifest } from '../explain/try-apply.ts';
+import { labelOf } from '../lint/plan/object-names.ts';
+
+export interface Applied {
+  readonly object: KubernetesObject;
+  readonly kind: ServedKind;
+  readonly outcome: 'created' | 'configured' | 'unchanged';
+}
+
+interface ApplyOptions {
+  readonly onApplied: (applied: Applied) => void;
+  /** The file and the line that an error is about. */
+  readonly placeOf: (manifest: KubernetesObject, problem: string) => string;
+}
+
+/** How long a CRD of the same manifests may take to be served. */
+const SERVED = { timeoutMs: 30_000, intervalMs: 100 };
+
+/** Stops at the first failure, with OrdinalError `ORD_APPLY_PARTIAL`. */
+export async function applyObjects(
+  { client, namespace }: OpenCluster,
+  manifests: readonly KubernetesObject[],
+  { onApplied, placeOf }: ApplyOptions,
+): Promise<Applied[]> {
+  let kinds = new KindFinder(client);
+  const findAgain = (manifest: KubernetesObject) => (kinds = new KindFinder(client)).find(manifest);
+  const applyOne = async (manifest: KubernetesObject): Promise<Applied> => {
+    const kind =
+      (await kinds.find(manifest)) ?? (await poll(() => findAgain(manifest), Boolean, SERVED)).last;
+    if (!kind) throw new Error(`the API server does not serve ${manifest.kind}`);
+    const place = kind.namespaced ? namespaceOf(manifest) || namespace : undefined;
+    const { placed, path } = placeManifest(manifest, kind, place);
+    const { live, stored } = await applyObject(placed, { client, path });
+    if (!live) return { object: stored, kind, outcome: 'created' };
+    const isChanged = changedFields(live, stored).length > 0;
+    return { object: stored, kind, outcome: isChanged ? 'configured' : 'unchanged' };
+  };
+  const done: Applied[] = [];
+  for (const manifest of manifests) {
+    const applied = await applyOne(manifest).catch((cause: unknown) => {
+      const problem = errorMessage(cause);
+      const labels = (some: readonly KubernetesObject[]) => some.map(labelOf).join(', ') || 'none';
+      const message =
+        `${placeOf(manifest, problem)}: ${labelOf(manifest)} failed: ${problem}. ` +
+        `Applied: ${labels(manifests.slice(0, done.length))}. ` +
+        `Not applied: ${labels(manifests.slice(done.length))}`;
+      const action = 'correct the cause, and run the same command again';
+      throw new OrdinalError('ORD_APPLY_PARTIAL', message, { action, cause });
+    });
+    done.push(applied);
+    onApplied(applied);
+  }
+  return done;
+}

@@ -1,0 +1,124 @@
+// Waits until the workloads of an apply have rolled out, or until one of them is stuck.
+import { define } from '../../core/api/define-resource.ts';
+import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
+import { isConditionTrue } from '../../core/api/meta/conditions.ts';
+import {
+  isObserved,
+  nameOf,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { ORDINAL_GROUP, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
+import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
+import type { Client } from '../../core/client/client.ts';
+import { checkedState } from '../../statefulset/rollout/checked-state.ts';
+import type { ExplainedKind } from '../explain/plan/explain-any.ts';
+import { why } from '../explain/why.ts';
+import type { Explanation, WriteStep } from '../explain/written.ts';
+import type { Applied } from './apply-objects.ts';
+import { judgeWaits, type Troubles } from './plan/stuck.ts';
+
+export interface Waiting {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+  readonly writeStep: WriteStep;
+}
+
+export interface Outcome {
+  readonly object: KubernetesObject;
+  /** `held`: the pods are ready, and the spec holds the update back, as `OnDelete` does. */
+  readonly is: 'complete' | 'held' | 'stuck' | 'late';
+  /** The answer of `why`. Empty if the rollout is complete. */
+  readonly explanations: readonly Explanation[];
+}
+
+const POLL_MS = 250;
+/** `why` reads much more than the object, so it is asked less often. */
+const WHY_MS = 2000;
+
+export const isSet = ({ apiVersion, kind }: KubernetesObject) =>
+  (kind === 'StatefulSet' && apiVersion === 'apps/v1') ||
+  (kind === 'OrdinalSet' && apiVersion.startsWith(`${ORDINAL_GROUP}/`));
+
+export const isDatabase = ({ apiVersion }: KubernetesObject) =>
+  apiVersion.startsWith(`${DATABASES_GROUP}/`);
+
+export const hasRollout = (object: KubernetesObject) =>
+  isSet(object) ||
+  isDatabase(object) ||
+  (object.apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet'].includes(object.kind));
+
+/** Resolves with the outcomes so far as soon as one rollout is stuck. Throws StatusError. */
+export async function awaitRollouts(
+  applied: readonly Applied[],
+  waiting: Waiting,
+): Promise<Outcome[]> {
+  const { clock, signal, timeoutMs } = waiting;
+  const startMs = steadyMs(clock);
+  const open = new Set(
+    applied.filter(({ object }) => hasRollout(object)).map((one) => follower(one, waiting)),
+  );
+  const outcomes: Outcome[] = [];
+  while (open.size > 0 && !outcomes.some(({ is }) => is === 'stuck')) {
+    await sleep(clock, POLL_MS, signal);
+    signal.throwIfAborted();
+    const isLate = steadyMs(clock) - startMs >= timeoutMs;
+    for (const look of open) {
+      const outcome = await look(isLate);
+      if (!outcome) continue;
+      open.delete(look);
+      outcomes.push(outcome);
+    }
+  }
+  return outcomes;
+}
+
+/** Returns a function that looks at the rollout once, and returns its outcome if it has one. */
+function follower({ object: applied, kind }: Applied, waiting: Waiting) {
+  const { client, clock, writeStep } = waiting;
+  const [namespace, name] = [namespaceOf(applied), nameOf(applied)];
+  const resource = define(applied.apiVersion, [kind.name, applied.kind]);
+  const subject = isDatabase(applied)
+    ? { custom: { resource, name } }
+    : { object: { kind: applied.kind as ExplainedKind, name } };
+  let troubles: Troubles = new Map();
+  let askedMs = steadyMs(clock);
+  return async (isLate: boolean): Promise<Outcome | undefined> => {
+    const object = await client.resource(resource).get({ namespace, name });
+    const phase = await phaseOf(object, waiting);
+    if (phase === 'Complete') return { object, is: 'complete', explanations: [] };
+    if (phase === 'Running' && !isLate && steadyMs(clock) - askedMs < WHY_MS) return undefined;
+    const explanations = await why(client, { clock, namespace, writeStep, ...subject });
+    askedMs = steadyMs(clock);
+    const verdict = judgeWaits(explanations, troubles, askedMs);
+    troubles = verdict.troubles;
+    if (phase === 'Failed' || verdict.isStuck) return { object, is: 'stuck', explanations };
+    if (verdict.isHeld && isObserved(object) && areReady(explanations)) {
+      return { object, is: 'held', explanations };
+    }
+    return isLate ? { object, is: 'late', explanations } : undefined;
+  };
+}
+
+const areReady = (explanations: readonly Explanation[]) =>
+  explanations.every(({ members }) => members.every(({ state }) => state === 'ready'));
+
+async function phaseOf(object: KubernetesObject, waiting: Waiting) {
+  if (isSet(object)) return (await checkedState(waiting, object as AnySet)).phase;
+  return isObserved(object) && hasRolledOut(object) ? 'Complete' : 'Running';
+}
+
+function hasRolledOut(object: KubernetesObject): boolean {
+  if (object.kind === 'DaemonSet') {
+    const { status } = object as DaemonSet;
+    const counts = [status?.updatedNumberScheduled, status?.numberAvailable];
+    return counts.every((count = 0) => count === status?.desiredNumberScheduled);
+  }
+  const { spec, status } = object as Deployment;
+  if (isDatabase(object)) return isConditionTrue(status?.conditions, 'Ready');
+  const counts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
+  return counts.every((count = 0) => count === spec?.replicas);
+}

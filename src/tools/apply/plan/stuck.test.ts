@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { judgeWaits } from './stuck.ts';
+
+const answer = (reason: string, more: object = {}) => [
+  {
+    object: 'Pod/web-1',
+    members: [],
+    waits: [{ reason, message: '', opens: [], byItself: false, ...more }],
+  },
+];
+
+test.each([
+  ['ContainerCrashes', {}, 29, false],
+  ['ContainerCrashes', {}, 30, true],
+  ['ProbeFails', {}, 119, false],
+  ['ProbeFails', {}, 120, true],
+  ['ImagePulling', { byItself: true }, 600, false],
+  ['Ordered', { waitsFor: 'Pod/web-0' }, 600, false],
+  ['OnDelete', {}, 600, false],
+])('the wait %s %j is stuck after %i s: %s', (reason, more, seconds, isStuck) => {
+  const { troubles } = judgeWaits(answer(reason, more), new Map(), 0);
+  expect(judgeWaits(answer(reason, more), troubles, seconds * 1000).isStuck).toBe(isStuck);
+});
+
+test('a pod that has recovered gets the whole time again', () => {
+  const first = judgeWaits(answer('ContainerCrashes'), new Map(), 0);
+  const { troubles } = judgeWaits([], first.troubles, 10_000);
+  expect(judgeWaits(answer('ContainerCrashes'), troubles, 60_000).isStuck).toBe(false);
+});

@@ -1,0 +1,55 @@
+// Reads the names by which the members of sets and their data are found.
+import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
+import type { Pod } from '../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  namespaceOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { pods, services } from '../../core/api/resources.ts';
+import type { Client } from '../../core/client/client.ts';
+import { listAll } from '../../core/client/list-all.ts';
+import { ordinalOf } from '../../statefulset/controller/plan/identity.ts';
+import { readServer } from '../explain/read-facts.ts';
+import { isDatabase, isSet } from './await-rollouts.ts';
+
+export interface Member {
+  readonly name: string;
+  /** Undefined if the set has no headless Service. */
+  readonly dnsName: string | undefined;
+  readonly claims: readonly string[];
+}
+
+/** The members of a set, or of the sets of a database. Empty for other objects. */
+export async function readMembers(client: Client, owner: KubernetesObject): Promise<Member[]> {
+  if (!isSet(owner) && !isDatabase(owner)) return [];
+  const namespace = namespaceOf(owner);
+  const sets = isSet(owner)
+    ? [owner]
+    : (await listAll(client.resource(ordinalSets), { namespace })).items.filter(
+        (set) => controllerOf(set)?.uid === uidOf(owner),
+      );
+  const [server, podList, serviceList] = await Promise.all([
+    readServer(client),
+    listAll(client.resource(pods), { namespace }).catch(ignoring(isHidden)),
+    listAll(client.resource(services), { namespace }).catch(ignoring(isHidden)),
+  ]);
+  const headless = serviceList?.items.filter(({ spec }) => spec?.clusterIP === 'None').map(nameOf);
+  // The API does not tell the domain of another cluster, and pods resolve the name without it.
+  const domain = `${namespace}.svc${server.isOrdinal ? '.cluster.local' : ''}`;
+  const dnsNameOf = ({ spec: { hostname, subdomain } = { containers: [] } }: Pod) =>
+    subdomain && (headless?.includes(subdomain) ?? true)
+      ? `${hostname}.${subdomain}.${domain}`
+      : undefined;
+  return sets
+    .flatMap((set) =>
+      (podList?.items ?? [])
+        .filter((pod) => controllerOf(pod)?.uid === uidOf(set))
+        .toSorted((left, right) => ordinalOf(left) - ordinalOf(right)),
+    )
+    .map((pod) => ({ name: nameOf(pod), dnsName: dnsNameOf(pod), claims: claimNames(pod) }));
+}
