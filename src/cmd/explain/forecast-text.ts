@@ -118,10 +118,9 @@ function stepLines(steps: readonly ForecastStep[]): string[] {
   const texts = steps.map(({ pod, does, atMs, turn, takesMs }, index) => {
     const [what = ''] = VERBS[does].split(',');
     const verb = takesMs === undefined ? what : `${VERBS[does]} ${aboutText(takesMs)}`;
-    // Without a known duration, the step that it waits for shows the order.
+    // If no time is known to pass, the step that it waits for shows the order.
     const before = steps[index - 1];
-    const isNext =
-      before && before.takesMs === undefined && before.atMs === atMs && before.turn < turn;
+    const isNext = before && before.atMs === atMs && before.turn < turn;
     return `  ${index + 1}. after ${isNext ? before.pod : durationText(atMs)}: ${pod} ${verb}`;
   });
   if (texts.length <= LISTED_MAX) return texts;
