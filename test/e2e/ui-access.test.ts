@@ -219,6 +219,32 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     await at.sees(reason, at.page.getByRole('status'));
   });
 
+  test('without kubectl, a manifest is applied and its set is scaled and restarted', async () => {
+    const file = changedKubeconfig('alone', {});
+    const ui = await startPage(['ui', '--kubeconfig', file], { env: { PATH: '' } });
+    onTestFinished(async () => void (await ui.stop()));
+    const at = await TestPage.open(browser, ui.link);
+    await at.go('plan');
+    const buffer =
+      Buffer.from(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: alone}, spec: {
+      selector: {matchLabels: {app: alone}},
+      template: {metadata: {labels: {app: alone}}, spec: {containers: [{name: c, image: none}]}}}}`);
+    await at.page.getByLabel('Open files').setInputFiles({ name: 'a.yaml', mimeType: '', buffer });
+    await at.act(at.button('Apply'), / apply -f - /);
+    await at.act(at.button('Scale'), /--replicas=2/, { Replicas: '2' });
+    await at.act(at.button('Restart'), /rollout restart/);
+    const [sets, name] = [
+      plane.client.resource(statefulSets),
+      { namespace: 'default', name: 'alone' },
+    ];
+    const { spec } = await sets.get(name);
+    await sets.delete(name);
+    expect(spec?.replicas).toBe(2);
+    expect(spec?.template.metadata?.annotations).toHaveProperty([
+      'kubectl.kubernetes.io/restartedAt',
+    ]);
+  });
+
   test('another context is shown and acted on; a broken one says why', async () => {
     const file = changedKubeconfig('contexts', {});
     const config = parse(readFileSync(file, 'utf8'));
