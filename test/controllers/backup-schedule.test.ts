@@ -23,6 +23,7 @@ import { openCluster } from '../../src/index.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { ordinal } from '../e2e/server.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
+import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 
 const cluster = useCluster({});
 beforeAll(() => applyManifests(cluster.client, snapshotDefinitions));
@@ -137,6 +138,30 @@ test('the check fails while the bucket refuses deletions, unless the policy expe
   expect(await run('db-backup-age')).toMatch(/^1 .*retention has not deleted 20200101T\S+;/s);
   await apply('--keep-within=30d');
   expect(await run('db-backup-age')).toMatch(/^0 /);
+});
+
+test("the check counts neither another cluster's backups nor those from the future", async () => {
+  const namespace = await cluster.namespace('shared');
+  const { objects } = await prepare(namespace);
+  await applySchedule(namespace, '--s3-secret=s3', '--no-verify');
+  await runCronJob(namespace, 'db-backup');
+  const check = async () => (await runCronJob(namespace, 'db-backup-age')).join();
+  expect(await check()).toMatch(/^0 NAME.* CLUSTER\n.* [0-9a-f]{8}\n/);
+  const own = new Map(objects);
+  objects.clear();
+  for (const [key, object] of own) objects.set(key.replace(/\d{8}T/, '29990101T'), object);
+  expect(await check()).toMatch(/^1 .*time in the future.*has no good backup/s);
+
+  const fileOf = (file: string) => [...own].find(([key]) => key.endsWith(file))![1];
+  const [info, sums] = [fileOf('backup.yaml'), fileOf('SHA256SUMS')];
+  const digest = sha256(info.content);
+  info.content = Buffer.from(
+    `${info.content.toString().replace(/^identity:\n( .*\n)+/m, '')}identity: {system: other}\n`,
+  );
+  sums.content = Buffer.from(sums.content.toString().replace(digest, sha256(info.content)));
+  objects.clear();
+  for (const [key, object] of own) objects.set(key, object);
+  expect(await check()).toMatch(/^1 .* complete .* other\n.*has no good backup/s);
 });
 
 test('a target that no Job can write to is refused', async () => {

@@ -6,7 +6,12 @@ import {
   type DescribedBackup,
   isVerified,
 } from '../../tools/backup/format/backup-description.ts';
-import { scopeOf, namespaceIn, namespaceScope } from '../../tools/backup/format/backup-format.ts';
+import {
+  scopeOf,
+  namespaceIn,
+  namespaceScope,
+  type ClusterIdentity,
+} from '../../tools/backup/format/backup-format.ts';
 import { listBackups, type ListedBackup } from '../../tools/backup/format/read-backup.ts';
 import { viewsWith, namespacesIn } from '../../tools/backup/format/scope-view.ts';
 import type { Break } from '../../tools/backup/format/volume-record.ts';
@@ -24,7 +29,7 @@ import {
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
-import { selectListed } from '../../tools/backup/retention/select-listed.ts';
+import { selectCounted, selectListed } from '../../tools/backup/retention/select-listed.ts';
 import { openPlace } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
@@ -32,11 +37,19 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
+import { warn } from '../until-interrupted.ts';
+import {
+  byCluster,
+  clusterLabels,
+  identityOf,
+  mainIdOf,
+} from '../../tools/backup/format/cluster-id.ts';
+import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 
-export interface ListOptions
-  extends Pick<ClusterOptions, 'namespace'>, OutputOption, RetentionPolicy {
+export interface ListOptions extends ClusterOptions, OutputOption, RetentionPolicy {
   readonly maxAge?: number;
   readonly verified?: boolean;
+  readonly thisCluster?: boolean;
   readonly allNamespaces?: boolean | undefined;
   readonly excludeNamespace?: readonly string[] | undefined;
 }
@@ -51,16 +64,17 @@ export async function printBackups(
   options: ListOptions,
 ): Promise<void> {
   const { maxAge: maxAgeMs, verified } = options;
-  if (maxAgeMs === undefined && (verified || hasRules(options))) {
-    const message = '`backup list` takes --verified and the --keep options only with --max-age';
+  if (maxAgeMs === undefined && (verified || options.thisCluster || hasRules(options))) {
+    const message =
+      '`backup list` takes --verified, --this-cluster and the --keep options only with --max-age';
     const action = 'add --max-age, or delete backups with `ordinal backup prune`';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
   const { place, backup } = await openPlace(from, process.env);
-  const all = await listBackups(place);
-  const held = heldBackups(all);
+  const [all, nowMs] = [await listBackups(place), systemClock.now()];
+  const [held, clusters] = [heldBackups(inOrderOfTime(all, nowMs)), clusterLabels(all)];
   const named = all.filter(({ name }) => name === (backup ?? name));
-  const { backups, judged, scopes } = selectListed(named, { ...options, set });
+  const { backups, scopes } = selectListed(named, { ...options, set });
   if (backups.length === 0) {
     const subject =
       set ??
@@ -75,7 +89,7 @@ export async function printBackups(
   const summaries: Summary[] = [];
   for (const one of backups) {
     const isArchived = one.isArchived === true || (await place.isArchived?.(one.name)) === true;
-    summaries.push(summaryOf({ ...one, isArchived }, held));
+    summaries.push(summaryOf({ ...one, isArchived }, held, clusters.get(one.name)));
   }
   const isAsked = (namespace: string) =>
     (set ?? options.namespace) === undefined || scopes.includes(namespaceScope(namespace));
@@ -85,18 +99,45 @@ export async function printBackups(
   if (options.output === 'json')
     printJson({ backups: summaries, ...(namespaces.length > 0 && { namespaces }) });
   else {
-    const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION'];
-    print(textTable([header, ...summaries.map(rowOf)]));
-    printNamespaces(namespaces);
-    for (const one of backups) {
-      for (const { what, reason } of one.info?.leftOut ?? [])
-        print(`${one.name} lacks ${what}: ${reason}\n`);
-      if (failureOf(one)) print(`${failureText(one)}\n`);
-    }
-    printHolds(backups, held, scopes);
+    printSummaries(summaries, namespaces, backups);
+    printHolds(backups, { held, all }, scopes);
   }
-  if (maxAgeMs !== undefined)
-    await checkAge(judged, { nowMs: systemClock.now(), maxAgeMs, scopes, verified, all }, options);
+  for (const warning of futureWarnings(
+    backups.map(({ name }) => name),
+    nowMs,
+  ))
+    warn(warning);
+  if (maxAgeMs === undefined) return;
+  const here = options.thisCluster ? await identityOfCluster(options) : undefined;
+  const counted = selectCounted(named, { ...options, set }, { nowMs, here });
+  if (byCluster(counted.judged).length > 1 && !here)
+    warn('this check counts the backups of several clusters; --this-cluster counts only one');
+  const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all };
+  await checkAge(counted.judged, limit, options);
+}
+
+function printSummaries(
+  summaries: readonly Summary[],
+  namespaces: readonly ReturnType<typeof namespaceSummary>[],
+  backups: readonly ListedBackup[],
+): void {
+  const header = ['NAME', 'CREATED', 'CONTENTS', 'SIZE', 'STATE', 'VERIFICATION', 'CLUSTER'];
+  print(textTable([header, ...summaries.map(rowOf)]));
+  printNamespaces(namespaces);
+  for (const one of backups) {
+    for (const { what, reason } of one.info?.leftOut ?? [])
+      print(`${one.name} lacks ${what}: ${reason}\n`);
+    if (failureOf(one)) print(`${failureText(one)}\n`);
+  }
+}
+
+async function identityOfCluster(options: ClusterOptions): Promise<ClusterIdentity> {
+  const { openCluster } = await import('../../cluster/host/connection/open-cluster.ts');
+  const { client, namespace } = openCluster(options);
+  const here = await identityOf(client, namespace);
+  if (mainIdOf(here) !== undefined) return here;
+  const action = `allow this account to get the namespace kube-system or ${namespace}`;
+  throw new OrdinalError('ORD_BACKUP_WHAT', 'this cluster cannot be identified', { action });
 }
 
 async function checkAge(
@@ -161,7 +202,7 @@ type Holds = ReadonlyMap<string, readonly Break[]>;
  */
 function printHolds(
   backups: readonly ListedBackup[],
-  held: Holds,
+  { held, all }: { readonly held: Holds; readonly all: readonly DescribedBackup[] },
   scopes: readonly string[],
 ): void {
   const names = new Set(backups.map(({ name }) => name));
@@ -170,10 +211,11 @@ function printHolds(
   for (const [name, holds] of held) {
     for (const hold of holds.filter(isAsked)) {
       if (!names.has(name) && !names.has(hold.after)) continue;
+      const { info } = all.find((one) => one.info?.breaks?.includes(hold)) ?? {};
       const advice =
         hold.state === 'settled'
           ? 'The data has been restored or has returned since. If you no longer need this backup, run'
-          : `To get its data back, ${restoreAdvice(name, hold)}; if that data is no longer needed, run`;
+          : `${restoreAdvice(hold, { all, info })}. If that data is no longer needed, run`;
       print(
         `${name} is held, because there is a break before ${hold.after}: ${lossText(hold)}. ${advice} ${releaseCommand(name, hold)}\n`,
       );
@@ -184,13 +226,14 @@ function printHolds(
 /** One backup, as `--output json` prints it. */
 type Summary = ReturnType<typeof summaryOf>;
 
-function summaryOf(backup: ListedBackup, held: Holds) {
+function summaryOf(backup: ListedBackup, held: Holds, cluster: string | undefined) {
   const { name, info, size, isArchived, verifications = [] } = backup;
   const verified = verifications.length > 0 ? 'passed' : 'none';
   return {
     name,
     created: info?.created,
     contents: info && (info.set ?? 'everything'),
+    cluster,
     membersIn: info?.divided?.[0]?.cluster,
     bytes: size,
     state: stateOf(backup),
@@ -210,7 +253,7 @@ function stateOf({ info, isArchived }: DescribedBackup): string {
 }
 
 function rowOf({ name, created, contents, membersIn, bytes, state, ...one }: Summary): string[] {
-  if (contents === undefined) return [name, '', '', formatBytes(bytes), state, ''];
+  if (contents === undefined) return [name, '', '', formatBytes(bytes), state, '', ''];
   const remarks = [
     one.afterBreak && 'after a break',
     one.held && 'held',
@@ -225,5 +268,6 @@ function rowOf({ name, created, contents, membersIn, bytes, state, ...one }: Sum
     formatBytes(bytes),
     [state, ...remarks].filter(Boolean).join(', '),
     isShare ? `passed in ${[...tried].join(', ')}` : one.verification,
+    one.cluster ?? '',
   ];
 }

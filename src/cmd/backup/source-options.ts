@@ -3,12 +3,22 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import type { OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
+import { shellWord } from '../../core/base/pure/shell-words.ts';
+import { asCalledHere } from '../../core/shell/printed-commands.ts';
 
 export interface SourceOptions extends ClusterOptions, OutputOption {
   readonly timeout?: number;
   readonly minReady?: number;
   readonly identity?: readonly string[];
 }
+
+/** Writes this command again, for one backup in its source. */
+export const sameCommandFor = (from: string) => (backup: string) => {
+  const words = process.argv.slice(2);
+  const source = `${from.replace(/\/+$/, '')}/${backup}`;
+  const at = words.indexOf(from, 1);
+  return asCalledHere(['ordinal', ...words.with(at, source).map(shellWord)].join(' '));
+};
 
 export const withSource = <Options extends SourceOptions>(
   from: string,
@@ -18,6 +28,7 @@ export const withSource = <Options extends SourceOptions>(
   ...options,
   from,
   set,
+  commandFor: sameCommandFor(from),
   identityFiles: options.identity,
   timeoutMs: options.timeout,
   minReadyMs: options.minReady,

@@ -40,6 +40,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
       .option('-A, --all-namespaces', 'only the backups of the whole cluster')
       .addOption(maxAgeOption())
       .addOption(excludeNamespaceOption('with --max-age, do not check this namespace'))
+      .option('--this-cluster', 'with --max-age, count only backups of the cluster that you use')
       .option('--verified', 'with --max-age, count only backups that have passed a verification')
       .action(run(async () => (await import('../backup/list-backups.ts')).printBackups)),
   verify: (command) =>

@@ -73,7 +73,14 @@ function ofApplication(plan: SchedulePlan, set: string): Jobs {
   // in the application's namespace.
   const sharing = plan.resticImage ? ['--share-credentials'] : [];
   const { backup, verify } = commandsOf(plan, [...about, ...sharing]);
-  const check = ['backup', 'list', ...about, `--max-age=${maxAge}`, ...flags.retention];
+  const check = [
+    'backup',
+    'list',
+    ...about,
+    '--this-cluster',
+    `--max-age=${maxAge}`,
+    ...flags.retention,
+  ];
   if (!scratch) return { backup: { backup: [...backup, ...flags.retention] }, checks: { check } };
   // Apply retention in the verify step, so that old backups are deleted only after the new one has
   // passed verification.
@@ -93,7 +100,7 @@ function ofCluster(plan: SchedulePlan): Jobs {
   const about = [location, '--all-namespaces', ...excluded];
   const { backup, verify } = commandsOf(plan, about);
   backup.push(`--namespace=${namespace}`, `--cronjob=${name}-backup`, ...flags.retention);
-  const list = ['backup', 'list', ...about];
+  const list = ['backup', 'list', ...about, '--this-cluster'];
   const check = [...list, `--max-age=${maxAge}`, ...flags.retention];
   if (!scratch) return { backup: { backup }, checks: { check } };
   // Allow an extra day of age, because the verification may run up to a day after the backup.

@@ -2,7 +2,7 @@
 import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { type BackupInfo, namespaceScope } from '../format/backup-format.ts';
+import { type BackupInfo, namespaceScope, timeOfName } from '../format/backup-format.ts';
 import { mayLack } from '../format/gaps.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
@@ -12,6 +12,7 @@ import { breakText, releaseCommand, restoreAdvice } from '../retention/holds.ts'
 import { measureUnrecorded } from '../retention/read-history.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
 
 interface NewDescription extends Omit<ReadVolumes, 'mayExist'> {
   readonly name: string;
@@ -20,7 +21,8 @@ interface NewDescription extends Omit<ReadVolumes, 'mayExist'> {
 }
 
 export async function withHistory(place: BackupPlace, backup: NewDescription): Promise<BackupInfo> {
-  const { name, objects, earlier } = backup;
+  const { name, objects } = backup;
+  const earlier = inOrderOfTime(backup.earlier, timeOfName(name));
   const listed = { ...backup.info, contains: containedScopes(objects) };
   const volumes = volumeRecords({ ...backup, mayExist: (claim) => mayLack(listed, claim) });
   const info = { ...listed, volumes };
@@ -51,7 +53,7 @@ export function warnOfBreaks(
   for (const one of info.breaks ?? []) {
     if (one.state !== 'total' && one.after !== name) continue;
     warn(
-      `warning: ${breakText(one, earlier)}. To get the earlier data back, ${restoreAdvice(one.before, one)}. It is kept until you release it with ${releaseCommand(one.before, one)}`,
+      `warning: ${breakText(one, earlier)}. ${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`,
     );
   }
 }

@@ -22,6 +22,7 @@ import { OmittedFileNeeded } from './omitted-files.ts';
 import { listBackups, readBackup, type ReadOptions } from '../format/read-backup.ts';
 import { writeBackup, type NewBackup } from './write-backup.ts';
 import { writeVolumes } from './write-volumes.ts';
+import { pruneBackups } from '../retention/prune-backups.ts';
 
 let root: string;
 let warnings: string[];
@@ -337,8 +338,30 @@ describe('the last backup', () => {
     const fromNew = { client: clusterOf('new').client };
     await expect(read(fromNew)).rejects.toMatchObject({ code: 'ORD_BACKUP_AMBIGUOUS' });
     const restored = claimOf('', { 'ordinal.dev/restored-from': own.name });
-    const successor = await backUp({ cluster: clusterOf('there'), objects: [restored] });
-    expect((await read(fromNew)).name).toBe(successor.name);
+    const rehearsal = await backUp({ cluster: clusterOf('there'), objects: [restored] });
+    await expect(read(fromNew)).rejects.toThrow(
+      new RegExp(`cluster here, .*/${own.name}\\n  cluster there, .*/${rehearsal.name}\\n`),
+    );
+  });
+
+  it('is not one from the future, which neither retention nor prune counts', async () => {
+    const moved = async (year: string, created?: string) => {
+      const { name } = await backUp();
+      const later = name.replace(/^\d{4}/, year);
+      sh(`cd backups; mv ${name} ${later}; cd ${later}
+        ${created ? `sed -i 's/^created: .*/created: "${created}"/' backup.yaml` : ''}
+        sha256sum *.yaml *.json >SHA256SUMS`);
+      return later;
+    };
+    const [old, future] = [await backUp(), await moved('2998', '2998-01-01T00:00:00Z')];
+    const last = await backUp();
+    expect((await read()).name).toBe(last.name);
+    expect(warnings.at(-1)).toContain(`${future} has a time in the future`);
+    const pruned = await pruneBackups({ place: place() }, { keep: 1 }, work);
+    expect(pruned).toMatchObject({ deleted: [old.name], kept: [last.name, future] });
+    // Released versions gave the wrong time to the names of all later backups.
+    const renamed = await moved('2999');
+    expect((await read()).name).toBe(renamed);
   });
 
   it('is not replaced with an older one when it is damaged', async () => {

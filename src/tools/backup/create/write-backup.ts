@@ -5,7 +5,6 @@ import {
   nameOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { RESTORED_FROM } from '../../../core/api/ordinal/restore-marks.ts';
 import { isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
@@ -48,6 +47,7 @@ import type { Earlier } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { Tally } from '../format/volume-data.ts';
 import { archiveWriter } from './write-volumes.ts';
+import { futureWarnings } from '../format/future-backups.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
@@ -81,9 +81,10 @@ export async function writeBackup(
     place.list(),
   ]);
   const name = nextBackupName(created, set, names);
+  for (const warning of futureWarnings(names, Date.parse(created))) work.warn(warning);
   const earlier = await findEarlier(
     place,
-    names.filter((one) => scopeOf(one) === scopeOf(name)),
+    names.filter((one) => one < name && scopeOf(one) === scopeOf(name)),
     here,
   );
   if (earlier && isEncrypted(earlier.info) && !encryption) {
@@ -157,9 +158,6 @@ function describe(
 ): BackupInfo {
   const cluster = mainIdOf(here);
   const claims = objects.filter(isClaim);
-  const restoredFrom = new Set(
-    claims.flatMap(({ metadata }) => metadata.annotations?.[RESTORED_FROM] ?? []),
-  );
   const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
   const operated = objects.find(
     (one) => set === `${namespaceOf(one)}/${one.kind.toLowerCase()}.${nameOf(one)}`,
@@ -175,7 +173,6 @@ function describe(
     // Replaced data gets no `cluster`, so that `--keep` of earlier versions does not count it.
     // Those versions ignore the format, but count only backups with a `cluster`.
     ...(cluster === undefined ? {} : { ...(!details?.previous && { cluster }), identity: here }),
-    ...(restoredFrom.size === 0 ? {} : { restoredFrom: [...restoredFrom] }),
     ...(encryption && { recipients: encryption.recipients }),
     ...(leftOut.length === 0 ? {} : { leftOut }),
     ...details,

@@ -120,15 +120,7 @@ function parseInfo(text: Buffer): BackupInfo | undefined {
   try {
     const { value } = parseYaml(text);
     if (!isJsonObject(value) || typeof value['format'] !== 'number') return undefined;
-    const fields = [
-      'leftOut',
-      'notes',
-      'claimsWithoutData',
-      'divided',
-      'recipients',
-      'restoredFrom',
-      'covers',
-    ];
+    const fields = ['leftOut', 'notes', 'claimsWithoutData', 'divided', 'recipients', 'covers'];
     const lists = fields.map((field) => value[field]);
     const isValid = lists.every((list) => list === undefined || Array.isArray(list));
     return isValid && hasValidHistory(value) ? (value as unknown as BackupInfo) : undefined;

@@ -95,8 +95,6 @@ export interface BackupInfo {
    * ambiguous, because the name of a StatefulSet may contain dots too.
    */
   readonly setKind?: string;
-  /** The backups that its PVCs were restored from. */
-  readonly restoredFrom?: readonly string[];
   /** The public keys that the backup is encrypted to. */
   readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
@@ -179,16 +177,23 @@ function backupName(created: string, set: string | undefined): string {
   return `${created.replace(/[-:]/g, '')}-${scopeName(set)}`;
 }
 
+/** How far the clocks of two machines may differ before a time counts as wrong. */
+const CLOCK_SKEW_MS_MAX = 10 * 60_000;
+
+export const isInFuture = (name: string, nowMs: number) =>
+  timeOfName(name) > nowMs + CLOCK_SKEW_MS_MAX;
+
 /**
- * The name of a new backup. It sorts after all other backups in the location, even if the clock was
- * set back, because restores and `--keep` treat the last name as the newest backup.
+ * The name of a new backup. It sorts after the other backups in the location even if their clocks
+ * were a little ahead, because restores and `--keep` treat the last name as the newest backup.
  */
 export function nextBackupName(
   created: string,
   set: string | undefined,
   others: readonly string[],
 ): string {
-  const lastMs = Math.max(-Infinity, ...others.map(timeOfName));
+  const past = others.filter((name) => !isInFuture(name, Date.parse(created)));
+  const lastMs = Math.max(-Infinity, ...past.map(timeOfName));
   const ms = Math.max(Date.parse(created), lastMs + 1);
   return backupName(new Date(ms).toISOString(), set);
 }

@@ -60,3 +60,44 @@ export function originOf(
   // the same cluster with a rotated CA.
   return here.namespace || here.account ? 'other' : 'unknown';
 }
+
+interface WithInfo {
+  readonly name: string;
+  readonly info: BackupInfo | undefined;
+}
+
+/** Groups the backups by their cluster, in their order. Those that record none are left out. */
+export function byCluster<T extends WithInfo>(backups: readonly T[]): T[][] {
+  let clusters: { identities: Map<string, ClusterIdentity>; members: Set<T> }[] = [];
+  for (const backup of backups) {
+    const identity = backup.info ? recordedIdentity(backup.info) : {};
+    if (mainIdOf(identity) === undefined) continue;
+    // An account that sees more can show that two groups are of one cluster.
+    const [first = { identities: new Map(), members: new Set<T>() }, ...others] = clusters.filter(
+      ({ identities }) =>
+        [...identities.values()].some((one) => originOf(backup.info, one) === 'own'),
+    );
+    for (const { identities, members } of others) {
+      for (const [key, one] of identities) first.identities.set(key, one);
+      for (const one of members) first.members.add(one);
+    }
+    first.identities.set(JSON.stringify(identity), identity);
+    first.members.add(backup);
+    clusters = [...new Set([...clusters.filter((one) => !others.includes(one)), first])];
+  }
+  return clusters.map(({ members }) => backups.filter((one) => members.has(one)));
+}
+
+/**
+ * Returns a short ID of each backup's cluster, by the name of the backup. It is the start of the
+ * UID of the namespace kube-system, if any backup of that cluster records it.
+ */
+export function clusterLabels(backups: readonly WithInfo[]): Map<string, string> {
+  return new Map(
+    byCluster(backups).flatMap((ofCluster) => {
+      const identities = ofCluster.map(({ info }) => recordedIdentity(info!));
+      const id = mainIdOf(identities.find(({ system }) => system) ?? identities[0]!);
+      return ofCluster.map(({ name }) => [name, `${id}`.slice(0, 8)] as const);
+    }),
+  );
+}

@@ -11,6 +11,7 @@ import {
   ENCRYPTED,
   FORMATS,
   isEncrypted,
+  isInFuture,
   OBJECTS_FILE,
   namespaceIn,
 } from './backup-format.ts';
@@ -36,6 +37,8 @@ import { scopeText, viewsWith, viewOf } from './scope-view.ts';
 import { readVerifications } from './verifications.ts';
 import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { futureWarnings, inOrderOfTime } from './future-backups.ts';
 
 export interface ReadBackup {
   readonly name: string;
@@ -212,10 +215,16 @@ export async function lastName(
     !info?.set ||
     !info.cluster ||
     (info.setKind !== undefined) === isOperated;
-  const related = await describeRelated(place, scope ?? 'all', names);
+  const nowMs = systemClock.now();
+  const related = inOrderOfTime(await describeRelated(place, scope ?? 'all', names), nowMs);
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
   const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
   const candidates = scope === undefined ? ofKind : viewsWith(ofKind, scope);
+  const times = futureWarnings(
+    candidates.map(({ name }) => name),
+    nowMs,
+  );
+  for (const warning of times) warn?.(warning);
   const subject = scope === 'all' ? undefined : (scope ?? candidates.at(-1)?.info?.set);
   const namespace = subject && namespaceIn(subject);
   const here = client ? await identityOf(client, namespace) : {};
@@ -228,7 +237,8 @@ export async function lastName(
     const chosen = related.find(({ name }) => name === choice.name)!;
     if (scope === 'all') return choice.name;
     const later = names.findLast(
-      (name) => scopeOf(name) === 'all' && name > candidates.at(-1)!.name,
+      (name) =>
+        scopeOf(name) === 'all' && name > candidates.at(-1)!.name && !isInFuture(name, nowMs),
     );
     if (later && scope)
       warn?.(

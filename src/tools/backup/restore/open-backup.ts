@@ -11,6 +11,7 @@ import {
 } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription, type DescribedBackup } from '../format/backup-description.ts';
 import {
+  isInFuture,
   scopeName,
   scopeOf,
   storedVolumes,
@@ -34,6 +35,8 @@ import {
 import type { VolumeRecord } from '../format/volume-record.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import type { CommandFor } from '../retention/candidates.ts';
 
 export interface BackupSource extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
@@ -46,6 +49,8 @@ export interface BackupSource extends Partial<OperationContext>, DecryptionOptio
   readonly allowFailed?: boolean | undefined;
   /** Take the last backup of the whole cluster, even if that of an application is newer. */
   readonly allNamespaces?: boolean | undefined;
+  /** For the error that lists several backups to choose from. */
+  readonly commandFor?: CommandFor | undefined;
 }
 
 export interface OpenBackup {
@@ -68,8 +73,7 @@ export async function openBackup(
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
   const open = await openPlace(source.from, source.environment ?? {}, operationContextOf(source));
   if (!set && open.backup === undefined && !source.isRehearsal) {
-    const isCluster =
-      source.allNamespaces || scopeOf((await open.place.list()).at(-1) ?? '') === 'all';
+    const isCluster = source.allNamespaces || (await lastScopeIn(open)) === 'all';
     const narrow = (backups: readonly DescribedBackup[]) => backupsForThisCluster(cluster, backups);
     if (isCluster) {
       const parts = await openClusterBackups(open.place, {
@@ -90,6 +94,7 @@ export async function openBackup(
     warn: source.warn,
     allowFailed: source.allowFailed,
     isRehearsal: source.isRehearsal,
+    commandFor: source.commandFor,
     isOperated: isOfClaim
       ? undefined
       : set && (!isSetName(set) || scope !== scopeName(setKeyOf(set))),
@@ -98,6 +103,12 @@ export async function openBackup(
   const objects = set ? subjectObjects(backup.objects, set) : backup.objects;
   for (const warning of restoreHookWarnings(objects)) source.warn?.(warning);
   return { backup, set, place: open.place };
+}
+
+async function lastScopeIn({ place }: OpenPlace): Promise<string> {
+  const names = await place.list();
+  const last = names.findLast((name) => !isInFuture(name, systemClock.now())) ?? names.at(-1);
+  return scopeOf(last ?? '');
 }
 
 /**
@@ -111,7 +122,7 @@ async function begunBackup(
 ): Promise<string | undefined> {
   if (backup !== undefined) return undefined;
   const names = await place.list();
-  const scope = wanted.scope ?? scopeOf(names.at(-1) ?? '');
+  const scope = wanted.scope ?? (await lastScopeIn({ place }));
   const restores = await unfinishedIn(client, wanted.set?.namespace ?? namespaceIn(scope));
   for (const { backup: name, claimNames } of restores) {
     if (!names.includes(name)) continue;

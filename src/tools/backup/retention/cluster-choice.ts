@@ -14,14 +14,16 @@ export interface ClusterChoice {
   readonly warnings: readonly string[];
 }
 
+interface Wishes {
+  readonly allowFailed?: boolean | undefined;
+  readonly excludeNamespace?: readonly string[] | undefined;
+}
+
 /** Each namespace of `newest` gets the answer that a restore of that namespace alone would get. */
 export function chooseForNamespaces(
   newest: DescribedBackup & { readonly info: BackupInfo },
   all: readonly DescribedBackup[],
-  {
-    allowFailed,
-    excludeNamespace = [],
-  }: { allowFailed?: boolean | undefined; excludeNamespace?: readonly string[] | undefined },
+  { allowFailed, excludeNamespace = [] }: Wishes,
 ): ClusterChoice {
   const here = recordedIdentity(newest.info);
   const line = all.filter(
@@ -36,11 +38,10 @@ export function chooseForNamespaces(
   const exceptions = new Map<string, string | OrdinalError>();
   const warnings = openBreaks(newest, all, undefined)
     .filter(({ group }) => !namespaces.has(namespaceIn(group)))
-    .map(
-      (one) => `${breakText(one, all)}; to get that data back, ${restoreAdvice(one.before, one)}`,
-    );
+    .map((one) => `${breakText(one, all)}. ${restoreAdvice(one, { all, info: newest.info })}`);
   for (const namespace of [...namespaces].filter((one) => !excludeNamespace.includes(one))) {
     const scope = namespaceScope(namespace);
+    const commandFor = (name: string) => `ordinal restore SOURCE/${name} namespace/${namespace}`;
     const warn = (...texts: readonly string[]) =>
       warnings.push(...texts.map((text) => `namespace ${namespace}: ${text}`));
     try {
@@ -51,7 +52,7 @@ export function chooseForNamespaces(
         );
       if (!choice) continue;
       const chosen = line.find(({ name }) => name === choice.name)!;
-      warn(...choice.warnings, ...checkBreaks(chosen, all, { scope }));
+      warn(...choice.warnings, ...checkBreaks(chosen, all, { scope, commandFor }));
       if (choice.name !== newest.name) exceptions.set(namespace, choice.name);
     } catch (error) {
       if (!(error instanceof OrdinalError)) throw error;

@@ -10,7 +10,7 @@ import { timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { staleBackups } from './backup-age.ts';
 import { findBreaks, unrecordedBackups } from './find-breaks.ts';
-import { checkBreaks, heldBackups } from './holds.ts';
+import { checkBreaks, heldBackups, restoreAdvice } from './holds.ts';
 import { expiredBackups } from './retention.ts';
 
 const FULL = 1e6;
@@ -155,7 +155,6 @@ describe('a restore asks, and the earlier backup stays, when', () => {
     ['the data has shrunk sharply', () => resizeAll(FULL / 10)],
     ['the set has no PVCs yet', () => volumes.clear()],
     ['only its first member exists yet', () => [volumes.clear(), replace(0)]],
-    ['the cluster was rebuilt', () => [(system = 'second'), replaceAll(FULL)]],
     ['only scaled-away members have the data', () => [(replicas = 1), replace(0)]],
   ])('%s', ([, incident]) => {
     const good = backUp();
@@ -263,6 +262,46 @@ describe('there is no break after', () => {
       Object.assign(claim.metadata, { uid: `other-${keyOf(claim)}` });
     backUp();
     expectNoBreak();
+  });
+});
+
+describe('a rebuilt cluster', () => {
+  function refreshStaging(backup: string) {
+    system = 'staging';
+    replaceAll();
+    restoreInPlace(backup);
+  }
+  const candidates = (...names: string[]) =>
+    expect.objectContaining({
+      code: 'ORD_BACKUP_BREAK',
+      message: expect.stringMatching(names.map((name) => `\n  cluster .*/${name}`).join('')),
+      action: 'choose one of them',
+    });
+
+  it("does not prefer its own empty backup, and recommends no other cluster's", () => {
+    const production = backUp();
+    refreshStaging(production);
+    const staging = backUp();
+    system = 'rebuilt';
+    replaceAll();
+    for (let night = 0; night < 4; night++) {
+      const own = backUp();
+      expect(restore).toThrow(candidates(production, staging, own));
+    }
+    const { info } = backups.at(-1)!;
+    expect(restoreAdvice(info!.breaks![1]!, { all: backups, info })).toMatch(
+      new RegExp(`cannot tell.*${production} of cluster first, ${staging} of cluster staging`),
+    );
+  });
+
+  it('is compared with production, although a neighbour has the newest backup', () => {
+    const production = backUp();
+    const own = new Map(replaceAll().map((one) => [one.claim.metadata.name!, one]));
+    refreshStaging(production);
+    backUp();
+    [system, volumes] = ['rebuilt', own];
+    const empty = backUp();
+    expect(restore).toThrow(candidates(production, empty));
   });
 });
 

@@ -3,7 +3,7 @@
 // backups between them. Pure.
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
-import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { byCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { mayLack } from '../format/gaps.ts';
 import type { Break, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 import { isReleasedFor } from './holds.ts';
@@ -100,27 +100,39 @@ function comparable({ info: own, earlier }: Pick<History, 'info' | 'earlier'>): 
 }
 
 /**
- * Returns the backups to compare a group of PVCs with, the newest first: the last backup, and
- * earlier ones for any PVCs that the last one may lack. If this cluster has no backups yet, it may
- * have been rebuilt, so the backups of other clusters are used.
+ * Returns the backups to compare a group of PVCs with, the newest first. If this cluster has no
+ * backups yet, it may have been rebuilt, so those of each other cluster are used.
  */
 function baselinesAmong(backups: readonly Recorded[], group: string, own: BackupInfo): Recorded[] {
   const originOfOne = ({ info }: Recorded) => originOf(info, recordedIdentity(own));
-  const hasOwn = backups.some((one) => originOfOne(one) === 'own');
-  const line = hasOwn ? backups.filter((one) => originOfOne(one) !== 'other') : backups;
-  const certain = hasOwn ? line.filter((one) => originOfOne(one) === 'own') : line;
+  const certain = backups.filter((one) => originOfOne(one) === 'own');
+  const line = backups.filter((one) => originOfOne(one) !== 'other');
+  const chosen =
+    certain.length > 0
+      ? lastOfLine({ line, certain }, group)
+      : [backups, ...byCluster(backups)].flatMap((all) =>
+          lastOfLine({ line: all, certain: all }, group),
+        );
+  return backups.filter((one) => chosen.includes(one)).toReversed();
+}
+
+/** The last backup that is certainly of the line, and earlier ones for PVCs that it may lack. */
+function lastOfLine(
+  { line, certain }: Record<'line' | 'certain', readonly Recorded[]>,
+  group: string,
+): Recorded[] {
   const chosen = new Set<Recorded | undefined>(line.slice(line.indexOf(certain.at(-1)!)));
   const claims = new Set(
     line.flatMap(({ info }) => recordsOf(info, group)).map(({ claim }) => claim),
   );
   for (const claim of claims) {
     const complete = certain.findLast(({ info }) => !mayLack(info, claim));
-    const hasSomeData = ({ name, info }: Recorded) =>
-      name > (complete?.name ?? '') &&
+    const later = complete ? line.slice(line.indexOf(complete) + 1) : line;
+    const hasSomeData = ({ info }: Recorded) =>
       recordsOf(info, group).some((one) => one.claim === claim && one.measure);
-    chosen.add(complete).add(line.findLast(hasSomeData));
+    chosen.add(complete).add(later.findLast(hasSomeData));
   }
-  return line.filter((one) => chosen.has(one)).toReversed();
+  return line.filter((one) => chosen.has(one));
 }
 
 const groupCache = new WeakMap<BackupInfo, Map<string, VolumeRecord[]>>();

@@ -3,10 +3,12 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isGood, type DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, namespaceIn } from '../format/backup-format.ts';
-import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
+import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { viewsWith, scopesIn, viewOf } from '../format/scope-view.ts';
 import type { Break, Loss } from '../format/volume-record.ts';
+import { candidateLines } from './candidates.ts';
+import type { Preferences } from './last-backup.ts';
 
 /** The phrases for each cause, in the singular and the plural. */
 const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
@@ -25,12 +27,33 @@ export function releaseCommand(backup: string, { group }: Break): string {
   return `\`ordinal backup release SOURCE/${backup}${namespace}\``;
 }
 
-/** Completes the sentence `To get the data back, …`. */
-export function restoreAdvice(backup: string, { group, losses }: Break): string {
+/** The backups in the location, and the description of the one that records a break. */
+interface Recording {
+  readonly all: readonly DescribedBackup[];
+  readonly info: BackupInfo | undefined;
+}
+
+function isOfOtherCluster({ before }: Break, { all, info }: Recording): boolean {
+  const earlier = all.find(({ name }) => name === before)?.info;
+  return !!info && originOf(earlier, recordedIdentity(info)) === 'other';
+}
+
+const NOT_KNOWN = 'Ordinal cannot tell whether another cluster had the data of this one';
+
+/** A sentence that says how to get the data back. It recommends no backup of another cluster. */
+export function restoreAdvice(one: Break, recording: Recording): string {
+  const { before, group, losses } = one;
+  if (isOfOtherCluster(one, recording)) {
+    const labels = clusterLabels(recording.all);
+    const candidates = (recording.info?.breaks ?? [])
+      .filter((other) => other.group === group && isOfOtherCluster(other, recording))
+      .map((other) => `${other.before} of cluster ${labels.get(other.before)}`);
+    return `${NOT_KNOWN}; if so, choose among ${listOf(candidates)}`;
+  }
   const part =
-    scopeOf(backup) === 'all' ? `the application or namespace/${namespaceIn(group)} from ` : '';
+    scopeOf(before) === 'all' ? `the application or namespace/${namespaceIn(group)} from ` : '';
   const isGone = part !== '' && losses.every(({ cause }) => cause === 'gone');
-  return `restore ${part}SOURCE/${backup}${isGone ? '' : ' with --in-place'}`;
+  return `To get the earlier data back, restore ${part}SOURCE/${before}${isGone ? '' : ' with --in-place'}`;
 }
 
 /**
@@ -118,12 +141,19 @@ export function breakText(one: Break, all: readonly DescribedBackup[]): string {
 export function checkBreaks(
   backup: DescribedBackup,
   all: readonly DescribedBackup[],
-  { scope, isRehearsal }: { scope?: string | undefined; isRehearsal?: boolean | undefined },
+  { scope, isRehearsal, commandFor }: Pick<Preferences, 'scope' | 'isRehearsal' | 'commandFor'>,
 ): string[] {
   const breaks = openBreaks(backup, all, scope);
   const total = breaks.filter(({ state }) => state === 'total');
   if (total.length === 0 || isRehearsal) return breaks.map((one) => breakText(one, all));
   const earlier = [...new Set(total.map((one) => heldFor(one, all)[0] ?? one.before))];
+  if (total.some((one) => isOfOtherCluster(one, { all, info: backup.info }))) {
+    const here = recordedIdentity(backup.info!);
+    const lines = candidateLines([...earlier, backup.name], { all, here, commandFor });
+    const losses = [...new Set(total.map(lossText))].join('; ');
+    const message = `the last backup, ${backup.name}, does not continue the data in the backups of other clusters: ${losses}. ${NOT_KNOWN}. These are the candidates:${lines}`;
+    throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
+  }
   const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => breakText(one, all)).join('; ')}`;
   const action = `add ${listOf(
     earlier.map((name) => `/${name}`),

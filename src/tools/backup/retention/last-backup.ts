@@ -1,21 +1,16 @@
 // Decides which backup a restore takes when none is named, in a location that several clusters may
 // share. It never takes an older one silently. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import {
   failureOf,
   isGood,
   isPartial,
   type DescribedBackup,
 } from '../format/backup-description.ts';
-import {
-  scopeOf,
-  type BackupInfo,
-  type ClusterIdentity,
-  namespaceIn,
-} from '../format/backup-format.ts';
-import { originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { scopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
+import { byCluster, originOf } from '../format/cluster-id.ts';
 import { viewOf } from '../format/scope-view.ts';
+import { candidateLines, type CommandFor } from './candidates.ts';
 
 export interface Choice {
   readonly name: string;
@@ -33,6 +28,7 @@ export interface Preferences {
    * backup is used instead of throwing.
    */
   readonly isRehearsal?: boolean | undefined;
+  readonly commandFor?: CommandFor | undefined;
 }
 
 const NAME_ONE = 'add the name of the backup that you want to the source';
@@ -62,8 +58,8 @@ export function lastBackup(
   if (!last) throw allFailed(newest);
   const complete = eligible.findLast(isGood);
   if (!last.info) throw unreadable(last, complete);
-  if (!hasOwn) refuseSeveralClusters(backups);
-  const newer = backups.filter((one) => one.name > last.name && isAlike(one));
+  if (!hasOwn) refuseSeveralClusters(backups, preferences);
+  const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
   const warnings = newer
     .filter((one) => eligible.includes(one))
     .map((one) => `${failureText(one)}; using the older backup ${last.name}`);
@@ -117,29 +113,16 @@ function unreadable(last: DescribedBackup, complete: DescribedBackup | undefined
   return new OrdinalError(code, message, { action });
 }
 
-/**
- * Throws if the backups are from several clusters. A cluster does not count if its last backup was
- * restored into another cluster, which is then its successor.
- */
-function refuseSeveralClusters(backups: readonly DescribedBackup[]): void {
-  const clusters: { names: string[]; infos: BackupInfo[]; last: string | undefined }[] = [];
-  for (const backup of backups.toReversed()) {
-    const { name, info } = backup;
-    if (!info?.cluster) continue;
-    const isSame = (other: BackupInfo) => originOf(info, recordedIdentity(other)) === 'own';
-    const known = clusters.find(({ infos }) => infos.some(isSame));
-    const cluster = known ?? { names: [], infos: [], last: undefined };
-    if (!known) clusters.push(cluster);
-    cluster.infos.push(info);
-    // A restore passes over the backups that have failed.
-    if (cluster.last === undefined) cluster.names.push(name);
-    if (!failureOf(backup)) cluster.last ??= name;
-  }
-  const restored = new Set(backups.flatMap(({ info }) => info?.restoredFrom ?? []));
-  const names = clusters
-    .filter((cluster) => !cluster.names.some((name) => restored.has(name)))
-    .map(({ last, names: [newest = ''] }) => last ?? newest);
+/** Nothing in a location tells production from a rehearsal that was restored from it. */
+function refuseSeveralClusters(
+  backups: readonly DescribedBackup[],
+  { here, allowFailed, commandFor }: Preferences,
+): void {
+  const names = byCluster(backups).map(
+    (own) => (own.findLast((one) => allowFailed || !failureOf(one)) ?? own.at(-1)!).name,
+  );
   if (names.length < 2) return;
-  const message = `this location has backups of ${names.length} other clusters; their last ones are ${listOf(names.toReversed())}`;
+  const lines = candidateLines(names, { all: backups, here, commandFor });
+  const message = `this location has backups of ${names.length} other clusters, so nothing was changed; these are their last ones:${lines}`;
   throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
 }

@@ -10,8 +10,10 @@ import { unverifiedBackups, staleBackups } from './backup-age.ts';
 import { chooseForNamespaces } from './cluster-choice.ts';
 import { heldBackups } from './holds.ts';
 import { planRemoval } from './plan-removal.ts';
-import type { RetentionPolicy } from './retention.ts';
-import { selectListed } from './select-listed.ts';
+import { hasRules, type RetentionPolicy } from './retention.ts';
+import { selectCounted, selectListed } from './select-listed.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
+import { lastBackup } from './last-backup.ts';
 
 const DAY_MS = 86_400_000;
 const here = { system: 'cluster' };
@@ -27,6 +29,17 @@ const STATES = [
 ] as const;
 type State = (typeof STATES)[number];
 
+interface Run {
+  readonly policy: RetentionPolicy;
+  readonly unlisted?: string[];
+  /** By the clock of the machine that takes the backup. */
+  readonly nowMs: number;
+  readonly identity: { readonly system: string };
+}
+
+const byName = (backups: DescribedBackup[]) =>
+  backups.toSorted((one, other) => (one.name < other.name ? -1 : 1));
+
 /** Each night runs the product's own steps on descriptions in memory. */
 class Location {
   backups: DescribedBackup[] = [];
@@ -34,16 +47,27 @@ class Location {
   readonly #deletions = new Map<string, number>();
 
   async night(states: Record<string, State>, policy: RetentionPolicy, unlisted: string[] = []) {
-    const created = new Date((this.nowMs += DAY_MS)).toISOString();
-    const name = nextBackupName(created, undefined, []);
+    this.nowMs += DAY_MS;
+    return await this.backUp(states, { policy, unlisted, nowMs: this.nowMs, identity: here });
+  }
+
+  async backUp(states: Record<string, State>, { policy, unlisted = [], nowMs, identity }: Run) {
+    const created = new Date(nowMs).toISOString();
+    const name = nextBackupName(created, undefined, this.names);
     const those = (...wanted: State[]) =>
       Object.keys(states).filter((one) => wanted.includes(states[one]!));
-    for (const one of those('deleted')) this.#deletions.set(one, this.nowMs);
+    for (const one of those('deleted')) this.#deletions.set(`${identity.system} ${one}`, nowMs);
     const read = those('healthy', 'verified', 'changing', 'failing');
+    const uidIn = (place: string) => `${place} ${this.#deletions.get(place)}`;
     const objects = [...read, ...those('unread')].map((namespace) => ({
       apiVersion: 'v1',
       kind: unlisted.includes('persistentvolumeclaims') ? 'ConfigMap' : 'PersistentVolumeClaim',
-      metadata: { namespace, name: 'data', uid: `${namespace} ${this.#deletions.get(namespace)}` },
+      metadata: {
+        namespace,
+        name: 'data',
+        uid: uidIn(`${identity.system} ${namespace}`),
+        creationTimestamp: '2025-01-01T00:00:00Z',
+      },
       spec: { volumeName: 'volume' },
     }));
     const leftOut = [
@@ -58,7 +82,7 @@ class Location {
       format: 1,
       created,
       ordinal: '',
-      identity: here,
+      identity,
       leftOut,
       excluded: those('excluded'),
     };
@@ -69,20 +93,22 @@ class Location {
       measures,
       earlier: this.backups,
     });
-    const related = [...this.backups, { name, info }];
-    const { removable } = await planRemoval(
-      { name, info, here, policy },
-      { related, nowMs: this.nowMs, isIntact: async () => true },
-    );
+    const related = byName([...this.backups, { name, info }]);
+    const { removable } = !hasRules(policy)
+      ? { removable: [] as DescribedBackup[] }
+      : await planRemoval(
+          { name, info, here: identity, policy },
+          { related, nowMs, isIntact: async () => true },
+        );
     const verifications = those('verified', 'failing').map((one) => ({
       scope: namespaceScope(one),
       time: created,
       ...(states[one] === 'failing' && { failure: 'it crashed' }),
     }));
-    this.backups = [
+    this.backups = byName([
       ...this.backups.filter((one) => !removable.includes(one)),
       { name, info, verifications },
-    ];
+    ]);
     return name;
   }
 
@@ -97,12 +123,14 @@ class Location {
   }
 
   stale(question: Parameters<typeof selectListed>[1] = {}) {
-    const { judged, scopes } = selectListed(this.backups, question);
+    const { judged, scopes } = selectCounted(this.backups, question, { nowMs: this.nowMs, here });
     return staleBackups(judged, { nowMs: this.nowMs, maxAgeMs: DAY_MS / 2, scopes });
   }
 
   answersFor(namespace: string) {
-    const newest = this.backups.at(-1)!;
+    const inOrder = inOrderOfTime(this.backups, this.nowMs);
+    const last = lastBackup(inOrder, { here, scope: 'all' });
+    const newest = this.backups.find(({ name }) => name === last?.name)!;
     const { exceptions } = chooseForNamespaces({ ...newest, info: newest.info! }, this.backups, {});
     const choice = exceptions.get(namespace) ?? newest.name;
     const holds = [...heldBackups(this.backups).values()]
@@ -143,6 +171,58 @@ test('a namespace keeps the restore points and gets the answers that it would ge
     }
   });
   await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 150 : 6 });
+});
+
+/** What else happens in the location after the backup of a night. */
+const DISTURBANCES = ['none', 'rehearsal', 'wrong clock', 'only a rehearsal'] as const;
+const KEPT_DAYS = 7;
+
+test('the last good days of a namespace remain, beside another cluster and a wrong clock', async () => {
+  const night = fc.record({
+    shop: fc.constantFrom<State>('healthy', 'verified', 'unread', 'failing', 'excluded'),
+    other: fc.constantFrom(...STATES),
+    disturbance: fc.constantFrom(...DISTURBANCES),
+  });
+  const nights = fc
+    .array(fc.tuple(night, fc.constantFrom(1, 2, 10)), { minLength: 5, maxLength: 9 })
+    .map((spans) => spans.flatMap(([one, count]) => Array.from({ length: count }, () => one)));
+  const property = fc.asyncProperty(nights, async (all) => {
+    const [location, policy] = [new Location(), { keepDaily: KEPT_DAYS }];
+    // These lists are written from the story alone, without any code of the product.
+    const goodDays = [await location.night({ shop: 'healthy', other: 'healthy' }, policy)];
+    const rehearsals: string[] = [];
+    for (const { shop, other, disturbance } of all) {
+      const hasRun = disturbance !== 'only a rehearsal';
+      const isGood = hasRun && ['healthy', 'verified'].includes(shop);
+      const name = hasRun ? await location.night({ shop, other }, policy) : undefined;
+      if (!hasRun) location.nowMs += DAY_MS;
+      if (isGood) goodDays.push(name!);
+      const { nowMs } = location;
+      if (disturbance.endsWith('rehearsal')) {
+        const run = { policy, nowMs: nowMs + 60_000, identity: { system: 'rehearsal' } };
+        rehearsals.push(await location.backUp({ shop: 'healthy' }, run));
+      } else if (disturbance === 'wrong clock') {
+        const run = { policy: {}, nowMs: nowMs + 365 * DAY_MS, identity: here };
+        await location.backUp({ shop: 'healthy', other: 'healthy' }, run);
+      }
+      // A backup counts as a good day until its verification fails, so it may push one day out.
+      const certain = [...goodDays.slice(1 - KEPT_DAYS), ...rehearsals.slice(-KEPT_DAYS)];
+      expect(location.names).toEqual(expect.arrayContaining(certain));
+      expect(location.stale({ namespace: 'shop' })).toHaveLength(isGood ? 0 : 1);
+      if (isGood) expect(location.answersFor('shop').restored).toBe(name);
+    }
+  });
+  await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 300 : 25 });
+});
+
+test('ten unreadable nights leave a namespace all its restore points', async () => {
+  const [location, good] = [new Location(), [] as string[]];
+  for (let night = 0; night < 20; night++) {
+    const shop = night < 10 ? 'healthy' : 'unread';
+    const name = await location.night({ shop, other: 'healthy' }, { keepDaily: KEPT_DAYS });
+    if (shop === 'healthy') good.push(name);
+  }
+  expect(location.withDataOf('shop')).toEqual(good.slice(-KEPT_DAYS));
 });
 
 test.for(STATES)('the storage stops growing beside a namespace that stays %s', async (state) => {

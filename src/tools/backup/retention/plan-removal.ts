@@ -4,6 +4,7 @@ import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type DescribedBackup, isVerified, isGood } from '../format/backup-description.ts';
 import {
   type ClusterIdentity,
+  isInFuture,
   namespaceIn,
   namespaceScope,
   scopeOf,
@@ -18,6 +19,7 @@ import {
   expiredBackups,
   type RetentionPolicy,
 } from './retention.ts';
+import { inOrderOfTime } from '../format/future-backups.ts';
 
 export interface Retention {
   /**
@@ -55,6 +57,7 @@ export async function planRemoval(
   { name: newest, info: own, here, policy }: Retention,
   { related, nowMs, isIntact }: Location,
 ) {
+  if (isInFuture(newest, nowMs)) return { removable: [], remarks: [] };
   const all = related.filter(
     ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
   );
@@ -70,7 +73,7 @@ export async function planRemoval(
     if (name && expired.delete(name)) remarks.push(`the backup ${name} is kept, because ${reason}`);
   };
   const of = (scope: string) => (scope === scopeOf(newest) ? '' : ` of ${scopeText(scope)}`);
-  for (const [name, [hold]] of heldBackups(related))
+  for (const [name, [hold]] of heldBackups(inOrderOfTime(related, nowMs)))
     keep(
       name,
       `${lossText(hold!)} after it; to let --keep delete it, run ${releaseCommand(name, hold!)}`,

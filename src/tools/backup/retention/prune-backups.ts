@@ -3,7 +3,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { describeBackups, isGood } from '../format/backup-description.ts';
-import { type BackupInfo, scopeOf } from '../format/backup-format.ts';
+import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { viewOf } from '../format/scope-view.ts';
 import { otherSubject, setKeyOf } from '../objects/set-name.ts';
@@ -12,6 +12,8 @@ import { isOfSameLine } from './plan-removal.ts';
 import { isIntact, removeOld } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 import { scopeFilter } from './scope-filter.ts';
+import { systemClock } from '../../../core/base/clock.ts';
+import { futureWarnings } from '../format/future-backups.ts';
 
 export interface PruneOptions extends RetentionPolicy {
   readonly set?: string | undefined;
@@ -33,7 +35,11 @@ export async function pruneBackups(
   const [deleted, refused] = [new Set<string>(), new Set<string>()];
   const done: BackupInfo[] = [];
   const described = hasRules(options) ? await describeBackups(place, names) : [];
-  const good = described.filter((one) => isGood(viewOf(one, scopeOf(one.name))));
+  const nowMs = systemClock.now();
+  for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
+  const good = described.filter(
+    (one) => !isInFuture(one.name, nowMs) && isGood(viewOf(one, scopeOf(one.name))),
+  );
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
     // The backup that will be kept is read first, because no backup was just written that is known

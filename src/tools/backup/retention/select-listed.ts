@@ -1,10 +1,17 @@
 // Decides which backups `backup list` shows, and which scopes its age check judges. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, namespaceScope, namespaceIn } from '../format/backup-format.ts';
+import {
+  isInFuture,
+  scopeOf,
+  namespaceScope,
+  namespaceIn,
+  type ClusterIdentity,
+} from '../format/backup-format.ts';
 import { scopesIn, namespacesIn, viewsWith, viewOf } from '../format/scope-view.ts';
 import { clusterScopes } from './backup-age.ts';
 import { scopeFilter } from './scope-filter.ts';
+import { originOf } from '../format/cluster-id.ts';
 
 interface Question {
   readonly set?: string | undefined;
@@ -60,4 +67,21 @@ function scopesAskedFor(
     return [namespaceScope(namespace)];
   const scopes = set === undefined ? all.map(({ name }) => scopeOf(name)) : all.flatMap(scopesIn);
   return [...new Set(scopes)].filter(scopeFilter(set, namespace));
+}
+
+/**
+ * Selects the backups that an age check counts. It leaves out those with a time in the future, and
+ * with `here` also those that are not known to be of that cluster.
+ */
+export function selectCounted(
+  all: readonly DescribedBackup[],
+  question: Question,
+  { nowMs, here }: { readonly nowMs: number; readonly here?: ClusterIdentity | undefined },
+) {
+  const counted = all.filter(
+    ({ name, info }) => !isInFuture(name, nowMs) && (!here || originOf(info, here) === 'own'),
+  );
+  const { judged, scopes } = selectListed(counted, question);
+  // If no backup counts, what the others contain is reported as having none.
+  return { judged, scopes: judged.length > 0 ? scopes : selectListed(all, question).scopes };
 }
