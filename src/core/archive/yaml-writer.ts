@@ -11,11 +11,12 @@ export function encodeYaml(value: object): string {
     sortMapEntries: true,
     aliasDuplicateObjects: false,
     indentSeq: false,
+    merge: false,
     // Turn off the library's line folding, and use `fold` instead. The library breaks a line before
     // it exceeds the width, whereas Go breaks it afterwards.
     lineWidth: 0,
     customTags(tags) {
-      const known = tags.map(withoutLonePoint);
+      const known = tags.filter(isNoMerge).map(withoutLonePoint);
       return known.map((tag) => asGoText(tag, known));
     },
   });
@@ -42,8 +43,19 @@ export async function encodeYamlInTurns(value: object): Promise<string> {
 const TEXT = 'tag:yaml.org,2002:str';
 /** Characters that YAML 1.1 forbids or reads as line breaks, or that Go considers unprintable. */
 const FORBIDDEN = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff\u{10000}-\u{10ffff}]/u;
-const ALL_FORBIDDEN = new RegExp(FORBIDDEN, 'gu');
+const ESCAPED = new RegExp(String.raw`["\\\0-\x1f]|${FORBIDDEN.source}`, 'gu');
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
+  '"': '\\"',
+  '\\': '\\\\',
+  '\0': '\\0',
+  '\x07': '\\a',
+  '\b': '\\b',
+  '\t': '\\t',
+  '\n': '\\n',
+  '\v': '\\v',
+  '\f': '\\f',
+  '\r': '\\r',
+  '\x1b': '\\e',
   '\u0085': '\\N',
   '\u2028': '\\L',
   '\u2029': '\\P',
@@ -62,6 +74,18 @@ function escaped(character: string): string {
 function needsQuotes(text: string): boolean {
   if (text.includes('\t')) return true;
   return text.includes('\n') && (text.endsWith(' ') || text.includes(' \n'));
+}
+
+/** The data of a Secret needs no quotes, and the library's checks of it take much memory. */
+const isLongBase64 = (text: string) =>
+  text.length > 1024 && !/[^A-Za-z0-9+/=]/.test(text) && /[G-N]/i.test(text);
+
+/** Go reads `<<` as a merge, and more numbers than YAML 1.1 has, such as `0o755` and `0X1F`. */
+function isOtherInGo(text: string): boolean {
+  if (text === '<<') return true;
+  if (!/^[-+.\d][\w+.-]*$/.test(text)) return false;
+  const digits = text.replaceAll('_', '');
+  return /^[-+]?(0x[\da-f]+|0o[0-7]+|0b[-+]?[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i.test(digits);
 }
 
 /** True for texts that would be read as a number, a date and the like. */
@@ -85,14 +109,17 @@ function asGoText(tag: Tags[number], tags: Tags): Tags[number] {
     stringify(item, context, ...rest) {
       const { value } = item;
       if (typeof value !== 'string') return write(item, context, ...rest);
+      if (isLongBase64(value)) return value;
       const writeAs = (type: string) => write(Object.assign(item, { type }), context, ...rest);
-      if (FORBIDDEN.test(value) || needsQuotes(value)) {
-        return fold(writeAs('QUOTE_DOUBLE').replace(ALL_FORBIDDEN, escaped), context);
-      }
-      const written = write(item, context, ...rest);
-      const isOther = value === '' || looksOther(value, tags) || written.includes('\\');
-      const isSingle = (written.startsWith('"') && !isOther) || /^(---|\.\.\.)/.test(value);
-      return fold(isSingle ? writeAs('QUOTE_SINGLE') : written, context);
+      // The library's own double quotes turn a line of one space into a backslash.
+      const inDoubleQuotes = () => fold(`"${value.replace(ESCAPED, escaped)}"`, context);
+      if (FORBIDDEN.test(value) || needsQuotes(value) || isOtherInGo(value))
+        return inDoubleQuotes();
+      const usual = write(item, context, ...rest);
+      const isOther = value === '' || looksOther(value, tags) || usual.includes('\\');
+      const isSingle = (usual.startsWith('"') && !isOther) || /^(---|\.\.\.)/.test(value);
+      const written = isSingle ? writeAs('QUOTE_SINGLE') : usual;
+      return written.startsWith('"') ? inDoubleQuotes() : fold(written, context);
     },
   } as typeof tag;
 }
@@ -118,6 +145,10 @@ function fold(text: string, context: StringifyContext): string {
   }
   return [...lines, text.slice(from)].join(`\n${indent}`);
 }
+
+/** The library would write the text `<<` as the merge key. */
+const isNoMerge = (tag: Tags[number]) =>
+  typeof tag === 'string' || tag.tag !== 'tag:yaml.org,2002:merge';
 
 const FLOAT = 'tag:yaml.org,2002:float';
 
