@@ -13,6 +13,7 @@ import {
 import {
   ignoring,
   isAlreadyExists,
+  isConflict,
   isForbidden,
   isNotFoundOrConflict,
 } from '../../../../core/api/meta/status-error.ts';
@@ -244,11 +245,22 @@ export async function replacePendingPods(client: Client, blockers: readonly Pod[
     !isTerminating(pod) &&
     RECREATES_PODS.test(controllerOf(pod)?.kind ?? '') &&
     blockers.some((blocker) => blockerSelects(blocker, pod));
-  for (const pod of (await listPods(client, namespaceOf(blockers[0] ?? {}))).filter(isWaiting)) {
-    const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
-    await client
-      .resource(pods)
-      .delete(namespacedName(pod), { preconditions })
-      .catch(ignoring((error) => isNotFoundOrConflict(error) || isForbidden(error)));
-  }
+  const deleteAll = async (isWanted: (pod: Pod) => boolean) => {
+    const changed: string[] = [];
+    const all = await listPods(client, namespaceOf(blockers[0] ?? {}));
+    for (const pod of all.filter(isWaiting).filter(isWanted)) {
+      // The precondition spares a pod that has just been scheduled.
+      const preconditions = { uid: uidOf(pod), resourceVersion: pod.metadata.resourceVersion };
+      await client
+        .resource(pods)
+        .delete(namespacedName(pod), { preconditions })
+        .catch((error: unknown) => {
+          if (isConflict(error)) changed.push(uidOf(pod));
+          else if (!isNotFound(error) && !isForbidden(error)) throw error;
+        });
+    }
+    return changed;
+  };
+  const changed = await deleteAll(() => true);
+  if (changed.length > 0) await deleteAll((pod) => changed.includes(uidOf(pod)));
 }
