@@ -197,6 +197,18 @@ test('a missing restic, a wrong password and a blocked pod are named', async () 
   expect(await (await stage.open()).place.list()).toHaveLength(1);
 });
 
+test('a password with a trailing newline creates no location, and is named for an old one', async () => {
+  const stage = newStage();
+  stage.environment['RESTIC_PASSWORD'] = 'made-up\n';
+  await expect(stage.backUp()).rejects.toThrow('RESTIC_PASSWORD ends with a newline');
+  expect(stage.restic('', ['init']).status).toBe(0);
+  await stage.backUp();
+  expect(stage.warnings[0]).toContain('ends with a newline');
+  stage.environment['RESTIC_PASSWORD'] = 'made-up';
+  const action = expect.stringContaining(`RESTIC_PASSWORD=$'PASSWORD\\n'`);
+  await expect(stage.open()).rejects.toMatchObject({ action });
+});
+
 test('overlapping runs complete, and retention forgets only its own snapshots', async () => {
   const stage = newStage();
   stage.sh('echo text >file');

@@ -31,8 +31,11 @@ test.each([
   expect(() => parseLocation(`restic:${address}`)).toThrow('not a remote restic'),
 );
 
-test('a password in the location is refused without being printed', () => {
-  expect(() => parseLocation('restic:rest:https://me:hunter2@host/')).toThrow(
-    /^the restic location contains credentials$/,
-  );
-});
+test.each(['hunter2', 'hunter/2', '12/ab'])(
+  'the password %s in a location is refused unseen',
+  (word) => {
+    expect(() => parseLocation(`restic:rest:https://me:${word}@host/`)).toThrow(
+      /^the restic location contains credentials$/,
+    );
+  },
+);

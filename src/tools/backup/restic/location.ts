@@ -22,7 +22,9 @@ export function parseLocation(words: string): ResticLocation {
   const address = words.slice(RESTIC.length);
   // Credentials in the location are refused, because the location is printed and is recorded in pod
   // annotations.
-  if (/^\w+:(https?:\/\/)?[^/]*@/.test(address) && !address.startsWith('sftp:')) {
+  // A password may contain slashes.
+  const credentials = /^\w+:(https?:\/\/)?[^/]*@|^(rest|s3):https?:\/\/[^/[]*:.*@/;
+  if (credentials.test(address) && !address.startsWith('sftp:')) {
     const action =
       'remove them, and set RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD or the AWS_… variables';
     throw new OrdinalError('ORD_RESTIC', 'the restic location contains credentials', { action });

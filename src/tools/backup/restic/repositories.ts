@@ -53,7 +53,18 @@ export class Repositories {
       const action = 'set RESTIC_PASSWORD or RESTIC_PASSWORD_FILE, and keep a copy in a safe place';
       throw new OrdinalError('ORD_RESTIC', `there is no password for ${this.base}`, { action });
     }
-    return await this.#readMasterKey();
+    const exists = await this.#readMasterKey();
+    if (exists && this.#hasNewline)
+      this.work.warn(
+        `warning: the password of ${this.base} ends with a newline, so it does not work when typed or read from a file; use RESTIC_PASSWORD=$'PASSWORD\\n', and note that beside your copy of it`,
+      );
+    return exists;
+  }
+
+  /** restic trims a password from a file or a command, and prefers those to the variable. */
+  get #hasNewline(): boolean {
+    const [variable = '', ...others] = PASSWORDS.map((name) => this.environment[name]);
+    return /[\r\n]$/.test(variable) && !others.some(Boolean);
   }
 
   async #readMasterKey(): Promise<boolean> {
@@ -66,6 +77,13 @@ export class Repositories {
         action: 'check the location, and the credentials of the storage',
       });
     }
+    if (outcome.exitCode === EXIT.wrongPassword) {
+      const action = this.#hasNewline
+        ? 'RESTIC_PASSWORD ends with a newline; remove that'
+        : `set RESTIC_PASSWORD to the password of this location; if a Secret had it with a trailing newline, use RESTIC_PASSWORD=$'PASSWORD\\n'`;
+      const message = `restic cannot open ${this.base}: ${complaintsOf(outcome)}`;
+      throw new OrdinalError('ORD_RESTIC', message, { action });
+    }
     const key = JSON.parse(succeeded(outcome, `open ${this.base}`).toString()) as {
       encrypt: string;
     };
@@ -75,6 +93,11 @@ export class Repositories {
 
   async create(): Promise<void> {
     if (this.#masterKey !== undefined) return;
+    if (this.#hasNewline) {
+      const message = `RESTIC_PASSWORD ends with a newline, so nobody could open ${this.base} by typing it`;
+      const action = 'remove the newline; for a Secret, use `kubectl create secret` or `echo -n`';
+      throw new OrdinalError('ORD_RESTIC', message, { action });
+    }
     // A failure of `init` is ignored if the repository exists afterwards, because a concurrent
     // command may have created it.
     const outcome = await this.main(['init']);
