@@ -38,6 +38,7 @@ import { updateScenarios } from './updates.ts';
 import { verificationScenarios } from './verification.ts';
 import { volumeScenarios } from './volumes.ts';
 import { wayBackScenarios } from './ways-back.ts';
+import { whoseFilesScenarios } from './whose-files.ts';
 
 /** Long ones come first, so that the short ones fill the gaps. */
 const written: readonly Scenario[] = [
@@ -67,6 +68,7 @@ const written: readonly Scenario[] = [
   clusterScheduleScenario,
   threeNightsScenario,
   ...handWrittenScenarios,
+  ...whoseFilesScenarios,
   ...refusedChownScenarios,
   ...scaleDownDeletesScenarios,
   ...adviceScenarios,

@@ -45,10 +45,9 @@ function refuseMemberElsewhere(options: Options): void {
     const action = 'restore a copy with --new-name or --new-namespace';
     throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
   }
-  if ((inPlace || ordinal !== undefined) && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
-    const message = 'a single PVC is restored only if it is missing, or as a copy with --new-name';
-    const action = 'to replace its data, name the workload that uses it instead';
-    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  if (ordinal !== undefined && otherSubject(set ?? '', '')?.kind === CLAIM_SUBJECT) {
+    const action = 'name the set, or replace the data of this PVC with --in-place';
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', 'a PVC has no ordinals', { action });
   }
   if (
     (inPlace || ordinal !== undefined) &&

@@ -21,7 +21,7 @@ import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
-import type { SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, type SetName } from '../objects/set-name.ts';
 import { foreseeSpace, excessOf } from './in-place/foresee-space.ts';
 import { additionsTo, differs } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
@@ -36,6 +36,7 @@ import type { Wanted } from './objects/restore-selection.ts';
 import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
 import { forOperators } from './operators/for-operators.ts';
+import { subPathsOf } from './in-place/foreign-entries.ts';
 
 export interface PlannedObject {
   readonly object: KubernetesObject;
@@ -76,6 +77,7 @@ export async function previewRestore(
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
     );
+    if (set.kind !== CLAIM_SUBJECT) for (const one of members.flatMap(subPathTexts)) work.warn(one);
     return { backup: backup.name, objects: [...members.flatMap(replacedClaims), ...created] };
   }
   const objects: PlannedObject[] = [];
@@ -227,6 +229,15 @@ async function newNamespaces(cluster: OpenCluster, planned: readonly PlannedObje
     if (verdict.action === 'create') added.push({ object, isClusterScoped: true, ...verdict });
   }
   return added;
+}
+
+function subPathTexts({ volumes, workloads }: RestoredMember): string[] {
+  return volumes
+    .filter(({ stored }) => subPathsOf(nameOf(stored), workloads).length > 0)
+    .map(
+      ({ stored }) =>
+        `PVC ${keyOf(stored)} is mounted only through subPath, so the restore refuses if its volume has other entries; a dry run cannot look at them`,
+    );
 }
 
 function replacedClaims({ member, volumes }: RestoredMember): PlannedObject[] {

@@ -77,7 +77,7 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
   const cluster = patientCluster(given, work);
   const opened = await openForRestore(cluster, options);
   const { claims, ...result } = await restoreAsAsked(cluster, opened, work);
-  await checkStillThere(cluster.client, claims);
+  await checkStillThere(cluster.client, claims, result.member && result.backup);
   for (const warning of opened.afterwards) work.warn(warning);
   return result;
 }

@@ -110,6 +110,12 @@ export function expiredPrevious(
 ): DescribedBackup[] {
   const later = all.find(({ name }) => name === newest);
   if (!later) return [];
+  const scopeFor = (name: string) => {
+    // The replaced data of a single PVC is followed by a backup of what uses that PVC.
+    const claim = scopeOf(name).replace(/^([^.]+)\.pvc\./, '$1/');
+    const record = later.info?.volumes?.find((one) => one.claim === claim);
+    return record?.scopes.find((scope) => scopesIn(later).includes(scope)) ?? scopeOf(name);
+  };
   const isFollowed = (scope: string) =>
     scopesIn(later).includes(scope) &&
     isGood(viewOf(later, scope)) &&
@@ -119,7 +125,7 @@ export function expiredPrevious(
     ({ name, info }) =>
       info?.previous?.isKept === false &&
       originOf(info, here) === 'own' &&
-      isFollowed(scopeOf(name)) &&
+      isFollowed(scopeFor(name)) &&
       name < newest &&
       timeOfName(name) < beforeMs,
   );

@@ -22,6 +22,7 @@ import { byNamespace } from '../../objects/claim-users.ts';
 import { goneClaims } from '../plan/claim-state.ts';
 import { viewNamespace } from './claim-facts.ts';
 import type { Blockers } from '../blockers/blockers.ts';
+import { INCOMPLETE, restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
 
 const disturbed = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
@@ -57,13 +58,25 @@ export async function patchClaim(client: Client, claim: PersistentVolumeClaim, m
   if (!patched || isTerminating(patched)) throw disturbed(claim, DELETED);
 }
 
-/** The final check, of the PVCs that a restore has written or kept. Throws `ORD_RESTORE`. */
-export async function checkStillThere(client: Client, claims: readonly PersistentVolumeClaim[]) {
+/**
+ * The final check, of the PVCs that a restore has written or kept. A restore in place passes its
+ * backup, whose data they must still have. Throws `ORD_RESTORE`.
+ */
+export async function checkStillThere(
+  client: Client,
+  claims: readonly PersistentVolumeClaim[],
+  replacedFrom?: string,
+) {
   for (const same of byNamespace(claims)) {
     const namespace = namespaceOf(same[0]!);
     const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
     const [gone] = goneClaims(same, items);
     if (gone) throw disturbed(gone, DELETED);
+    for (const live of items.filter((one) => same.some((claim) => uidOf(claim) === uidOf(one)))) {
+      const other = live.metadata.annotations?.[INCOMPLETE] ?? restoredFromOf(live);
+      if (replacedFrom && other && other !== replacedFrom)
+        throw disturbed(live, `another restore has written ${other} to it since`);
+    }
   }
 }
 

@@ -21,7 +21,7 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
 import { isRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
-import { withOtherKind, type SetName } from '../../objects/set-name.ts';
+import { CLAIM_SUBJECT, withOtherKind, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
@@ -32,6 +32,7 @@ import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
+import type { Client } from '../../../../core/client/client.ts';
 
 export interface InPlacePlan {
   /** The workloads that use the PVCs: as they are now, or else as in the backup. */
@@ -71,7 +72,11 @@ export async function planInPlace(
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains no ${what}`);
   }
   const claims = stored.filter(isClaim).map(nameOf);
-  const { workloads, missing } = await presentWorkloads(cluster, { stored, claims, refuse });
+  const isOfClaim = subject.kind === CLAIM_SUBJECT;
+  const { workloads, missing } = isOfClaim
+    ? { workloads: await usersOfClaims(client, { namespace, claims }), missing: [] }
+    : await presentWorkloads(cluster, { stored, claims, refuse });
+  if (isOfClaim) for (const one of workloads) refuseChanged(one, [], refuse);
   const isWanted = (claim: string) => claims.includes(claim);
   const members = await restoredMembers(client, backup, { namespace, workloads, isWanted });
   if (members.length === 0) {
@@ -87,7 +92,9 @@ export async function planInPlace(
   const operated = await operatedSets(client, stored);
   const added = operated.flatMap((one) => surplusMembers(one, { view, members }));
   const plan = { workloads, missing, members: [...members, ...added], operated };
-  refuseNewerData({ ...plan, view, refuse }, backup, work);
+  if (!isOfClaim) refuseNewerData({ ...plan, view, refuse }, backup, work);
+  else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
+    work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
   refuseOtherPods(
     { ...plan, view, refuse, isWholeNamespace: subject.kind === 'Namespace' },
     stored,
@@ -119,6 +126,14 @@ async function presentWorkloads(
     if (!present || present.metadata.annotations?.[RESTORING]) missing.push(object);
   }
   return { workloads, missing };
+}
+
+async function usersOfClaims(
+  client: Client,
+  { namespace, claims }: { namespace: string; claims: readonly string[] },
+): Promise<KubernetesObject[]> {
+  const live = await listWorkloads(client, namespace);
+  return claimWorkloads(claims, { live, stored: [], pods: [] }).map(({ object }) => object);
 }
 
 function refuseChanged(

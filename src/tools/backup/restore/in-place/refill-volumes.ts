@@ -18,6 +18,7 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import type { BackupOutput } from '../../create/part-writer.ts';
 import type { PlannedReplacement } from '../../format/volume-data.ts';
+import { refuseForeignEntries } from './foreign-entries.ts';
 
 /** A helper for the member that mounts nothing. */
 export function helperFor(
@@ -41,6 +42,7 @@ interface RefillOptions {
   readonly cluster: OpenCluster;
   readonly backup: ReadBackup;
   readonly target: RestoredMember;
+  readonly isClaimNamed?: boolean | undefined;
   /** The name and the owner of the helper's Job. */
   readonly job?: { readonly name: string; readonly owner: OwnerReference };
 }
@@ -102,16 +104,20 @@ export class Refill {
     if (!isExclusive) await this.check();
   }
 
-  /** Makes sure that the archives can be read and fit into the volumes. */
+  /** Makes sure that the archives can be read, fit, and replace only the application's files. */
   async check(): Promise<void> {
     const helper = this.#helper;
     if (!helper || this.#checked.size > 0) return;
     await helper.start();
     if (this.#volumes.length === 0) return;
     const target = await this.#open(helper);
-    for (const [index, { files: volume }] of this.#volumes.entries()) {
+    const { workloads, unfinished } = this.#options.target;
+    // An unfinished restore has passed this check, and may have written other entries itself.
+    const mayBeShared = !this.#options.isClaimNamed && !unfinished;
+    for (const [index, { files: volume, stored }] of this.#volumes.entries()) {
       const { claim } = volume;
       const path = mountPathOf(index);
+      if (mayBeShared) await refuseForeignEntries(helper, { claim: stored, path, workloads });
       this.#checked.set(claim, await target.planReplacement({ volume, claim, path }));
     }
   }

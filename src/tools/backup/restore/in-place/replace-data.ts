@@ -62,6 +62,8 @@ export interface Replacement extends BlockerOptions {
   readonly kept?: readonly string[];
   /** How to handle the data that is replaced. If absent, only PVCs without data are written. */
   readonly previous?: PreviousData;
+  /** The user has named the PVC, so it is replaced whoever its files belong to. */
+  readonly isClaimNamed?: boolean;
   /** Runs when all data is complete, before any member starts. */
   readonly beforeStart?: () => Promise<void>;
 }
@@ -85,7 +87,7 @@ export async function replaceData(
   wanted: Replacement,
   work: OperationContext,
 ) {
-  const { backup, members, suspend, kept } = wanted;
+  const { backup, members, suspend, kept, isClaimNamed } = wanted;
   const { client } = cluster;
   for (const { member } of members) await refuseSilentNode(client, member.pod, work);
   const request = helperFor(members[0]!, backup);
@@ -112,7 +114,8 @@ export async function replaceData(
         { namespace, name: target.member.name },
         { ...holder, annotations: marks },
       );
-    return { target, held, refill: new Refill({ cluster, backup, target, job: own }, work) };
+    const refill = new Refill({ cluster, backup, target, job: own, isClaimNamed }, work);
+    return { target, held, refill };
   });
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
   const scope = { namespace, claims, intact, kept, holder: lease.name, suspend, annotations };

@@ -6,7 +6,7 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { startingAgain } from '../../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import type { SetName } from '../../objects/set-name.ts';
+import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
@@ -57,7 +57,7 @@ export async function restoreInPlace(
         );
   const explain = async (cause: unknown) => {
     work.signal.throwIfAborted();
-    await checkStillThere(client, restored);
+    await checkStillThere(client, restored, backup.name);
     const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
     const undo = replaced && `; the previous data is kept as ${replaced.source}`;
     throw new OrdinalError('ORD_RESTORE', message, {
@@ -105,7 +105,14 @@ async function planAndReplace(
   const { suspend } = options;
   const written = await replaceData(
     cluster,
-    { backup, members, suspend, previous, beforeStart },
+    {
+      backup,
+      members,
+      suspend,
+      previous,
+      beforeStart,
+      isClaimNamed: subject.kind === CLAIM_SUBJECT,
+    },
     work,
   );
   // Omit the PVCs of members that an operator's spec no longer has, because the operator deletes

@@ -20,6 +20,7 @@ import { objectsToRestore } from '../isolated/isolated-objects.ts';
 import type { Choice, Wanted } from '../objects/restore-selection.ts';
 import { reachOf, servicesByNamespace, sharedFilesOf } from './reach.ts';
 import { releasedVolumes, reservingText, swappingText } from './released-volumes.ts';
+import { droppedDataSources } from './data-sources.ts';
 
 export interface PrecautionOptions {
   /** Restores a copy into `newNamespace` that cannot affect the original. */
@@ -78,6 +79,8 @@ export async function takePrecautions(
     for (const text of [...shared, ...reaching]) warn(`warning: ${text}`);
     if (reaching.length > 0) warn(isCopy ? ADVICE_FOR_COPY : ADVICE_FOR_CLUSTER);
     if (reaching.length > 0 && !mayReachOriginal) doubts.push('it can reach the original');
+    for (const { object, text } of isCopy ? [] : droppedDataSources(wanted))
+      if (!(await exists(object))) warn(`warning: ${text}`);
     const claims = isCopy ? [] : restoredClaims(wanted, ordinal);
     const volumes = (claims.length > 0 && (await listVolumes(client))) || [];
     for (const one of releasedVolumes(claims, { volumes, backup: backup.name })) {

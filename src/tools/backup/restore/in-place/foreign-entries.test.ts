@@ -1,0 +1,40 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
+import { localShell } from '../../../../core/volume-copy/local-shell.fixture.ts';
+import { refuseForeignEntries } from './foreign-entries.ts';
+
+const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-db-0' } };
+
+/** The entries that the refusal names. */
+async function foreign(mounts: readonly object[], folders: readonly string[]) {
+  const path = mkdtempSync(join(tmpdir(), 'ordinal-entries-'));
+  for (const folder of folders) mkdirSync(join(path, folder), { recursive: true });
+  const volumeMounts = mounts.map((mount) => ({ name: 'data', ...mount }));
+  const set = {
+    apiVersion: 'apps.ordinal.dev/v1alpha1',
+    kind: 'OrdinalSet',
+    metadata: { name: 'db' },
+    spec: {
+      template: { spec: { containers: [{ volumeMounts }] } },
+      volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    },
+  } as KubernetesObject;
+  return await refuseForeignEntries(localShell(), { claim, path, workloads: [set] })
+    .catch(({ message }: Error) => /also replace (.*), which/.exec(message)?.[1] ?? message)
+    .finally(() => rmSync(path, { recursive: true }));
+}
+
+test.for<[object[], string[], string | undefined]>([
+  [[{ subPath: 'wiki' }], ['wiki/a', 'photos/b', '.hidden'], '".hidden", "photos"'],
+  [[{ subPath: 'wiki' }], ['wiki', 'lost+found', '@eaDir', '.ordinal-restore'], undefined],
+  [[{ subPath: './apps/wiki/' }], ['apps/wiki/a', 'apps/photos'], '"apps/photos"'],
+  [[{ subPath: 'a' }, { subPath: 'a/b' }, { subPath: 'c' }], ['a/x', 'c'], undefined],
+  [[{ subPath: "it's [a]*" }], ["it's [a]*", "it's ab"], `"it's ab"`],
+  [[{ subPathExpr: 'logs/pod-$(NAME)' }], ['logs/pod-1', 'photos'], '"photos"'],
+  [[{ subPath: 'wiki' }, {}], ['wiki', 'photos'], undefined],
+])('with the mounts %j, the foreign ones of %j are %s', async ([mounts, folders, named]) => {
+  expect(await foreign(mounts, folders)).toBe(named);
+});
