@@ -25,6 +25,11 @@ import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { claimOf, useCluster } from './control-plane.ts';
+import { restoredMarks } from '../../src/core/api/ordinal/restore-marks.ts';
+import {
+  checkStillThere,
+  patchClaim,
+} from '../../src/tools/backup/restore/claims/claim-identity.ts';
 
 const cluster = useCluster({});
 const to = mkdtempSync(join(tmpdir(), 'ordinal-program-'));
@@ -317,4 +322,40 @@ test("a backup is partial while a Deployment's PVC is being deleted", async () =
     expect((await backup(open, { to, set })).leftOut).toMatchObject([
       { what: `data of PVC ${namespace}/files` },
     ]);
+});
+
+test('a set with too many replicas leaves only its namespace partial', async () => {
+  const [namespace, labels] = [await cluster.namespace('oversized'), { app: 'db' }];
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'db' }] } };
+  const spec = { replicas: 300_000, selector: { matchLabels: labels }, template };
+  await cluster.create(statefulSets, { metadata: { namespace, name: 'db' }, spec });
+  const open = openCluster({ kubeconfig: cluster.kubeconfig, namespace });
+  expect((await backup(open, { to })).leftOut).toContainEqual({
+    what: `StatefulSet ${namespace}/db and its PVCs`,
+    reason: expect.stringContaining('300000 replicas'),
+  });
+  await expect(backup(open, { to, set: 'sts/db' })).rejects.toThrow(
+    `${namespace}/db: it has 300000`,
+  );
+});
+
+test('a PVC whose manifest has a data source is named before it is restored', async () => {
+  const applied = `'{"spec":{"dataSourceRef":{"name":"seed"}}}'`;
+  const annotations = `{kubectl.kubernetes.io/last-applied-configuration: ${applied}}`;
+  const from = foreignBackup([
+    `v1 PersistentVolumeClaim metadata: {namespace: default, name: clone, annotations: ${annotations}}, spec: {}`,
+  ]);
+  const warnings: string[] = [];
+  const open = openCluster({ kubeconfig: cluster.kubeconfig });
+  await previewRestore(open, { from, warn: (text) => warnings.push(text) });
+  expect(warnings).toEqual([expect.stringMatching(/default\/clone .* spec.dataSourceRef/)]);
+});
+
+test('a restore in place fails if another one has written to its PVC since', async () => {
+  const namespace = await cluster.namespace('overwritten');
+  const claim = await cluster.create(persistentVolumeClaims, claimOf(namespace, 'data'));
+  const annotations = restoredMarks('second', claim.metadata.uid!);
+  await patchClaim(cluster.client, claim, { annotations });
+  await checkStillThere(cluster.client, [claim], 'second');
+  await expect(checkStillThere(cluster.client, [claim], 'first')).rejects.toThrow('written second');
 });

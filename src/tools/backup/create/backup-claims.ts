@@ -192,7 +192,9 @@ const beingRestored = (claim: PersistentVolumeClaim) =>
     action: 'if it was interrupted, run the same `ordinal restore` again',
   });
 
+/** Objects that Ordinal does not expect cause the built-in errors, and the target never does. */
 const concernsVolume = (error: unknown) =>
+  [TypeError, RangeError, SyntaxError].some((type) => error instanceof type) ||
   (error instanceof StatusError && error.code !== 401) ||
   (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code));
 

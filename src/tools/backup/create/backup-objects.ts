@@ -23,12 +23,13 @@ import {
   type Reading,
 } from '../objects/read-objects.ts';
 import { readRollouts } from '../objects/rollouts.ts';
-import { CLAIM_SUBJECT, otherKindHint, type SetName } from '../objects/set-name.ts';
+import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../objects/set-objects.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { EXCLUDE, isExcluded } from '../plan/excluded-claims.ts';
 import { finishedJobNotes, isFinishedJob } from '../objects/stored-jobs.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
+import { MEMBERS_MAX } from '../../../core/api/ordinal/ordinal-ranges.ts';
 
 /** Annotations that `ordinal move` writes on the sets at both ends. */
 const MOVE = 'ordinal.dev/move';
@@ -56,7 +57,12 @@ export async function backupObjects(
   }
   const read = await readFor(cluster, named);
   const included = read.objects.filter((one) => !excluded.includes(homeNamespaceOf(one)));
-  const candidates = storable(included);
+  const oversized = included
+    .filter(isSet)
+    .filter(({ spec }) => (spec?.replicas ?? 1) > MEMBERS_MAX);
+  const isUnfit = (one: KubernetesObject) =>
+    oversized.some((set) => set === one || isClaimOf(set, one));
+  const candidates = storable(included.filter((one) => !isUnfit(one)));
   const select = (objects: KubernetesObject[]) =>
     named ? subjectObjects(objects, named) : objects;
   const allSets = select(candidates).filter(isSet);
@@ -69,6 +75,7 @@ export async function backupObjects(
     const message = `cannot back up ${titleOf(set)}: ${reason}`;
     throw new OrdinalError('ORD_BACKUP_MOVED', message, { action });
   }
+  const tooLarge = oversizedGaps(oversized, named);
   const isMoved = (object: KubernetesObject) =>
     moved.some(({ set }) => set === object || isClaimOf(set, object));
   const sets = allSets.filter((set) => !isMoved(set));
@@ -89,7 +96,7 @@ export async function backupObjects(
   return {
     objects,
     excluded: excluded.filter((name) => read.objects.some((one) => namespaceOf(one) === name)),
-    leftOut: [...read.leftOut, ...movedSets, ...rollouts.leftOut],
+    leftOut: [...read.leftOut, ...movedSets, ...tooLarge, ...rollouts.leftOut],
     notes: [
       ...read.notes,
       ...rollouts.notes,
@@ -104,6 +111,19 @@ export async function backupObjects(
       return own && division ? { set: keyOf(set), cluster: own, home: division.home } : [];
     }),
   };
+}
+
+/** Throws OrdinalError `ORD_BACKUP_WHAT` if the user has named such a set. */
+function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): LeftOut[] {
+  return sets.flatMap((set) => {
+    const reason = `it has ${set.spec?.replicas} replicas, and at most ${MEMBERS_MAX} are supported`;
+    if (named?.kind === set.kind && named.name === nameOf(set))
+      throw new OrdinalError('ORD_BACKUP_WHAT', `cannot back up ${titleOf(set)}: ${reason}`, {
+        action: 'scale it down',
+      });
+    const isOther = named && (isSetName(named) || named.kind === 'Deployment');
+    return isOther ? [] : { what: `${titleOf(set)} and its PVCs`, reason };
+  });
 }
 
 async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<Reading> {

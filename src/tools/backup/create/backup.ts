@@ -28,6 +28,7 @@ import { startingAgain } from '../../../core/volume-copy/start-again.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
+import { withoutUnfit } from './unfit-namespaces.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {
@@ -86,9 +87,9 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       'name the folder or bucket that contains it; a new backup gets a name of its own';
     throw new OrdinalError('ORD_BACKUP_NAME', `${target} is the name of a backup`, { action });
   }
-  const { objects, notes, divided, excluded, ...read } = withoutCredentials(
-    await backupObjects(cluster, set, options.excludeNamespace),
-    options,
+  const { objects, notes, divided, excluded, ...read } = await withoutUnfit(
+    withoutCredentials(await backupObjects(cluster, set, options.excludeNamespace), options),
+    { isCluster: !set },
   );
   for (const { what, reason } of notes) work.warn(`${what}: ${reason}`);
   for (const warning of restoreHookWarnings(objects)) work.warn(warning);

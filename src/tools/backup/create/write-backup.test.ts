@@ -245,6 +245,16 @@ it('a wrong or missing key is a clear error, and listing needs none', async () =
   expect(warnings).toEqual([expect.stringContaining('this backup is not encrypted')]);
 });
 
+it('objects that are too large to encode at once come back, also encrypted', async () => {
+  const keys = await newKey('key');
+  const data = { a: 'x'.repeat(3 * 2 ** 20), b: 'a line of one space follows this long one\n \n' };
+  const objects = ['a', 'b', 'c'].map((name) => ({ ...secret, metadata: { name }, data }));
+  for (const options of [{}, keys]) {
+    await backUp({ ...options, objects });
+    expect((await read(options)).objects).toEqual([secret, ...objects]);
+  }
+});
+
 describe('--keep', () => {
   const left = () => readdirSync(join(root, 'backups')).toSorted();
 

@@ -26,15 +26,14 @@ import {
   OBJECTS_FILE,
   OWNERS_FILE,
 } from '../format/backup-format.ts';
-import { RAW_FORMAT, scopeOf, sha256, SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
+import { RAW_FORMAT, scopeOf, SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
 import type { BackupInfo, ClusterIdentity, LeftOut } from '../format/backup-format.ts';
-import { withNamedVolume } from '../restore/plan/own-volume.ts';
 import type { BackupPlace } from '../storage/backup-place.ts';
 import { identityOf, mainIdOf, originOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
-import { groupKindOf, isClaim, portable } from '../objects/stored-objects.ts';
+import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
 import { warnOfBreaks, withHistory } from './record-history.ts';
@@ -48,6 +47,8 @@ import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { Tally } from '../format/volume-data.ts';
 import { archiveWriter } from './write-volumes.ts';
 import { futureWarnings } from '../format/future-backups.ts';
+import { digestsOf, type Content } from '../format/content.ts';
+import { loadYamlWriter, objectsFile, withEncrypted } from './objects-file.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
@@ -179,35 +180,28 @@ function describe(
   };
 }
 
-const loadYamlWriter = () => import('../../../core/archive/yaml-writer.ts');
-
 async function writeObjects(
   { draft, encryption, sums }: PartWriterOptions,
   info: BackupInfo,
   { objects, namespace }: BackupContent,
 ): Promise<void> {
   const { encodeYaml } = await loadYamlWriter();
-  const write = async (file: string, content: Buffer) => {
-    sums.set(file, sha256(withinLimit(file, content)));
+  const write = async (file: string, content: Content) => {
+    sums.set(file, (await digestsOf(withinLimit(file, content))).sha256);
     await draft.write(file, content);
   };
-  const writeSecret = async (file: string, text: string) => {
-    if (encryption) await write(file + ENCRYPTED, await encryption.encrypt(Buffer.from(text)));
-    else await write(file, Buffer.from(text));
-  };
+  const writeSecret = (file: string, content: Content) =>
+    encryption
+      ? withEncrypted(content, encryption, (encrypted) => write(file + ENCRYPTED, encrypted))
+      : write(file, content);
   await write(INFO_FILE, Buffer.from(encodeYaml(info)));
-  await writeSecret(
-    OBJECTS_FILE,
-    objects
-      .map((object) => encodeYaml(portable(isClaim(object) ? withNamedVolume(object) : object)))
-      .join('---\n'),
-  );
-  await writeSecret(OWNERS_FILE, JSON.stringify(fieldOwners(objects)));
-  if (namespace) await writeSecret(NAMESPACE_FILE, JSON.stringify(namespace));
+  await writeSecret(OBJECTS_FILE, await objectsFile(objects));
+  await writeSecret(OWNERS_FILE, Buffer.from(JSON.stringify(fieldOwners(objects))));
+  if (namespace) await writeSecret(NAMESPACE_FILE, Buffer.from(JSON.stringify(namespace)));
 }
 
 /** A backup that a restore would refuse must not succeed. */
-function withinLimit(file: string, content: Buffer): Buffer {
+function withinLimit<T extends Content>(file: string, content: T): T {
   if (content.length <= bytesMaxOf(file)) return content;
   const message = `${file} would be larger than the limit of ${bytesMaxOf(file) / 2 ** 20} MiB`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'back up one set at a time' });

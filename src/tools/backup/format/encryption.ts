@@ -1,5 +1,6 @@
 // Encrypts and decrypts the files of a backup in the age format (https://age-encryption.org/v1).
 import { createReadStream } from 'node:fs';
+import { ReadableStream } from 'node:stream/web';
 import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readUpTo } from '../storage/bounded-read.ts';
@@ -20,6 +21,9 @@ export interface Encryption {
   /** Sorted. */
   readonly recipients: readonly string[];
   encrypt(content: Buffer): Promise<Buffer>;
+  encryptPieces(
+    pieces: Iterable<Buffer> | AsyncIterable<Buffer>,
+  ): Promise<AsyncIterable<Uint8Array>>;
 }
 
 /** Returns undefined if no identity matches. Throws if the file is not a valid age file. */
@@ -52,6 +56,7 @@ export async function openEncryption(options: EncryptionOptions): Promise<Encryp
   return {
     recipients: [...new Set(keys.map(({ key }) => key))].toSorted(),
     encrypt: async (content) => bufferOf(await encrypter.encrypt(content)),
+    encryptPieces: (pieces) => encrypter.encrypt(ReadableStream.from(pieces)),
   };
 }
 

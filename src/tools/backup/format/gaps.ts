@@ -4,6 +4,8 @@
 import { namespaceIn, type BackupInfo, type LeftOut } from './backup-format.ts';
 
 const OF_OBJECT = /\b(PVC|StatefulSet|OrdinalSet) ([a-z0-9-]+)\/(\S+)( and its PVCs)?$/;
+const OF_NAMESPACE = /^all objects of the namespace ([a-z0-9-]+)$/;
+export const objectsGap = (namespace: string) => `all objects of the namespace ${namespace}`;
 /**
  * `API keda.sh/v1`, `secrets`, `roles.rbac.authorization.k8s.io of shop` or `pods outside shop`.
  */
@@ -20,6 +22,8 @@ function objectOf({ what }: LeftOut) {
   return { namespace, name, claim, includesClaims: withClaims !== undefined };
 }
 
+const wholeNamespaceOf = ({ what }: LeftOut) => OF_NAMESPACE.exec(what)?.[1];
+
 function kindOf({ what }: LeftOut) {
   const match = OF_KIND.exec(what);
   if (!match) return undefined;
@@ -28,20 +32,20 @@ function kindOf({ what }: LeftOut) {
 }
 
 /** Undefined if a whole kind or API is missing. */
-export const namespaceOfGap = (gap: LeftOut) => objectOf(gap)?.namespace;
+export const namespaceOfGap = (gap: LeftOut) => objectOf(gap)?.namespace ?? wholeNamespaceOf(gap);
 
 /**
  * The entries of `leftOut` that concern `scope`. For the scope `all`, these are the entries that
  * belong to no namespace.
  */
 export function gapsOf({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOut[] {
-  if (scope === 'all') return leftOut.filter((gap) => !objectOf(gap));
+  if (scope === 'all') return leftOut.filter((gap) => !namespaceOfGap(gap));
   const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
   return leftOut.filter((gap) => {
     const [object, kind] = [objectOf(gap), kindOf(gap)];
     if (kind)
       return kind.exceptIn !== namespace && (!isWorkload || WORKLOAD_GROUPS.test(kind.group));
-    if (!object) return true;
+    if (!object) return (wholeNamespaceOf(gap) ?? namespace) === namespace;
     if (object.namespace !== namespace) return false;
     if (!object.claim) return !isWorkload || scope === `${namespace}.${object.name}`;
     return volumes?.find(({ claim }) => claim === object.claim)?.scopes.includes(scope) ?? true;
@@ -64,7 +68,7 @@ export function mayLack(info: BackupInfo, claim: string): boolean {
   return leftOut.some((gap) => {
     const [object, kind] = [objectOf(gap), kindOf(gap)];
     if (kind) return kind.resource === 'persistentvolumeclaims' && kind.exceptIn !== namespace;
-    if (!object) return true;
+    if (!object) return (wholeNamespaceOf(gap) ?? namespace) === namespace;
     return (
       object.includesClaims && object.namespace === namespace && claim.includes(`-${object.name}-`)
     );

@@ -20,7 +20,7 @@ import { roleBindings, roles, secrets, serviceAccounts } from '../../../core/api
 import { deployments, services, statefulSets } from '../../../core/api/resources.ts';
 import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import type { Client } from '../../../core/client/client.ts';
+import type { Client, ListSelection } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
@@ -29,6 +29,7 @@ import { currentKinds, renderedKinds } from './helm-release.ts';
 import { isKept, isKeptKind, isOfBackup } from './stored-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, variantsOf } from './set-objects.ts';
+import { noteCopied, textLengthOf } from './large-texts.ts';
 
 /** Besides its PVCs, objects of these kinds may belong to a set. */
 const SET_KINDS = [
@@ -47,6 +48,9 @@ const SET_KINDS = [
  * longer than a small list.
  */
 const LISTS_AT_ONCE = 3;
+
+/** Each Secret or ConfigMap may have 1 MiB, and reading a page takes thrice its size in memory. */
+const LARGE_OBJECTS_AT_ONCE = 12;
 
 /** These APIs compute their answers and store nothing, so a backup loses nothing without them. */
 const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
@@ -71,8 +75,7 @@ export async function readObjects(client: Client, set: SetName): Promise<Kuberne
 /** Lists the kinds that may belong to the set. Throws if the set or its PVCs cannot be read. */
 export async function readAround(client: Client, set: SetName): Promise<Reading> {
   const { namespace, custom } = set;
-  const list = async (kind: ResourceDefinition) =>
-    (await listAll(client.resource(kind), { namespace })).items;
+  const list = async (kind: ResourceDefinition) => await listKind(client, kind, { namespace });
   const sets = custom
     ? [statefulSets, ordinalSets]
     : [statefulSets, ordinalSets, deployments].filter(({ kind }) => kind === set.kind);
@@ -120,8 +123,8 @@ function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): strin
 export async function readRelease(client: Client, { namespace, name }: SetName): Promise<Reading> {
   const selection = { namespace, labelSelector: releaseRecordSelector(name) };
   const records = [
-    ...(await listAll(client.resource(secrets), selection)).items,
-    ...(await listAll(client.resource(configMaps), selection)).items,
+    ...(await listKind(client, secrets, selection)),
+    ...(await listKind(client, configMaps, selection)),
   ];
   const rendered = renderedKinds(records);
   const always = [statefulSets, ordinalSets, persistentVolumeClaims, pods, ...SET_KINDS];
@@ -197,6 +200,20 @@ export async function readEverything({ client, namespace }: OpenCluster): Promis
   return { objects: lists.flat(), leftOut, notes };
 }
 
+async function listKind(client: Client, kind: ResourceDefinition, selection: ListSelection) {
+  const api = client.resource(kind);
+  const isLarge = kind.group === '' && [secrets.kind, configMaps.kind].includes(kind.kind);
+  if (!isLarge) return (await listAll(api, selection)).items;
+  const list: typeof api.list = async (asked, options) => {
+    const limit = asked?.limit && { limit: LARGE_OBJECTS_AT_ONCE };
+    const page = await api.list({ ...asked, ...limit }, options);
+    for (const item of page.items) noteCopied(textLengthOf(item));
+    return page;
+  };
+  const inSmallPages = Object.assign(Object.create(api) as typeof api, { list });
+  return (await listAll(inSmallPages, selection)).items;
+}
+
 /** While a conversion webhook is down, only the stored version of its kind can be read. */
 async function listInAnyVersion(
   client: Client,
@@ -204,7 +221,7 @@ async function listInAnyVersion(
   namespace?: string,
 ): Promise<KubernetesObject[]> {
   try {
-    return (await listAll(client.resource(best!), namespace ? { namespace } : {})).items;
+    return await listKind(client, best!, namespace ? { namespace } : {});
   } catch (error) {
     if (others.length === 0 || isForbidden(error)) throw error;
     return await listInAnyVersion(client, others, namespace);

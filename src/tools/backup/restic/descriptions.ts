@@ -16,6 +16,7 @@ import { readBack, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
 import { outlastingLocks, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
+import { piecesOf, type Content } from '../format/content.ts';
 
 const ARCHIVE = 'backup.tar';
 /**
@@ -26,6 +27,7 @@ const INDEX = 'index.json';
 const SMALL_FILES = [SUMS_FILE, INFO_FILE, ...AMENDED_FILES];
 
 type Files = ReadonlyMap<string, Buffer>;
+type Entries = ReadonlyMap<string, Content>;
 
 /** The size of each file in a snapshot, and the text of a small one. */
 type Contents = Readonly<Record<string, { readonly bytes: number; readonly text?: string }>>;
@@ -80,7 +82,7 @@ export class Descriptions {
     return undefined;
   }
 
-  async add(backup: string, files: Files): Promise<void> {
+  async add(backup: string, files: Entries): Promise<void> {
     const earlier = (await this.list()).flatMap(({ id, contents }) =>
       contents === 'damaged' ? [] : [[id, contents] as const],
     );
@@ -170,25 +172,26 @@ export class Descriptions {
   }
 }
 
-function contentsOf(entries: Files, backup: string): Contents {
+function contentsOf(entries: Entries, backup: string): Contents {
   const own = [...entries].filter(([name]) => name.startsWith(`${backup}/`));
   return Object.fromEntries(
     own.map(([name, content]) => {
       const file = name.slice(backup.length + 1);
-      const text = SMALL_FILES.includes(file) && { text: content.toString() };
+      const text = SMALL_FILES.includes(file) &&
+        Buffer.isBuffer(content) && { text: content.toString() };
       return [file, { bytes: content.length, ...text }];
     }),
   );
 }
 
-function pack(entries: Files): Buffer {
+async function* pack(entries: Entries): AsyncIterable<Buffer> {
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime: '0' };
-  const blocks = [...entries].flatMap(([name, content]) => [
-    encodeEntry({ name, type: 'file', attributes, size: content.length }),
-    content,
-    dataPadding(content.length),
-  ]);
-  return Buffer.concat([...blocks, ARCHIVE_END]);
+  for (const [name, content] of entries) {
+    yield encodeEntry({ name, type: 'file', attributes, size: content.length });
+    yield* piecesOf(content);
+    yield dataPadding(content.length);
+  }
+  yield ARCHIVE_END;
 }
 
 /** Leaves out an entry that was cut off. */

@@ -1,5 +1,7 @@
 // Runs the restic of this machine.
 import { spawn } from 'node:child_process';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
@@ -8,7 +10,7 @@ import { withFiles } from './file-variables.ts';
 export interface LocalCall {
   readonly environment: Environment;
   readonly signal: AbortSignal;
-  readonly stdin?: Buffer | string | undefined;
+  readonly stdin?: string | AsyncIterable<Buffer> | undefined;
   /** Receives standard output as it arrives. The outcome then does not include it. */
   readonly onStdout?: ((piece: Buffer) => void) | undefined;
   /**
@@ -37,7 +39,8 @@ async function run(words: readonly string[], call: LocalCall): Promise<ExecOutco
   const stop = () => void child.kill('SIGINT');
   const timer = timeoutMs && setTimeout(() => ((isLate = true), stop()), timeoutMs);
   signal.addEventListener('abort', stop);
-  child.stdin.on('error', () => {}).end(stdin);
+  // restic reports why it has stopped reading. An input that breaks off lacks its last entry.
+  pipeline(Readable.from(stdin ?? [], { objectMode: false }), child.stdin).catch(() => {});
   child.stderr.on('data', (piece: Buffer) => {
     stderr = Buffer.concat([stderr, piece]).subarray(-STDERR_BYTES_MAX);
   });

@@ -12,6 +12,7 @@ import { Repositories } from './repositories.ts';
 import { resticReader } from './restic-reader.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 import { ResticWriter } from './restic-writer.ts';
+import type { Content } from '../format/content.ts';
 
 /** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
 export async function resticPlace(
@@ -72,7 +73,7 @@ export async function resticPlace(
 
 /** The files stay in memory, so that no Secret is ever on this machine's disk. */
 function draftOf(descriptions: Descriptions, backup: string): BackupDraft {
-  const files = new Map<string, Buffer>();
+  const files = new Map<string, Content>();
   return {
     write: async (file, content) => void files.set(file, content),
     reuse: async () => false,

@@ -18,6 +18,7 @@ import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.t
 import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
+import { piecesOf, type Content } from '../format/content.ts';
 
 interface Part {
   readonly position: number;
@@ -97,12 +98,12 @@ async function createDraft(
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime };
   // Writes to the archive are queued, because callers may write several files at once.
   let last = Promise.resolve();
-  const write = (file: string, content: Buffer) => {
+  const write = (file: string, content: Content) => {
     const name = `${backup}/${file}`;
     const header = encodeEntry({ name, type: 'file', attributes, size: content.length });
     last = last.then(async () => {
-      for (const bytes of [header, content, dataPadding(content.length)]) {
-        if (bytes.length > 0) await handle.writeFile(bytes);
+      for (const part of [header, content, dataPadding(content.length)]) {
+        for await (const piece of piecesOf(part)) await handle.writeFile(piece);
       }
     });
     return last;

@@ -17,6 +17,7 @@ import {
 } from './checked-parts.ts';
 import { restamped, stampOf, type Check } from './checked-parts.ts';
 import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
+import { piecesOf, type Content } from '../format/content.ts';
 
 /**
  * Matches a backup that is being written or removed: `.NAME.part` for a folder, or
@@ -107,7 +108,7 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
     return path;
   };
   const checks = new Map<string, Check>();
-  const write = async (file: string, content: Buffer) => {
+  const write = async (file: string, content: Content) => {
     const path = await prepare(file);
     await writeDurably(path, content);
     const now = file.startsWith('volumes/') && (await stampOf(path));
@@ -202,10 +203,10 @@ export async function removeLeftDrafts(root: string, nowMs: number): Promise<voi
 }
 
 /** Writes and syncs a new file. Only its owner may read it, because backups contain Secrets. */
-async function writeDurably(path: string, content: Buffer): Promise<void> {
+async function writeDurably(path: string, content: Content): Promise<void> {
   const file = await open(path, 'wx', 0o600);
   try {
-    await file.writeFile(content);
+    for await (const piece of piecesOf(content)) await file.writeFile(piece);
     await file.sync();
   } finally {
     await file.close();

@@ -31,6 +31,13 @@ export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace)
   let place: BackupPlace;
   beforeEach(() => void (place = open()));
 
+  it('stores a file that is produced in pieces', async () => {
+    const draft = await place.create(FIRST);
+    await draft.write('backup.yaml', { length: 2 * DATA.length, pieces: () => [DATA, DATA] });
+    await draft.finish(Buffer.from('sums'));
+    expect(await place.read(FIRST, 'backup.yaml')).toEqual(Buffer.concat([DATA, DATA]));
+  });
+
   it('has a backup when it is finished, and reads what was written', async () => {
     expect(await place.list()).toEqual([]);
     const draft = await place.create(FIRST);

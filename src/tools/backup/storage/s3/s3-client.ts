@@ -1,6 +1,6 @@
 // The few S3 requests that backups need, with retries after server and network failures.
 import type { SecureContextOptions } from 'node:tls';
-import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { unescape } from 'node:querystring';
 import { Agent, type Dispatcher } from 'undici';
 import { systemClock } from '../../../../core/base/clock.ts';
@@ -16,6 +16,7 @@ import { readUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodeS3, signS3, type S3Credentials } from './s3-signature.ts';
 import { operationContextOf } from '../../../../core/volume-copy/operation-context.ts';
+import { digestsOf, type Content } from '../../format/content.ts';
 
 export interface S3Object {
   readonly key: string;
@@ -29,7 +30,7 @@ interface Copied {
 }
 
 export interface S3Client {
-  put(key: string, content: Buffer): Promise<void>;
+  put(key: string, content: Content): Promise<void>;
   /** Returns undefined if the object does not exist. Throws ResponseTooLarge. */
   get(key: string, bytesMax: number): Promise<Buffer | undefined>;
   has(key: string): Promise<boolean>;
@@ -93,7 +94,9 @@ interface Call {
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Buffer;
+  readonly body?: Content;
+  /** The SHA-256 digest of the body. */
+  readonly digest?: string;
   readonly bytesMax?: number;
 }
 
@@ -120,11 +123,11 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Patien
   let endpoint = endpointOf(bucket, settings);
   let dispatcher: Promise<Dispatcher> | undefined;
   const once = async (wanted: Call, credentials: S3Credentials, what: string) => {
-    const { method, key = '', query = {}, headers = {}, body } = wanted;
+    const { method, key = '', query = {}, headers = {}, body, digest } = wanted;
     const path = key.split('/').map(encodeS3).join('/');
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeS3(value)}`);
     const url = new URL(`${endpoint}/${path}${search.length > 0 ? `?${search.join('&')}` : ''}`);
-    const request = { method, url, headers, body: body ?? Buffer.alloc(0) };
+    const request = { method, url, headers, body: Buffer.alloc(0), digest };
     dispatcher ??= createDispatcher(url, environment);
     const answer = await (
       await dispatcher
@@ -133,7 +136,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Patien
       path: `${url.pathname}${url.search}`,
       method: method as Dispatcher.HttpMethod,
       headers: signS3(request, credentials, systemClock.now()),
-      body: body ?? null,
+      body: body ? sendable(body) : null,
     });
     const bytesMax = (answer.statusCode === 200 && wanted.bytesMax) || RESPONSE_BYTES_MAX;
     const content = await readUpTo(answer.body, bytesMax);
@@ -167,6 +170,9 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Patien
   });
 }
 
+const sendable = (body: Content) =>
+  Buffer.isBuffer(body) ? body : Readable.from(body.pieces(), { objectMode: false });
+
 type Caller = (wanted: Call) => Promise<Answer>;
 
 /** The contents of the elements named `element` on all pages of a listing. */
@@ -199,8 +205,9 @@ function requestsWith(bucket: string, call: Caller): S3Client {
   return {
     async put(key, body) {
       // Buckets with Object Lock reject uploads that have no checksum.
-      const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
-      const answer = await call({ method: 'PUT', key, headers, body });
+      const { md5, sha256: digest } = await digestsOf(body);
+      const headers = { 'content-md5': md5, 'content-length': `${body.length}` };
+      const answer = await call({ method: 'PUT', key, headers, body, digest });
       if (answer.code === 404) throw new S3Refusal(`PUT ${key}`, answer);
     },
     get: (key, bytesMax) => download(call, key, bytesMax),

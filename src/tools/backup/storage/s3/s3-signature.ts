@@ -17,6 +17,8 @@ export interface S3Request {
   /** The headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
+  /** The SHA-256 digest of a body that is sent in place of `body`. */
+  readonly digest?: string | undefined;
   /** Default: `s3`. */
   readonly service?: string;
 }
@@ -26,14 +28,13 @@ const hmac = (key: Buffer | string, text: string) =>
 
 /** The headers to send. */
 export function signS3(
-  { method, url, headers, body, service = 's3' }: S3Request,
+  { method, url, headers, body, digest = sha256(body), service = 's3' }: S3Request,
   credentials: S3Credentials,
   nowMs: number,
 ): Record<string, string> {
   const { accessKeyId, secretAccessKey, sessionToken, region } = credentials;
   const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, '');
   const day = time.slice(0, 8);
-  const digest = sha256(body);
   const signed: Record<string, string> = {
     ...headers,
     host: url.host,
