@@ -97,7 +97,7 @@ describeWithPods('the usual tools', () => {
     await server.apply(setOf('OrdinalSet', 'broken', { replicas: 1 }));
     await ours('rollout', 'status', 'oset/broken');
     const before = await podsOf('broken', '.metadata.uid');
-    await setInContainer('oset/broken', 'volumeMounts', [{ name: 'none', mountPath: '/none' }]);
+    await setInContainer('oset/broken', 'ports', [{ containerPort: 80_800 }]);
     const { code, stderr } = await ours('rollout', 'status', 'oset/broken');
     expect(stderr).toMatch(/failed: InvalidSpec.*ORD_ROLLOUT_FAILED/);
     expect(code).toBe(1);

@@ -103,6 +103,7 @@ export interface ApiHandlerOptions {
   /** The NetworkPolicy enforcer, if any. */
   readonly policies?: HandlerContext['policies'];
   readonly admission?: HandlerContext['admission'];
+  readonly builtInPolicy?: HandlerContext['builtInPolicy'];
   readonly removalDelayMs?: HandlerContext['removalDelayMs'];
   /** Default: the resources of the stored CRDs. */
   readonly customResources?: CustomResources;
@@ -148,6 +149,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
     components: options.components ?? new Set(),
     policies: options.policies,
     admission: options.admission,
+    builtInPolicy: options.builtInPolicy,
     removalDelayMs: options.removalDelayMs,
     authorizer: options.authorizer ?? createAuthorizer(store),
     webhooks: createWebhookClient({

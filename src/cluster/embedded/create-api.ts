@@ -2,6 +2,9 @@
 import type { RuleContext } from '../../core/api/kind-rules.ts';
 import { metricsResources } from '../../core/api/metrics/metrics-resources.ts';
 import { notFound, statusError } from '../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
+import { mistakesPolicy } from '../../core/api/ordinal/mistakes-policy.ts';
+import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, nodes, pods } from '../../core/api/resources.ts';
 import { createAggregation, type Aggregation } from '../apiserver/aggregation/aggregation.ts';
 import { createApiHandler, DEFAULT_CLUSTER_IP_RANGE } from '../apiserver/api-handler.ts';
@@ -85,6 +88,17 @@ function componentsOf(controllers: ApiOptions['controllers']): ReadonlySet<Compo
   ]);
 }
 
+let setPolicy: ReturnType<typeof mistakesPolicy> | undefined;
+
+/**
+ * The policy that `ordinal install` creates on Kubernetes. Here it is built in, because a stored
+ * policy would load the CEL engine at every start.
+ */
+function policyOfSets({ group, resource }: ResourceDefinition) {
+  const isSet = group === ordinalSets.group && resource === ordinalSets.resource;
+  return isSet ? (setPolicy ??= mistakesPolicy()) : undefined;
+}
+
 export interface Api {
   readonly handler: ApiHandler;
   readonly authorizer: Authorizer;
@@ -166,6 +180,7 @@ export function createApi(
     components: componentsOf(options.controllers),
     policies: options.policies,
     admission: options.layout?.admission,
+    builtInPolicy: options.controllers.has('ordinalset') ? policyOfSets : undefined,
     removalDelayMs: options.apiServer && ENVTEST_REMOVAL_DELAY_MS,
     aggregation,
     pages: options.pages,

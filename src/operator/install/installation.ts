@@ -2,6 +2,7 @@
 // and what protects the CRDs.
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { aggregatedRoles } from '../../core/api/ordinal/aggregated-roles.ts';
+import { MISTAKES_POLICY, mistakesPolicy } from '../../core/api/ordinal/mistakes-policy.ts';
 import type { OperatorName } from '../../core/api/ordinal/operator-names.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { BUILD, VERSION } from '../../core/base/version.ts';
@@ -63,7 +64,7 @@ export function controllerObjects(
   place: Place,
   kindsArgument = kinds.join(),
 ): KubernetesObject[] {
-  return objectsOf(setController({ kinds }), {
+  const objects = objectsOf(setController({ kinds }), {
     ...place,
     args: [
       ...runArguments(place),
@@ -77,6 +78,7 @@ export function controllerObjects(
     containerName: 'controller',
     leaseRole: { name: CONTROLLER_NAME, rights: LEASE_PERMISSIONS },
   });
+  return kinds.includes('ordinalset') ? [...objects, ...mistakesPolicy()] : objects;
 }
 
 export function databaseOperatorObjects(name: OperatorName, place: Place): KubernetesObject[] {
@@ -98,9 +100,13 @@ function runArguments({ namespace }: Place): string[] {
 }
 
 /**
- * True for the objects that stay when the controller is uninstalled: the CRDs, and the roles that
- * give users access to their kinds. They stay because the sets do.
+ * True for the objects that stay when the controller is uninstalled: the CRDs, the policy that
+ * validates sets, and the roles that give users access to their kinds. They stay because the sets
+ * do.
  */
 export function outlivesController({ kind, metadata }: KubernetesObject): boolean {
-  return kind === 'CustomResourceDefinition' || metadata.name?.startsWith('ordinal:') === true;
+  const { name = '' } = metadata;
+  return (
+    kind === 'CustomResourceDefinition' || name === MISTAKES_POLICY || name.startsWith('ordinal:')
+  );
 }

@@ -192,9 +192,9 @@ const specs: readonly Problem[] = [
     reasons: ['InvalidSpec'],
     async cause({ db }) {
       await db.start(2);
-      await db.apply({ spec: { replicas: 3, selector: { matchLabels: { app: 'typo' } } } });
+      await db.apply({ spec: { replicas: 3 }, container: { ports: [{ containerPort: 80_800 }] } });
     },
-    edit: 's/app: typo/app: db/',
+    edit: 's/containerPort: 80800/containerPort: 8080/',
     solved: threeRun,
   },
   {

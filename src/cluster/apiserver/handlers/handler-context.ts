@@ -1,4 +1,8 @@
 // The context and types that all handlers share.
+import type {
+  ValidatingAdmissionPolicy,
+  ValidatingAdmissionPolicyBinding,
+} from '../../../core/api/generated/types.ts';
 import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
@@ -24,6 +28,8 @@ export type TokenIssuer = Pick<ServiceAccountTokenIssuer, 'audiences' | 'issue'>
 /** The other control plane components, under upstream's names. */
 export type ComponentName = 'controller-manager' | 'scheduler';
 
+type BoundPolicy = readonly [ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding];
+
 export interface HandlerContext {
   readonly store: Store;
   readonly clock: Clock;
@@ -42,6 +48,8 @@ export interface HandlerContext {
   readonly policies?: { obstacle(): string | undefined } | undefined;
   /** If absent, upstream's defaults apply. */
   readonly admission?: AdmissionSettings | undefined;
+  /** A validating policy for the resource that is built into the server instead of stored. */
+  readonly builtInPolicy?: ((resource: ResourceDefinition) => BoundPolicy | undefined) | undefined;
   /**
    * The pause between marking an object as deleted and removing it, if it has no grace period.
    * Default: no pause.

@@ -17,7 +17,7 @@ import {
   whenExpressionsLoad,
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
-import { isExempt } from '../match-request.ts';
+import { isExempt, matchRequest } from '../match-request.ts';
 import { allDone, whenDone } from '../when-done.ts';
 import { meetingsOf, meetsPolicy, scopeOfMeeting } from './policy-bindings.ts';
 import type { Meeting } from './policy-bindings.ts';
@@ -47,12 +47,18 @@ interface Violation {
  */
 export function validateByPolicies(request: AdmissionRequest): void | Promise<void> {
   if (isExempt(request)) return undefined;
-  const meetings = meetingsOf(request, kinds);
+  const meetings = [...builtInMeetings(request), ...meetingsOf(request, kinds)];
   if (meetings.length === 0) return undefined;
   return whenDone(whenExpressionsLoad(), () => {
     const found = meetings.map((meeting) => violationsOf(request, meeting));
     return whenDone(allDone(found), (violations) => decide(request, meetings, violations));
   });
+}
+
+function builtInMeetings(request: AdmissionRequest): ValidatingMeeting[] {
+  const [policy, binding] = request.context.builtInPolicy?.(request.target.resource) ?? [];
+  const matched = policy && matchRequest(policy.spec?.matchConstraints ?? {}, request);
+  return matched ? [{ policy, binding, matched, params: undefined }] : [];
 }
 
 function decide(
