@@ -19,7 +19,7 @@ import { neverBound } from '../../core/volume-guard/plan/reason.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
-import { checkSuccessor, withFittingGuard } from './fencing/admit-guard.ts';
+import { withFittingGuard } from './fencing/admit-guard.ts';
 import { migrateClaim } from './volumes/migrate-claim.ts';
 import { finishResize, resizePod } from './rollout/resize-pod.ts';
 import { repairPod } from './plan/repair-pod.ts';
@@ -267,13 +267,12 @@ async function updateClaim(claim: PersistentVolumeClaim, context: ApplyContext):
  * (test/exhaustive).
  */
 async function deletePod(action: DeletePod, context: ApplyContext): Promise<void> {
-  const { name, uid, evicts, successor } = action;
+  const { name, uid, evicts } = action;
   const { client, set, events } = context;
   const options = uid === undefined || uid === '' ? {} : { preconditions: { uid } };
   const pod = { namespace: namespaceOf(set), name };
   const api = client.resource(pods);
   try {
-    if (successor) await checkSuccessor(client, successor, context.cachedPod(name) ?? successor);
     const deleted = evicts ? await evict(api, pod, options) : await api.delete(pod, options);
     if ('spec' in deleted) record(context, 'pods', deleted);
   } catch (error) {

@@ -14,6 +14,7 @@ import {
   isNotFound,
   isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
+import { reportedStall } from '../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet, type AnySetStatus } from '../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods as podResource } from '../../core/api/resources.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
@@ -29,6 +30,8 @@ import { adoptOrphans, claimDependents } from '../../core/workload/ownership.ts'
 import { sortRevisions } from '../../core/workload/plan/revision-data.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
+import { acceptSpec, type Members } from './acceptance/accept-spec.ts';
+import { ADOPTION_MS, awaitsAdoption } from './adopt/await-adoption.ts';
 import { applyPlan } from './apply-plan.ts';
 import type { DefinitionCheck } from './definition-check.ts';
 import type { LostPods } from './fencing/lost-pods.ts';
@@ -37,7 +40,7 @@ import type { LastLeaders } from './leader/last-leaders.ts';
 import type { EndingPods } from './membership/ending-pods.ts';
 import type { HookRunner } from './membership/hook-runner.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
-import { guardFaults } from './plan/fencing/fence.ts';
+import { withAcceptance } from './plan/acceptance/stalled-set.ts';
 import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
 import { reportOnBudgets, type BudgetReport } from './plan/membership/other-budgets.ts';
 import { plan } from './plan/plan.ts';
@@ -104,15 +107,12 @@ export interface SyncContext {
   readonly onPlan: (snapshot: Snapshot, plan: Plan) => void;
 }
 
-/**
- * The retry interval after a PVC name collision, because the other set's deletion may trigger no
- * event.
- */
-const SHARED_CLAIMS_MS = 30_000;
+/** How soon a stalled set is judged again, because no event announces that its cause has passed. */
+const STALLED_MS = { InvalidSpec: 30_000, UpdateRefused: 10_000, UpdateDelayed: 2000 };
 
 /** Reconciles the set of `key`. Throws to be called again with back-off. */
 export async function syncSet(key: string, context: SyncContext): Promise<ReconcileResult | void> {
-  const { caches, writes, logger } = context;
+  const { caches, writes } = context;
   requireOwnWrites(key, caches.versions(), context);
   const set = caches.sets.get(splitKey(key));
   if (!set) {
@@ -122,20 +122,33 @@ export async function syncSet(key: string, context: SyncContext): Promise<Reconc
   // Skip a set that is deleted but still cached, because its new pods would be garbage-collected at
   // once. The cache's delete event requeues the key.
   if (writes.isGone({ key, uid: uidOf(set) })) return;
-  if (isDivided(set)) return await context.onDivided(set);
-  const faults = [...context.kind.faultsOf(set), ...guardFaults(set, context.options)];
-  if (faults.length > 0) return await refuseSet(set, faults, context);
-  const shared = await context.claimNames.fault(set);
-  if (shared !== undefined) {
-    await refuseSet(set, [shared], context);
-    return { requeueAfterMs: SHARED_CLAIMS_MS };
+  if (await awaitsAdoption(set, context)) return { requeueAfterMs: ADOPTION_MS };
+  if (isDivided(set)) {
+    await context.onDivided(set);
+    if (!refusedDivision(set)) return;
   }
-  const selector = parsedSelector(set.spec?.selector);
-  if (!selector) {
-    logger.error('cannot parse the selector of the set', { set: key }); // SS-839: no retry
-    return;
-  }
-  return await syncSelected(set, selector, context);
+  const { set: accepted, stall } = await acceptSpec(set, localMembers(set, context), context);
+  const retryMs = stall && set.kind === 'OrdinalSet' ? STALLED_MS[stall.reason] : Infinity;
+  if (!accepted && !isDivided(set)) await refuseSet(set, stall, context);
+  const dueMs = accepted && !isDivided(accepted) ? await syncAccepted(accepted, context) : Infinity;
+  const requeueAfterMs = Math.min(retryMs, dueMs);
+  return requeueAfterMs === Infinity ? undefined : { requeueAfterMs };
+}
+
+/**
+ * The fault of an edit that was to divide the set. Until that is corrected, all members are still
+ * in this cluster, and are repaired here.
+ */
+const refusedDivision = (set: AnySet) => (set.status?.division ? undefined : reportedStall(set));
+
+function localMembers(set: AnySet, { caches, client }: SyncContext): Members {
+  const refusal = isDivided(set) ? refusedDivision(set) : undefined;
+  return {
+    pods: () => caches.candidatePods(set).filter((pod) => isMemberOf(set, pod)),
+    claim: (name) => caches.claims.get({ namespace: namespaceOf(set), name }),
+    placeOf: () => ({ name: '', client }),
+    ...(refusal && { fault: refusal.message }),
+  };
 }
 
 /** SS-801: throws if these versions of the caches lack a write that was made for the set. */
@@ -151,12 +164,14 @@ function requireOwnWrites(
   throw new TransientError(`the cache of ${stale} is older than the last write for ${key}`);
 }
 
-async function syncSelected(
-  set: AnySet,
-  selector: Selector,
-  context: SyncContext,
-): Promise<ReconcileResult | void> {
-  const { client, caches, writes, clock } = context;
+/** Returns the milliseconds after which the set must be synced again without an event. */
+async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> {
+  const { client, caches, writes, clock, logger } = context;
+  const selector = parsedSelector(set.spec?.selector);
+  if (!selector) {
+    logger.error('cannot parse the selector of the set', { set: keyOf(set) }); // SS-839: no retry
+    return Infinity;
+  }
   let observed: Awaited<ReturnType<typeof observe>>;
   try {
     observed = await observe(set, selector, context);
@@ -171,19 +186,20 @@ async function syncSelected(
   // annotated its pod since then, which makes this snapshot stale.
   requireOwnWrites(keyOf(set), { ...caches.versions(), pods: podsVersion }, context);
   const { pods, budget } = snapshot;
-  const planned = withAwaitedPod(snapshot, plan(snapshot));
+  const planned = withAcceptance(snapshot, withAwaitedPod(snapshot, plan(snapshot)));
   const decided = context.definition ? await context.definition.restrict(set, planned) : planned;
   context.onPlan(snapshot, decided);
   const budgetError = await keepBudgets(set, decided, {
     client,
     pods,
-    cached: budget,
-    cachedOfLeader: caches.informers.budgets?.lister.get({
+    ofMembers: budget,
+    ofLeader: caches.informers.budgets?.lister.get({
       namespace: namespaceOf(set),
       name: leaderBudgetName(set),
     }),
     events: createSetEvents(context.recorder, set),
-    onWritten: (written) => writes.record({ key: keyOf(set), uid: uidOf(set) }, 'budgets', written),
+    onWritten: (cache, written) =>
+      writes.record({ key: keyOf(set), uid: uidOf(set) }, cache, written),
   });
   const { status, error, statusDueMs } = await carryOut(
     await withRecord(set, decided, context),
@@ -195,8 +211,7 @@ async function syncSelected(
   if (error !== undefined) throw namespaceIsGoing(error) ? transient(error) : error;
   const checkMs = nextAvailabilityCheckMs(set, { status, pods, nowMs: clock.now() });
   const deadlineMs = (decided.dueAtMs ?? Infinity) - clock.now();
-  const dueMs = Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
-  return dueMs === Infinity ? undefined : { requeueAfterMs: dueMs };
+  return Math.min(checkMs ?? Infinity, statusDueMs ?? Infinity, deadlineMs);
 }
 
 /** Adopts or releases the set's pods and revisions, and reads everything else that a plan needs. */
@@ -386,7 +401,9 @@ export async function truncate(
   },
   { client }: Pick<SyncContext, 'client'>,
 ): Promise<void> {
-  const ofLostPods = set.status?.rollout?.previous?.map(({ revision }) => revision) ?? [];
+  const { rollout, accepted } = set.status ?? {};
+  const recorded = [rollout, accepted, ...(rollout?.previous ?? [])];
+  const ofLostPods = recorded.flatMap((record) => record?.revision ?? []);
   const current = new Set([...history.live.map(nameOf), ...ofLostPods]);
   // Skip scanning the pods if no revision would be deleted even without them. Pods can only add to
   // the revisions that must be kept.

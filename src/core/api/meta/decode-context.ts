@@ -60,6 +60,26 @@ export function plainMessage({ cause, path, message }: DecodeError): string {
     : message;
 }
 
+/** Names the field and the value in `decoded` that failed to decode, as validation errors do. */
+export function decodeFault({ cause, path, message }: DecodeError, decoded: unknown): string {
+  const value = path.reduce(
+    (parent, part) => Reflect.get(Object(parent), part) as unknown,
+    decoded,
+  );
+  const isUnquoted = typeof value !== 'object' && message.endsWith('of type string');
+  const remedy =
+    cause instanceof QuantityError
+      ? 'must be a quantity such as 10Gi, 10G or 500m'
+      : isUnquoted
+        ? 'must be a string, so put it in quotes'
+        : message;
+  const shown = JSON.stringify(value)?.slice(0, VALUE_LENGTH_MAX);
+  return `${pathText(path)}: Invalid value: ${shown}: ${remedy}`;
+}
+
+/** A misplaced value may be a whole file. */
+const VALUE_LENGTH_MAX = 100;
+
 interface Location {
   /** Go's name of the struct whose field is decoded. */
   readonly struct: string;

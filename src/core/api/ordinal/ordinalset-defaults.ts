@@ -5,7 +5,7 @@ import { type Gates, statefulSetDefaults } from '../apps/statefulset-defaults.ts
 import type { StatefulSet } from '../generated/types.ts';
 import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
-import { DecodeError } from '../meta/decode-context.ts';
+import { DecodeError, decodeFault } from '../meta/decode-context.ts';
 import type { AnySet } from './any-set.ts';
 import { ownOrdinals, ownRollingUpdate, ownSpec, valuesOf } from './ordinalset-fields.ts';
 
@@ -34,7 +34,7 @@ function filled(set: AnySet, gates: Gates): AnySet {
     return fill(set, gates);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    unreadable.set(set, error.message);
+    unreadable.set(set, decodeFault(error, set));
     return set;
   }
 }

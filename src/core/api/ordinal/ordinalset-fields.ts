@@ -42,6 +42,8 @@ export const numberOrPercent = numberOr('^[0-9]+%$');
  */
 const PATCH = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
+const OPAQUE = { ...PATCH, 'x-kubernetes-map-type': 'atomic' };
+
 const SIZE = String.raw`[0-9]+(\.[0-9]+)?([KMGTPE]i|[kMGTPE])?`;
 const RANGE = String.raw`\s*\d{1,9}(\s*-\s*\d{1,9})?\s*`;
 const ordinalRange = numberOr(`^${RANGE}$`)();
@@ -138,8 +140,8 @@ export const ownRollingUpdate = {
     'Wait',
     'Undo',
   )(
-    'What happens when an update exceeds progressDeadlineSeconds or hooks.verify fails: Wait for ' +
-      'the next change (the default), or Undo the update.',
+    'What happens when an updated member has failed for progressDeadlineSeconds or hooks.verify ' +
+      'fails: Wait for the next change (the default), or Undo the update.',
   ),
   podUpdatePolicy: oneOf(
     'Recreate',
@@ -219,7 +221,7 @@ export const ownSpec = {
     about('The leader is updated or removed last.'),
   ),
   hooks: object(hooks, about('Commands that the controller runs in members.')),
-  paused: flag('Pauses the rollout. A lost pod is recreated with the current revision.'),
+  paused: flag('Pauses the rollout. A lost pod is recreated with the revision that it had.'),
   progressDeadlineSeconds: atLeast(1)(
     'An update that has made no progress for this long has failed. Defaults to 600.',
   ),
@@ -275,6 +277,7 @@ export const ownStatus = {
       revision: required(text('The revision that is being rolled out.')),
       updated: text('The members that have been given that revision.'),
       working: text('The other members that have been ready since this rollout began.'),
+      starting: text('The updated members that run an init container or their startupProbe.'),
       previous: array(
         object({
           revision: required(text('The name of a ControllerRevision.')),
@@ -284,6 +287,15 @@ export const ownStatus = {
       ),
     },
     about('How far an unfinished rolling update has spread.'),
+  ),
+  accepted: object(
+    {
+      generation: required(count('The metadata.generation that had this spec, or 0 if unknown.')),
+      revision: required(text('The ControllerRevision with its pod template.')),
+      spec: required(optional<object>(OPAQUE)('Its other fields.')),
+      refusedReplicas: count('The replicas of the edit that has stalled the set.'),
+    },
+    about('The last spec that the controller accepted. A stalled set recreates lost pods from it.'),
   ),
   failedRevision: text('The revision of an update that was rolled back.'),
   selector: text('The selector of the pods as text, for autoscalers.'),

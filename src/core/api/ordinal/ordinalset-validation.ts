@@ -3,11 +3,14 @@ import { validateStatefulSetSpec } from '../apps/statefulset-validation.ts';
 import { intOrPercent } from '../core/field-rules.ts';
 import { templateDefaults } from '../core/pod/pod-defaults.ts';
 import type { StatefulSetSpec } from '../generated/types.ts';
+import { DecodeError, decodeFault } from '../meta/decode-context.ts';
+import { decodeObject } from '../meta/decode.ts';
 import { type FieldPath, fieldPath } from '../meta/field-errors.ts';
-import type { AnySet, AnySetSpec, OrdinalRange } from './any-set.ts';
+import type { Json } from '../meta/object.ts';
+import type { AnySet, AnySetOverride, AnySetSpec, OrdinalRange } from './any-set.ts';
 import { clusterFaults } from './cluster-validation.ts';
 import { faultOfForm } from './ordinalset-defaults.ts';
-import { mergeTemplate } from './overrides.ts';
+import { memberClaims, memberTemplate } from './overrides.ts';
 import { parseRange } from './ordinal-ranges.ts';
 import { limitFaults } from './set-limits.ts';
 
@@ -32,7 +35,7 @@ export function faultsOf(set: AnySet): string[] {
     ...clusterFaults(set),
     ...rangeFaults(ordinals.child('removed'), removed),
     ...rangeFaults(ordinals.child('offline'), offline),
-    ...(faults.length > 0 ? [] : overrideFaults(spec)),
+    ...(faults.length > 0 ? [] : overrideFaults(set, spec)),
   ];
 }
 
@@ -47,26 +50,35 @@ function quorumFaults({ minAvailable, updateStrategy }: AnySetSpec): string[] {
 }
 
 /**
- * Checks that the pod template is still valid after each override. In particular, it must still
- * match the selector.
+ * Checks that the templates are still valid after each override. In particular, the pod template
+ * must still match the selector.
  */
-function overrideFaults(spec: AnySetSpec): string[] {
-  return [...(spec.overrides ?? []).entries()].flatMap(([at, { ordinals, template = {} }]) => {
+function overrideFaults(set: AnySet, spec: AnySetSpec): string[] {
+  return [...(spec.overrides ?? []).entries()].flatMap(([at, override]) => {
     const path = fieldPath('spec', 'overrides').index(at);
-    const wrong = rangeFaults(path.child('ordinals'), ordinals);
-    try {
-      const member = { ...spec, template: structuredClone(mergeTemplate(spec.template, template)) };
-      // Apply the defaults to any container or port that the override adds, as pod creation would.
-      templateDefaults(member.template);
-      const causes = validateStatefulSetSpec(member as StatefulSetSpec, { allowRecreate: true });
-      return [
-        ...wrong,
-        ...causes.map(({ field, message }) => `${path.toString()}: ${field}: ${message}`),
-      ];
-    } catch (error) {
-      return [...wrong, `${path.child('template').toString()}: ${(error as Error).message}`];
-    }
+    const faults = memberFaults(set, spec, override).map((fault) => `${path.toString()}: ${fault}`);
+    return [...rangeFaults(path.child('ordinals'), override.ordinals), ...faults];
   });
+}
+
+/** Decodes, defaults and validates a member's templates, as the main ones are. */
+function memberFaults(set: AnySet, spec: AnySetSpec, override: AnySetOverride): string[] {
+  const alone = { ...set, spec: { ...spec, overrides: [{ ...override, ordinals: [0] }] } };
+  let merged: object | undefined;
+  try {
+    const template = memberTemplate(alone, 0, spec.template);
+    merged = { spec: { template, volumeClaimTemplates: memberClaims(alone, 0) } };
+    const { object } = decodeObject(merged as Json, { type: 'StatefulSet' });
+    const decoded = structuredClone(object['spec']) as unknown as StatefulSetSpec;
+    // Apply the defaults to any container or port that the override adds, as pod creation would.
+    templateDefaults(decoded.template);
+    const { volumeClaimTemplates } = decoded;
+    const member = { ...spec, template: decoded.template, volumeClaimTemplates } as StatefulSetSpec;
+    const causes = validateStatefulSetSpec(member, { allowRecreate: true });
+    return causes.map(({ field, message }) => `${field}: ${message}`);
+  } catch (error) {
+    return [error instanceof DecodeError ? decodeFault(error, merged) : (error as Error).message];
+  }
 }
 
 function rangeFaults(path: FieldPath, list: readonly OrdinalRange[] = []): string[] {

@@ -19,7 +19,10 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/until-seen.ts';
+import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
 import { claimsOwnedBy, giveClaims } from './adopt-claims.ts';
+import { carryRevision, mayWriteStatus, revisionToCarry } from './adopt-revision.ts';
+import { ADOPTED_REVISION } from '../plan/revisions.ts';
 import { rewriteRevisions } from '../rollout/rewrite-revisions.ts';
 
 /** On the new set: the UID of the old set, so that an interrupted conversion can resume. */
@@ -48,7 +51,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   const [old, wanted]: ResourceDefinition<AnySet>[] =
     from === 'StatefulSet' ? [statefulSets, ordinalSets] : [ordinalSets, statefulSets];
   if (!old || !wanted) throw new TypeError('there are two kinds');
-  const set = await client.resource(old).get({ namespace, name });
+  const stored = await client.resource(old).get({ namespace, name });
+  const { set, warning: stalled } = await withAcceptedSpec(stored, client);
   refuseOwned(set);
   if (wanted === statefulSets) refuseWhatIsLost(set);
   // Rewrite the revisions first, because the garbage collector will patch them. If the user lacks
@@ -59,6 +63,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
     client,
   });
   await requireController(adopter, wanted, options);
+  const revision = revisionToCarry(set);
+  if (revision !== undefined && wanted === statefulSets) await requireStatus(adopter, options);
   const claims = await claimsOwnedBy(set, client);
   const deletion: Partial<DeleteOptions> = {
     propagationPolicy: 'Orphan',
@@ -66,9 +72,20 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   };
   await client.resource(old).delete({ namespace, name }, deletion);
   await untilGone(set, old, options);
-  const warning = await giveClaims(claims, adopter, client);
-  if (warning !== undefined) options.onWarning?.(warning);
+  const carried = revision && (await carryRevision(adopter, revision, options));
+  for (const warning of [stalled, carried, await giveClaims(claims, adopter, client)]) {
+    if (warning) options.onWarning?.(warning);
+  }
   return adopter;
+}
+
+/** OS-506: takes the conversion back if the StatefulSet could not get the current revision. */
+async function requireStatus(adopter: AnySet, { client, namespace, name }: AdoptOptions) {
+  if (await mayWriteStatus(adopter, client)) return;
+  const deletion = { propagationPolicy: 'Orphan', preconditions: { uid: uidOf(adopter) } };
+  await client.resource(statefulSets).delete({ namespace, name }, deletion);
+  const message = `OrdinalSet ${name} was not changed, because it is in a rollout, and you may not update statefulsets/status to carry its current revision over`;
+  throw new OrdinalError('ORD_ADOPT', message, { action: 'finish or undo the rollout first' });
 }
 
 /** OS-505: refuses a set that an operator controls, because the operator would recreate it. */
@@ -116,6 +133,7 @@ async function createAdopter(
   const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
   const { [LAST_APPLIED]: applied, ...annotations } = metadata.annotations ?? {};
   const type = { apiVersion: groupVersion(resource), kind: resource.kind };
+  const revision = revisionToCarry(old);
   const adopter: AnySet = {
     ...type,
     metadata: {
@@ -127,6 +145,7 @@ async function createAdopter(
         ...annotations,
         ...keptByHelm(old),
         ...appliedAs(type, applied),
+        ...(revision !== undefined && resource === ordinalSets && { [ADOPTED_REVISION]: revision }),
         [ADOPTS]: uid,
       },
     },

@@ -13,12 +13,14 @@ import {
 import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-error.ts';
 import {
   type AnySet,
+  type AnySetSpec,
   type Division,
   isDivided,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
+import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { isReleased, unaccounted } from '../plan/divided/division.ts';
 import { straysIn } from '../plan/divided/plan-members.ts';
 import { membersIn } from '../plan/divided/observation.ts';
@@ -48,6 +50,13 @@ export async function setFinalizer(
 export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
   const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
   return spec && { ...spec, clusters };
+}
+
+/** A bad edit does not reach the copies, so that a copy can take over. Fences do reach them. */
+function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: Division) {
+  const { replicas, clusters, template } = specOfCopies(stalled, division) ?? {};
+  const spec = copy?.spec ?? { ...stallOf(stalled)?.record.spec, template };
+  return { ...spec, replicas, clusters } as AnySetSpec;
 }
 
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */
@@ -88,8 +97,10 @@ async function writeCopy(
 ) {
   const api = memory.clientOf(context).resource(ordinalSets);
   const own = storedSet(observation);
-  const spec = specOfCopies(own, division);
   let copy = observation.seen.get(context)?.set;
+  const spec = stallOf(observation.set)
+    ? specWhileStalled(observation.set, copy, division)
+    : specOfCopies(own, division);
   if (!copy) {
     const { apiVersion, kind } = own;
     copy = await api.create({ apiVersion, kind, metadata: splitKey(keyOf(own)), spec });

@@ -1,6 +1,12 @@
 // The home cluster's reconciliation of a set's members in all clusters.
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
-import { controllerOf, isTerminating, keyOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import {
+  controllerOf,
+  isTerminating,
+  keyOf,
+  nameOf,
+  namespaceOf,
+} from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import { type Division, isDivided, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
@@ -11,7 +17,7 @@ import { adoptOrphans } from '../../../core/workload/ownership.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { WriteLog } from '../../../core/workload/write-log.ts';
 import { applyPlan } from '../apply-plan.ts';
-import { keepBudget } from '../membership/keep-budget.ts';
+import { keepBudgets, leaderBudgetName } from '../membership/keep-budget.ts';
 import { isProtectedFromPruning } from '../plan/volumes/claim-marks.ts';
 import { isFenced } from '../plan/divided/division.ts';
 import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
@@ -99,7 +105,7 @@ async function prepareCluster(
   { context, division, decided }: { context: string; division: Division; decided: MembersPlan },
 ): Promise<void> {
   const { observation, engine, memory } = sync;
-  const { set: copy, budget } = observation.seen.get(context) ?? {};
+  const { set: copy, budget, budgets } = observation.seen.get(context) ?? {};
   if (!copy || !isDivided(copy) || isTerminating(copy) || !shareOf(division, context)) return;
   await removeStrays(sync, division, context);
   if (isFenced(division, context)) return;
@@ -110,8 +116,15 @@ async function prepareCluster(
   if (decided.floors.has(context)) {
     const owner = { ...observation.set, metadata: copy.metadata };
     const events = createSetEvents(engine.recorder, observation.set);
-    const tools = { client, pods: members, cached: budget, events, onWritten: () => {} };
-    const error = await keepBudget(owner, decided.floors.get(context), tools);
+    // The leader may still have the PDB from before the set was divided.
+    const ofLeader = budgets?.find((one) => nameOf(one) === leaderBudgetName(copy));
+    const tools = { client, pods: members, ofMembers: budget, ofLeader, events, onWritten() {} };
+    const minAvailable = decided.floors.get(context);
+    const error = await keepBudgets(
+      owner,
+      minAvailable === undefined ? {} : { minAvailable },
+      tools,
+    );
     if (error !== undefined) throw error;
   }
   await supply(sync, { context, copy, revisions: decided.snapshot.revisions });

@@ -17,6 +17,7 @@ import { steadyMs } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { copyOf, needsOf } from '../plan/divided/needs.ts';
 import type { Snapshot } from '../plan/snapshot.ts';
+import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import type { MultiClusterSync } from './multi-cluster-sync.ts';
 
 /**
@@ -42,7 +43,7 @@ export async function supply(
   // The pod count is part of the state, so that dependencies are copied again when it changes. A
   // pod may be missing because one of its dependencies is.
   const podCount = observation.seen.get(context)?.pods.length;
-  const state = [uidOf(copy), set.metadata.generation, podCount, ...revisions.map(nameOf)].join();
+  const state = [uidOf(copy), specVersionOf(set), podCount, ...revisions.map(nameOf)].join();
   const [last, atMs] = [memory.supplied.get(context), steadyMs(engine.clock)];
   if (last?.state === state && atMs - last.atMs < REFRESH_MS) return;
   const client = memory.clientOf(context);

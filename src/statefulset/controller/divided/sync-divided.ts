@@ -2,7 +2,8 @@
 // status, and takes over if the home cluster is fenced.
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { pendingCondition } from '../../../core/api/meta/kstatus.ts';
-import { isTerminating } from '../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { isStallReason, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import {
   type AnySetCondition,
   type AnySetStatus,
@@ -17,6 +18,8 @@ import {
 } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
+import { acceptSpec, type Members } from '../acceptance/accept-spec.ts';
+import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
 import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
@@ -37,13 +40,30 @@ export async function syncDivided(sync: MultiClusterSync): Promise<void> {
   }
   if (role.type === 'learn') return await learn(sync, role);
   if (role.type === 'copy') return await follow(sync, role.division);
-  const faults = [...engine.kind.faultsOf(set), ...linkFaults(observation)];
-  const shared = faults.length === 0 ? await engine.claimNames.fault(set) : undefined;
-  if (faults.length > 0 || shared) return await refuse(sync, shared ?? faults.join('; '));
+  const { set: accepted, stall } = await acceptSpec(set, membersOf(sync), engine);
+  if (stall && (!accepted || !set.status?.division)) return await refuse(sync, stall);
+  const judged = { ...sync, observation: { ...observation, set: accepted ?? set } };
   if (role.type === 'wait')
-    return await reportStatus(sync, { replicas: 0, ...withoutRefusal(sync) });
-  if (role.type === 'begin') return await divide(sync, nextDivision(observation, role.division));
-  return await decide(sync, role.division);
+    return await reportStatus(judged, { replicas: 0, ...withoutRefusal(judged) });
+  if (role.type === 'begin')
+    return await divide(judged, nextDivision(judged.observation, role.division));
+  return await decide(judged, role.division);
+}
+
+function membersOf({ observation, memory }: MultiClusterSync): Members {
+  const { self, seen, set } = observation;
+  const places = [...seen.keys()].map((name) => ({ name, pods: membersIn(observation, name) }));
+  const claims = [...seen.values()].flatMap((cluster) => cluster.claims);
+  return {
+    // Until the set is divided, the sync of a single cluster could not repeat a dry run.
+    pods: () => (set.status?.division ? places.flatMap(({ pods: some }) => some) : []),
+    claim: (name) => claims.find((claim) => nameOf(claim) === name),
+    placeOf(pod) {
+      const { name = self } = places.find((place) => place.pods.includes(pod)) ?? {};
+      return { name: name === self ? '' : name, client: memory.clientOf(name) };
+    },
+    fault: linkFaults(observation).join('; ') || undefined,
+  };
 }
 
 async function decide(sync: MultiClusterSync, division: Division): Promise<void> {
@@ -146,6 +166,7 @@ async function learn(
   const status = {
     replicas: 0,
     ...known,
+    ...acceptedByOther(known),
     observedGeneration: undefined,
     cluster: observation.self,
   };
@@ -172,12 +193,17 @@ async function follow(sync: MultiClusterSync, division: Division): Promise<void>
     : (set.status ?? {});
   const lacks =
     home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
-  await reportStatus(sync, { replicas: 0, ...told, observedGeneration, division }, new Map(lacks));
+  const status = { replicas: 0, ...told, ...acceptedByOther(told), observedGeneration, division };
+  await reportStatus(sync, status, new Map(lacks));
 }
 
-async function refuse(sync: MultiClusterSync, message: string): Promise<void> {
+/** Each cluster counts its own generations, so the record of another one matches none of ours. */
+const acceptedByOther = (status: Partial<AnySetStatus> | undefined) =>
+  status?.accepted && { accepted: { ...status.accepted, generation: 0 } };
+
+async function refuse(sync: MultiClusterSync, stall: Stall): Promise<void> {
   const { set, nowMs } = sync.observation;
-  const refused = { type: 'Progressing', status: 'False', reason: 'InvalidSpec', message };
+  const refused = { type: 'Progressing', status: 'False', ...stall };
   const now = formatTime(nowMs);
   const conditions = [...setCondition<AnySetCondition>(set.status?.conditions, refused, now)];
   const observedGeneration = set.metadata.generation;
@@ -185,8 +211,9 @@ async function refuse(sync: MultiClusterSync, message: string): Promise<void> {
 }
 
 function withoutRefusal({ observation: { set } }: MultiClusterSync): Partial<AnySetStatus> {
+  if (stallOf(set)) return { ...set.status };
   const conditions = set.status?.conditions?.map((condition) =>
-    condition.type === 'Progressing' && condition.reason === 'InvalidSpec'
+    condition.type === 'Progressing' && isStallReason(condition.reason)
       ? pendingCondition('Progressing', 'Unknown')
       : condition,
   );

@@ -29,8 +29,8 @@ export function dividedWhenNeeded(engine: Engine, load: LoadDivided | undefined)
   };
   return {
     take: async (set: AnySet): Promise<void> => {
-      const fault = 'spec.clusters: Forbidden: this controller cannot reach other clusters';
-      if (!load) return await refuseSet(set, [fault], engine);
+      const message = 'spec.clusters: Forbidden: this controller cannot reach other clusters';
+      if (!load) return await refuseSet(set, { reason: 'InvalidSpec', message }, engine);
       loading ??= load(engine).then(start);
       (await loading).enqueue(keyOf(set));
     },

@@ -1,5 +1,5 @@
-// Chooses resources for the fencing sidecar that the namespace admits. Before a healthy pod is
-// deleted, it also checks that the fenced replacement could run there (OS-607).
+// Chooses resources for the fencing sidecar that the namespace admits, and checks that the
+// sidecar could run there (OS-607).
 import { aggregateResources } from '../../../core/api/core/pod/pod-resources.ts';
 import { addResources } from '../../../core/api/core/resource-list.ts';
 import type { Container, Pod, ResourceQuota } from '../../../core/api/generated/types.ts';
@@ -8,7 +8,7 @@ import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantit
 import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
 import { subjectAccessReviews } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { readLimits, refusalOf } from '../../../core/volume-copy/admission.ts';
+import { readLimits } from '../../../core/volume-copy/admission.ts';
 import {
   helperResources,
   type NamespaceLimits,
@@ -18,12 +18,19 @@ import { guardIn } from '../plan/fencing/guard-container.ts';
 const GUARD_LIMITS = { cpuLimit: '250m', memoryLimit: '256Mi' };
 const LEASE_VERBS = ['get', 'create', 'update'];
 
-/** The pod, with resources for its guard that the LimitRanges and quotas of its namespace admit. */
-export async function withFittingGuard(client: Client, pod: Pod): Promise<Pod> {
+/**
+ * The pod, with resources for its guard that the LimitRanges and quotas of its namespace admit.
+ * `isCounted` is true if the quotas' usage has the pod's containers already.
+ */
+export async function withFittingGuard(
+  client: Client,
+  pod: Pod,
+  { isCounted = false } = {},
+): Promise<Pod> {
   const guard = guardIn(pod);
   if (!guard || !pod.spec) return pod;
   const { limitRanges, quotas } = await readLimits(client, namespaceOf(pod));
-  // The quotas' usage does not include this pod yet, so account for its own containers.
+  if (isCounted) return fitted(pod, { limitRanges, quotas });
   const others = { containers: pod.spec.containers };
   const own = usageOf({
     requests: {
@@ -35,32 +42,29 @@ export async function withFittingGuard(client: Client, pod: Pod): Promise<Pod> {
   return fitted(pod, { limitRanges, quotas: quotas.map((quota) => withUsage(quota, own)) });
 }
 
-/** Throws with the reason if `successor` could not replace `old`, which still runs. */
-export async function checkSuccessor(client: Client, successor: Pod, old: Pod): Promise<void> {
+/** What would keep the guard of `successor` from running in place of `old`, if it has a guard. */
+export async function guardObstacle(
+  client: Client,
+  successor: Pod,
+  old: Pod,
+): Promise<string | undefined> {
+  const guard = guardIn(successor);
+  if (!guard) return undefined;
   const namespace = namespaceOf(successor);
-  const limits = await readLimits(client, namespace);
-  const pod = fitted(successor, limits);
-  const guard = guardIn(pod);
-  const refusal = await refusalOf(client, pod, { namespace, name: nameOf(pod) });
-  const refuse = (reason: string) =>
-    new Error(`it keeps running, because its fenced successor could not run: ${reason}`);
-  // Ignore a quota error here. Admission checks quotas last, so all other checks have passed, and
-  // deleting the old pod will free its share.
-  if (refusal && !refusal.message.includes('exceeded quota')) {
-    const advice =
-      guard?.securityContext?.runAsUser === 0
-        ? '; the guard runs as root unless all containers have the same non-root runAsUser'
-        : '';
-    throw refuse(`${refusal.message}${advice}`);
-  }
-  const added = guardIn(old) ? {} : usageOf(guard?.resources);
-  const full = limits.quotas.find((quota) => exceeds(withUsage(quota, added), Object.keys(added)));
-  if (full) throw refuse(`the guard container would exceed ResourceQuota ${nameOf(full)}`);
-  const account = pod.spec?.serviceAccountName || 'default';
-  if (!(await mayHoldLease(client, { namespace, name: nameOf(pod), account }))) {
-    throw refuse(`ServiceAccount ${account} may not get, create and update Leases`);
-  }
+  const { quotas } = await readLimits(client, namespace);
+  const added = guardIn(old) ? {} : usageOf(guard.resources);
+  const full = quotas.find((quota) => exceeds(withUsage(quota, added), Object.keys(added)));
+  if (full) return `the guard container would exceed ResourceQuota ${nameOf(full)}`;
+  const account = successor.spec?.serviceAccountName || 'default';
+  const mayHold = await mayHoldLease(client, { namespace, name: nameOf(successor), account });
+  return mayHold ? undefined : `ServiceAccount ${account} may not get, create and update Leases`;
 }
+
+/** The end of the message for a refused pod whose guard runs as root. */
+export const guardAdvice = (pod: Pod) =>
+  guardIn(pod)?.securityContext?.runAsUser === 0
+    ? '; the guard runs as root unless all containers have the same non-root runAsUser'
+    : '';
 
 function fitted(pod: Pod, limits: NamespaceLimits): Pod {
   const guard = guardIn(pod);

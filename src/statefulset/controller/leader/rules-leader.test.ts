@@ -124,6 +124,14 @@ describe('OS-329: the leader of a set on several nodes', () => {
           .filter((pod) => matches(selector, pod.metadata.labels));
         return `${nameOf(budget)}: ${budget.spec?.minAvailable} of ${chosen.map(nameOf).join()}`;
       });
+  /** Does the work of the disruption controller for the set's PDB, whose members are all ready. */
+  async function countFollowers() {
+    const budget = kit.api.get(podDisruptionBudgets, { namespace, name: 'web' })!;
+    const counts = { expectedPods: 2, currentHealthy: 2, desiredHealthy: 2, disruptionsAllowed: 0 };
+    const status = { ...counts, observedGeneration: budget.metadata.generation };
+    await kit.client.resource(podDisruptionBudgets).updateStatus({ ...budget, status });
+    await kit.converge();
+  }
   const whole = 'web: 2 of web-0,web-1,web-2';
 
   async function start(spec: Partial<AnySetSpec> = {}, places = ['a', 'b', 'c']) {
@@ -148,6 +156,8 @@ describe('OS-329: the leader of a set on several nodes', () => {
 
   it('cannot be evicted until its node is cordoned and it has handed over', async () => {
     await start();
+    expect(budgets()).toEqual(['web: 2 of web-1,web-2', 'web-ordinal-leader: 1 of web-0']);
+    await countFollowers();
     const guarded = ['web: 1 of web-1,web-2', 'web-ordinal-leader: 1 of web-0'];
     expect(budgets()).toEqual(guarded);
     await kit.restart();
@@ -164,6 +174,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
     await cordon('b', { unschedulable: null });
     await label('web-0', null);
     await label('web-2', 'primary');
+    await countFollowers();
     expect(budgets()).toEqual(['web: 1 of web-0,web-1', 'web-ordinal-leader: 1 of web-2']);
   });
 
@@ -171,6 +182,15 @@ describe('OS-329: the leader of a set on several nodes', () => {
     await start({ leader: { ...leader, evictionPolicy: 'Allow' } });
     await cordon('a', { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] });
     expect([calls.map(({ pod }) => pod), budgets()]).toEqual([['web-0'], [whole]]);
+  });
+
+  it('hands over for the taint of an EKS node group upgrade, but not for its other values', async () => {
+    await start();
+    const taint = { key: 'eks.amazonaws.com/nodegroup', effect: 'NoSchedule' };
+    await cordon('a', { taints: [{ ...taint, value: 'databases' }] });
+    expect(calls).toEqual([]);
+    await cordon('a', { taints: [{ ...taint, value: 'unschedulable' }] });
+    expect(calls.map(({ pod }) => pod)).toEqual(['web-0']);
   });
 
   it('is not protected when no member on another node could take over', async () => {

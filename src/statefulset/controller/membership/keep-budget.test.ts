@@ -7,7 +7,7 @@ import { seededRandom } from '../../../core/base/random.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { createClient } from '../../../core/client/create-client.ts';
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
-import { keepBudget } from './keep-budget.ts';
+import { keepBudgets } from './keep-budget.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
 
 test('OS-311: a budget that has just changed is tried again, without a warning', async () => {
@@ -18,13 +18,18 @@ test('OS-311: a budget that has just changed is tried again, without a warning',
   const budgetFailed = vi.fn();
   const written: PodDisruptionBudget[] = [];
   const keep = (minAvailable: number, cached?: PodDisruptionBudget) =>
-    keepBudget(set, minAvailable, {
-      client,
-      pods: [],
-      cached,
-      events: { budgetFailed },
-      onWritten: (budget) => written.push(budget),
-    });
+    keepBudgets(
+      set,
+      { minAvailable },
+      {
+        client,
+        pods: [],
+        ofMembers: cached,
+        ofLeader: undefined,
+        events: { budgetFailed },
+        onWritten: (_cache, budget) => written.push(budget as PodDisruptionBudget),
+      },
+    );
 
   expect(await keep(2)).toBeUndefined();
   const [old] = written;

@@ -3,6 +3,7 @@ import type {
   Embedded,
   PersistentVolumeClaim,
   Pod,
+  PodSpec,
   Volume,
 } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
@@ -70,6 +71,22 @@ export function volumesWithClaims(
   }
   return [...claimVolumes.values(), ...volumes.filter(({ name }) => !claimVolumes.has(name))];
 }
+
+/** The names that the containers mount, but that are not among the spec's volumes. */
+export function undeclaredVolumes(spec: PodSpec | undefined): string[] {
+  const { initContainers = [], containers = [], volumes = [] } = spec ?? {};
+  const mounted = [...initContainers, ...containers]
+    .flatMap(({ volumeMounts = [], volumeDevices = [] }) => [...volumeMounts, ...volumeDevices])
+    .map(({ name }) => name);
+  return [...new Set(mounted)].filter((name) => !volumes.some((volume) => volume.name === name));
+}
+
+/** OS-403: a pod of an older revision may still mount a claim template that has been removed. */
+export const volumesOfRemovedClaims = (set: AnySet, ordinal: number, spec: PodSpec): Volume[] =>
+  undeclaredVolumes(spec).map((name) => ({
+    name,
+    persistentVolumeClaim: { claimName: claimName(name, set, ordinal) },
+  }));
 
 /**
  * SS-215: `web-2` mounts `data-web-2` for the template `data`. Avoids allocating strings, because

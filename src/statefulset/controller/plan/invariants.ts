@@ -1,10 +1,14 @@
 // Checks each plan against the invariants that protect data. A violation is a bug in the planner,
 // and no part of that plan is carried out.
-import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import { fencedSecondsOf } from './fencing/guard-container.ts';
 import { isToBeReplaced } from './volumes/replacement.ts';
+import { ordinalOf, revisionOf } from './identity.ts';
+import { isRemoved } from './ordinals.ts';
+import { historyOf, revisionNamed } from './rollout/history.ts';
+import { isBelowPartition } from './rollout/reach.ts';
 import { retentionPolicy } from './retention.ts';
 import type { Plan, Snapshot } from './snapshot.ts';
 
@@ -19,6 +23,7 @@ export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stag
     if (action.type === 'create-pod') {
       const name = nameOf(action.pod);
       assert(!uids.has(name) || deleted.has(name), `pod ${name} does not exist when it is created`);
+      assertKeepsRevision(snapshot, action.pod);
       uids.set(name, undefined);
     } else if (action.type === 'delete-pod') {
       const isKnown = uids.has(action.name) && uids.get(action.name) === action.uid;
@@ -39,6 +44,27 @@ export function assertKeepsData(snapshot: Snapshot, { stages }: Pick<Plan, 'stag
     if (!('claims' in action)) continue;
     for (const claim of action.claims.update) assertOwnersFollowPolicy(snapshot, claim);
   }
+}
+
+/**
+ * OS-337: a lost pod returns with the revision that it had, or with the one that the user asks for.
+ * Any other may be older, and may not be able to read the member's data.
+ */
+function assertKeepsRevision(snapshot: Snapshot, pod: Pod): void {
+  const { set, revisions } = snapshot;
+  const ordinal = ordinalOf(pod);
+  if (set.kind !== 'OrdinalSet' || isRemoved(set, ordinal)) return;
+  const last = revisionNamed(snapshot, historyOf(snapshot).revisions.get(ordinal));
+  if (!last) return;
+  const allowed = [
+    last,
+    revisions.update,
+    ...(isBelowPartition(set, ordinal) ? [revisions.current] : []),
+  ];
+  assert(
+    allowed.map(nameOf).includes(revisionOf(pod)),
+    `pod ${nameOf(pod)} returns with the revision that it had, or with a later one`,
+  );
 }
 
 /**

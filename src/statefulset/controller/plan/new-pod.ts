@@ -12,7 +12,12 @@ import {
   overrideMark,
 } from '../../../core/api/ordinal/overrides.ts';
 import { podNamePrefix } from '../../../core/workload/plan/pod-template.ts';
-import { hasItsVolumes, storageMatches, volumesWithClaims } from './claims.ts';
+import {
+  hasItsVolumes,
+  storageMatches,
+  volumesOfRemovedClaims,
+  volumesWithClaims,
+} from './claims.ts';
 import {
   identityLabels,
   identityMatches,
@@ -65,6 +70,8 @@ export function buildPod(set: AnySet, ordinal: number, revision: ControllerRevis
   if (subdomain !== '') spec.subdomain = subdomain;
   else if (spec.subdomain !== undefined) delete spec.subdomain;
   const volumes = volumesWithClaims(set, ordinal, spec.volumes ?? []);
+  if (set.kind === 'OrdinalSet')
+    volumes.push(...volumesOfRemovedClaims(set, ordinal, { ...spec, volumes }));
   if (volumes.length > 0) spec.volumes = volumes;
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec };
 }

@@ -2,7 +2,7 @@
 // steps, the quorum check and further steps after them, and records in the status. None of this
 // affects the plan of a StatefulSet.
 import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { releaseOverdue, withSuccessors } from './fencing/fence.ts';
+import { releaseOverdue } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
 import {
@@ -162,7 +162,6 @@ export function withOrdinalSetRecords(snapshot: Snapshot, planned: Plan): Plan {
     const extra = desiredOrdinals(set).count - desiredOrdinals(asked).count;
     decided = { ...decided, stages: markExtra(asked, decided.stages), extra };
   }
-  decided = withSuccessors(observed, decided);
   decided = releaseOverdue(observed, decided);
   const status = withStartedMembers(decided.status, observed);
   return { ...decided, status: withLeaving(status, observed, decided.stages) };

@@ -1,6 +1,7 @@
 // Step 2: pods outside the range are deleted, highest ordinal first (SS-328 … SS-339).
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
+import { stallOf } from './acceptance/stalled-set.ts';
 import { claimChanges } from './claim-changes.ts';
 import type { Creation } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
@@ -11,7 +12,15 @@ import { mayPassUnhealthy, removalOrder, removalWait } from './membership/remova
 import { isOrdered, orderOf } from './ordinals.ts';
 import type { Snapshot, Step, Task, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
-import { hookWaits, podObject, podWait, targetOf, type Blocker } from './waits/waits.ts';
+import {
+  hookWaits,
+  ownWait,
+  podObject,
+  podWait,
+  setObject,
+  targetOf,
+  type Blocker,
+} from './waits/waits.ts';
 
 export interface Removal extends Step {
   /** In an ordered set, what the update has to wait for. */
@@ -24,6 +33,10 @@ export function removeCondemned(
   { blocker, unhealthy }: Creation,
 ): Removal {
   const { condemned } = found;
+  if (stallOf(snapshot.set) && condemned.length > 0) {
+    const stalled = ownWait('SetStalled', setObject(snapshot));
+    return { stages: [], waits: condemnedWaits(condemned, 'SetStalled', stalled), blocker };
+  }
   // SS-328: in an ordered set, no pod is removed until all members are available.
   if (blocker && !mayPassUnhealthy(snapshot, condemned, unhealthy)) {
     return { stages: [], waits: condemnedWaits(condemned, 'SlotsFirst', blocker), blocker };

@@ -21,6 +21,9 @@ import { keepsItsOwn, setReference } from './identity.ts';
 /** SS-516: revisions are labelled with their hash. */
 const HASH_LABEL = 'controller.kubernetes.io/hash';
 
+/** OS-506: on an OrdinalSet during its conversion, the current revision of the StatefulSet. */
+export const ADOPTED_REVISION = 'apps.ordinal.dev/adopted-revision';
+
 const SET_PART_BYTES_MAX = 223;
 
 /** The data of a revision: only the template, to be applied as a replacement (SS-511). */
@@ -129,7 +132,8 @@ export function currentRevisionOf(
   sorted: readonly ControllerRevision[],
   update: ControllerRevision,
 ): ControllerRevision {
-  const name = set.status?.currentRevision;
+  const adopted = set.kind === 'OrdinalSet' && set.metadata.annotations?.[ADOPTED_REVISION];
+  const name = set.status?.currentRevision ?? adopted;
   return sorted.find((revision) => nameOf(revision) === name) ?? update;
 }
 

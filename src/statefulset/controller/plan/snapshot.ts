@@ -172,11 +172,6 @@ export type Action =
        * (OS-311).
        */
       readonly evicts?: boolean;
-      /**
-       * The fenced replacement pod. The old pod is deleted only if this one would be admitted
-       * (OS-607).
-       */
-      readonly successor?: Pod;
     };
 
 /** Actions on one member, in order; the first error ends them. */

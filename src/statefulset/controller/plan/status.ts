@@ -119,7 +119,9 @@ export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatu
   if (RECORDS.every((field) => jsonEqual(plan.status[field] ?? '', stored?.[field] ?? '')))
     return undefined;
   const records = Object.fromEntries(RECORDS.map((field) => [field, plan.status[field]]));
-  return { replicas: 0, ...stored, ...records };
+  // The revisions in these records fit only the spec that they were planned with.
+  const { accepted } = plan.status;
+  return { replicas: 0, ...stored, ...records, ...(accepted && { accepted }) };
 }
 
 /**

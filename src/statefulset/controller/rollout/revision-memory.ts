@@ -3,6 +3,7 @@
 import type { ControllerRevision } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
+import { specVersionOf } from '../plan/acceptance/stalled-set.ts';
 import type { decideUpdateRevision } from '../plan/revisions.ts';
 
 /** Upstream's cache size (SS-522). An entry takes about 100 bytes. */
@@ -31,5 +32,5 @@ export function rememberInUse(decide: typeof decideUpdateRevision): typeof decid
 }
 
 function keyOf(set: AnySet, revision: ControllerRevision): string {
-  return `${uidOf(set)}/${set.metadata.generation}/${revision.metadata.resourceVersion}`;
+  return `${uidOf(set)}/${specVersionOf(set)}/${revision.metadata.resourceVersion}`;
 }

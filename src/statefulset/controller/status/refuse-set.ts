@@ -1,7 +1,8 @@
-// Reports in the status and in events why a set is not reconciled: its spec is invalid (OS-101), or
-// its sync keeps failing before there is a plan (OS-105). The set's pods are left untouched.
+// Reports in the status and in events why a set is not reconciled: it has never had a valid spec
+// (OS-101), or its sync keeps failing before there is a plan (OS-105). Its pods are left untouched.
 import { setCondition } from '../../../core/api/meta/conditions.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
+import type { Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetCondition, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
@@ -20,13 +21,9 @@ interface RefusalContext {
   readonly recorder: EventRecorder;
 }
 
-export async function refuseSet(
-  set: AnySet,
-  faults: readonly string[],
-  context: RefusalContext,
-): Promise<void> {
+export async function refuseSet(set: AnySet, stall: Stall, context: RefusalContext): Promise<void> {
   const nowMs = context.clock.now();
-  const refused = notProgressing(set, { reason: 'InvalidSpec', message: faults.join('; ') }, nowMs);
+  const refused = notProgressing(set, stall, nowMs);
   const observedGeneration = set.metadata.generation;
   await report(set, withReadiness(set, { ...refused, observedGeneration }, { nowMs }), context);
 }

@@ -13,6 +13,8 @@ export interface SetEvents {
   growthFailed(claimName: string, error: unknown): void;
   /** OS-412: an unbound PVC was deleted so that it is recreated from the corrected template. */
   claimReplaced(claimName: string): void;
+  /** OS-403: the members lose the volume of a claim template. */
+  volumeRemoved(template: string): void;
   /** OS-317: an in-place resize was refused, so the pod is replaced as in any update. */
   resizeRefused(podName: string, error: unknown): void;
   budgetFailed(name: string, error: unknown): void;
@@ -31,13 +33,13 @@ export interface SetEvents {
   failed(condition: AnySetCondition): void;
 }
 
+const typeOf = (reason: string) =>
+  reason.startsWith('Successful') || reason === 'RecreateStarted' ? 'Normal' : 'Warning';
+
 export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents {
   const owner = `${set.kind} ${nameOf(set)}`;
-  const record = (reason: string, message: string) => {
-    const isNormal = reason.startsWith('Successful') || reason === 'RecreateStarted';
-    const type = isNormal ? 'Normal' : 'Warning';
-    recorder.event(set, type, { reason, message });
-  };
+  const record = (reason: string, message: string) =>
+    recorder.event(set, typeOf(reason), { reason, message });
   return {
     pod(verb, podName, error) {
       const what = `${verb} Pod ${podName} in ${owner}`;
@@ -68,6 +70,11 @@ export function createSetEvents(recorder: EventRecorder, set: AnySet): SetEvents
       record(
         'SuccessfulDelete',
         `PVC ${claimName} was never bound and is created again from the changed template`,
+      ),
+    volumeRemoved: (template) =>
+      record(
+        'VolumeRemoved',
+        `The members no longer get a volume of claim template ${template}. Its PVCs are kept`,
       ),
     memberReplaced: (claimName) =>
       record('MemberReplaced', `PVC ${claimName} was deleted; its member gets an empty volume`),

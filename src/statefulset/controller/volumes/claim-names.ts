@@ -28,7 +28,7 @@ export class ClaimNames {
   async fault(set: AnySet): Promise<string | undefined> {
     const collisions = set.kind === 'OrdinalSet' ? nameCollisionsOf(set) : [];
     if (collisions.length === 0) return undefined;
-    const version = `${uidOf(set)} ${set.metadata.generation}`;
+    const version = `${uidOf(set)} ${set.metadata.generation} ${JSON.stringify(collisions)}`;
     if (this.#alone.get(keyOf(set)) === version) return undefined;
     for (const collision of collisions) {
       for (const other of await this.#named(namespaceOf(set), collision)) {

@@ -13,6 +13,7 @@ import {
   type Readiness,
 } from '../../../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
+import { specVersionOf } from '../acceptance/stalled-set.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { hasIdentityAndStorage } from '../new-pod.ts';
 import { memoized } from './memoize.ts';
@@ -52,9 +53,9 @@ export function internedNameOf(revision: ControllerRevision): string {
 
 /** Changes whenever the identity or the storage that the set requires of its pods may change. */
 export function specKeyOf(set: AnySet): string {
-  const { metadata, kind, spec } = set;
+  const { kind, spec } = set;
   const name = [kind, namespaceOf(set), nameOf(set)];
-  if (kind === 'OrdinalSet') return sharedText([...name, metadata.generation].join('/'));
+  if (kind === 'OrdinalSet') return sharedText([...name, specVersionOf(set)].join('/'));
   return sharedText([...name, ...(spec?.volumeClaimTemplates ?? []).map(nameOf)].join('/'));
 }
 

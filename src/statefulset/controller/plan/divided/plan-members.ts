@@ -4,6 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { Division } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
+import { withAcceptance } from '../acceptance/stalled-set.ts';
 import { ordinalOf, OVERRIDE, parsePodName } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
@@ -67,7 +68,7 @@ export function planMembers(
   const admitted = heldPods(placement).filter(
     (pod) => isGated(pod) && !isTerminating(pod) && mayStart(placement, ordinalOf(pod)),
   );
-  return { snapshot, plan: { ...decided, stages }, admitted, floors };
+  return { snapshot, plan: withAcceptance(snapshot, { ...decided, stages }), admitted, floors };
 }
 
 function answeringHolder(

@@ -5,7 +5,7 @@ import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { guardFaults, withGuard } from './fence.ts';
 import { fencedSecondsOf, guardIn } from './guard-container.ts';
-import { actionsOf, decide, members, texts } from '../testing/rules-test-kit.ts';
+import { decide, members, texts } from '../testing/rules-test-kit.ts';
 import {
   buildMember,
   buildSet,
@@ -100,10 +100,4 @@ describe('OS-606: the user of the guard', () => {
     meshed.spec?.containers.push({ name: 'proxy', securityContext: { runAsUser: 1337 } });
     expect(fencedSecondsOf(meshed)).toBe(20);
   });
-});
-
-it('OS-607: the deletion of a healthy member names its successor', () => {
-  const set = buildFenced();
-  const [action] = actionsOf(decide(set, members(set, ['ready', 'ready', 'ready']), { options }));
-  expect(action).toMatchObject({ type: 'delete-pod', successor: { metadata: { name: 'web-2' } } });
 });

@@ -3,14 +3,12 @@
 // cannot renew the Lease. A pod on a lost node may therefore be replaced once its Lease has
 // expired.
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { addGuard, fencedSecondsOf } from './guard-container.ts';
 import { ordinalOf } from '../identity.ts';
-import { buildPod } from '../new-pod.ts';
-import type { Action, EngineOptions, Plan, Snapshot, Stage } from '../snapshot.ts';
+import type { EngineOptions, Plan, Snapshot, Stage } from '../snapshot.ts';
 
 /**
  * The default Lease duration. It is longer than a restart of the API server takes, but it is also
@@ -21,31 +19,10 @@ const LEASE_SECONDS = 30;
 const isFenced = ({ spec }: AnySet) => spec?.fencing !== undefined;
 
 /** Adds the guard sidecar to the pod if the set is fenced. */
-export function withGuard({ set, options }: Snapshot, pod: Pod): Pod {
+export function withGuard({ set, options }: Pick<Snapshot, 'set' | 'options'>, pod: Pod): Pod {
   if (!isFenced(set) || !pod.spec || !options.guard) return pod;
   const seconds = set.spec?.fencing?.leaseDurationSeconds ?? LEASE_SECONDS;
   return { ...pod, spec: addGuard(pod.spec, options.guard, seconds) };
-}
-
-/**
- * OS-607: adds the replacement pod to each update action that deletes a healthy member, so that its
- * admission can be checked before the deletion.
- */
-export function withSuccessors(snapshot: Snapshot, decided: Plan): Plan {
-  const { set, pods, revisions } = snapshot;
-  if (!isFenced(set)) return decided;
-  const checked = (action: Action): Action => {
-    if (action.type !== 'delete-pod' || action.why !== 'update') return action;
-    const pod = pods.find((one) => uidOf(one) === action.uid);
-    if (!pod || !isRunningReady(pod)) return action;
-    const successor = withGuard(snapshot, buildPod(set, ordinalOf(pod), revisions.update));
-    return { ...action, successor };
-  };
-  const stages = decided.stages.map((stage) => ({
-    ...stage,
-    tasks: stage.tasks.map((task) => ({ ...task, actions: task.actions.map(checked) })),
-  }));
-  return { ...decided, stages };
 }
 
 /** Why the set's fencing is not possible here. Empty if it is possible or not requested. */

@@ -23,18 +23,21 @@ import { leads } from './leader-record.ts';
 const ONCE_IN_MS = 300_000;
 
 /**
- * The taints that mean that a node is being drained. Node autoscalers set these instead of
- * cordoning the node.
+ * The taints that mean that a node is being drained. Node autoscalers and the upgrade of an EKS
+ * node group set these instead of cordoning the node.
  */
 const DRAIN_TAINTS = new Set([
   'ToBeDeletedByClusterAutoscaler',
   'karpenter.sh/disrupted',
   'karpenter.sh/disruption',
+  'eks.amazonaws.com/nodegroup=unschedulable',
 ]);
 
 export const isCordoned = (node: Node | undefined) =>
   node?.spec?.unschedulable === true ||
-  node?.spec?.taints?.some(({ key }) => DRAIN_TAINTS.has(key)) === true;
+  node?.spec?.taints?.some(
+    ({ key, value }) => DRAIN_TAINTS.has(key) || DRAIN_TAINTS.has(`${key}=${value}`),
+  ) === true;
 
 export interface Drain {
   readonly stage: Stage;

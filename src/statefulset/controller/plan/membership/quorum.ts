@@ -57,9 +57,10 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   // A leaving member may still be ready, but does not count towards the quorum.
   const leaving = ready.length - staying.length;
   // A member that was removed from the spec is still a voter until its `leave` hook succeeds, even
-  // if it has no pod.
-  const replicas =
-    (set.spec?.replicas ?? 1) + owedLeaves(snapshot).filter(({ pod }) => !pod).length;
+  // if it has no pod, or is not `outgoing` because `ordinals.offline` lists it.
+  const { isMember } = desiredOrdinals(set);
+  const owing = owedLeaves(snapshot).filter(({ pod, ordinal }) => !pod || isMember(ordinal));
+  const replicas = (set.spec?.replicas ?? 1) + owing.length;
   const of = (going: number) =>
     quorumSize(set.spec?.minAvailable, replicas + Math.max(going, 0)) + leaving;
   // Members that are being removed still count as members when the required quorum is computed,

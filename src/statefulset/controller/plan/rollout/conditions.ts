@@ -29,6 +29,7 @@ const SUMMARY = ['Ready', 'Reconciling', 'Stalled', SYNC_FAILED, UNKNOWN_FIELDS,
 /** Reasons of `Progressing` that do not resolve by themselves. */
 const STALLED = [
   'InvalidSpec',
+  'UpdateRefused',
   'ProgressDeadlineExceeded',
   'UpdateUndone',
   'VerifyFailed',

@@ -5,6 +5,7 @@ import type { ControllerRevision } from '../../../../core/api/generated/types.ts
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { isPausedByStall } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import { isToMigrate } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
@@ -21,7 +22,8 @@ import {
   steadyFromMs,
   strandedFromMs,
 } from './pod-health.ts';
-import { isReached } from './reach.ts';
+import { isBelowPartition, isReached } from './reach.ts';
+import { cannotStart } from './unstartable.ts';
 import { failureIn, verificationOf } from './verify.ts';
 
 export interface DownMembers {
@@ -52,7 +54,7 @@ export function decideDownMembers(
       (member.pod && isFlapping(member.pod, snapshot.nowMs)),
   );
   const down = members.filter(
-    (member) => isReached(set, member.ordinal) && isDownAndOutdated(snapshot, member),
+    (member) => mayBeUpdated(snapshot, member) && isDownAndOutdated(snapshot, member),
   );
 
   const isNew = ({ pod, ordinal }: Member) => !pod && !lastRevisionOf(snapshot, ordinal);
@@ -74,7 +76,20 @@ export function decideDownMembers(
     if (!toUpdate.has(ordinal))
       kept.set(ordinal, lastRevisionOf(snapshot, ordinal) ?? revisions.current);
   }
+  // OS-301: a pause reaches no member, but does not move one backwards either.
+  for (const { pod, ordinal } of set.spec?.paused === true ? members : []) {
+    if (pod || isBelowPartition(set, ordinal)) continue;
+    const revision = toUpdate.has(ordinal) ? revisions.update : lastRevisionOf(snapshot, ordinal);
+    if (revision) kept.set(ordinal, revision);
+  }
   return { toUpdate, kept, unproven };
+}
+
+/** A stalled set updates no member, unless that is the only way to repair it (OS-109). */
+function mayBeUpdated(snapshot: Snapshot, member: Member): boolean {
+  const { set } = snapshot;
+  if (!isPausedByStall(set)) return isReached(set, member.ordinal);
+  return !isBelowPartition(set, member.ordinal) && cannotStart(snapshot, member);
 }
 
 function isRolling(snapshot: Snapshot, members: readonly Member[]): boolean {
@@ -148,7 +163,7 @@ function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member
   const { minAvailable = 1, replicas = 1 } = snapshot.set.spec ?? {};
   const others = members.flatMap((other) => (other !== member && other.pod) || []);
   const hasQuorum = others.filter(isRunningReady).length >= quorumSize(minAvailable, replicas);
-  if (hasQuorum || others.length === 0) return false;
+  if (hasQuorum || others.length === 0 || cannotStart(snapshot, member)) return false;
   if (!pod || isTerminal(pod)) return historyOf(snapshot).working.has(ordinal);
   return !isBroken(pod, snapshot.nowMs);
 }
@@ -156,7 +171,7 @@ function mayRecover(snapshot: Snapshot, member: Member, members: readonly Member
 /**
  * Chooses further members to update when the updated members run but are not ready, because they
  * may only lack a quorum. It picks the broken members that the revision might fix, which are those
- * that have not worked since the rollout began.
+ * that have not worked since the rollout began, and those whose old template can no longer start.
  */
 function neededForQuorum(
   snapshot: Snapshot,
@@ -173,7 +188,9 @@ function neededForQuorum(
   if (!others.every(mayLackQuorum)) return [];
   const isAllDown = !members.some(({ pod }) => pod && isRunningReady(pod));
   const { working } = historyOf(snapshot);
-  const broken = down.filter(({ pod, ordinal }) => {
+  const broken = down.filter((member) => {
+    const { pod, ordinal } = member;
+    if (cannotStart(snapshot, member)) return true;
     if (working.has(ordinal)) return false;
     return pod ? brokenFromMs(pod, nowMs) <= nowMs && (isAllDown || cannotRun(pod)) : isAllDown;
   });

@@ -2,6 +2,7 @@
 // application (OS-319). The sets coordinate only through each other's status.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { isStallReason } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
@@ -66,6 +67,8 @@ function whatIsMissing(other: AnySet, isEarlier: boolean): Omit<Wait['waitsFor']
   const isSame = status?.currentRevision === status?.updateRevision;
   const isDone =
     reason === 'Held' ||
-    (isSame && (status?.failedRevision ?? status?.unverifiedMembers) === undefined);
+    (isSame &&
+      !isStallReason(reason) &&
+      (status?.failedRevision ?? status?.unverifiedMembers) === undefined);
   return isDone ? undefined : { field: PROGRESS, wanted: 'Complete' };
 }

@@ -15,9 +15,12 @@ import { wantedLeaverMessage } from '../membership/leave.ts';
 import { OTHER_BUDGET } from '../membership/other-budgets.ts';
 import { neededByAll } from '../membership/quorum.ts';
 import { owedLeaves, owedMessage } from '../membership/restart-to-leave.ts';
+import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podWait } from '../waits/waits.ts';
 import { SYNC_FAILED, UNKNOWN_FIELDS } from './conditions.ts';
+import { hasFailedMember, isStarting } from './failed-revision.ts';
+import { problemOf } from './pod-health.ts';
 import { groupSetToWaitFor } from './group.ts';
 import { REPLACING, type PendingWork } from './pending-work.ts';
 import { isReached } from './reach.ts';
@@ -167,7 +170,8 @@ function followDeadline(
   const { set, nowMs } = snapshot;
   const seconds = set.spec?.progressDeadlineSeconds ?? DEADLINE_SECONDS;
   const before = findCondition(set.status?.conditions, 'Progressing');
-  const sinceMs = hasAdvanced(set.status, told) ? nowMs : parseTime(before?.lastUpdateTime);
+  const isProgress = hasAdvanced(set.status, told) || hasFinishedStarting(snapshot, members);
+  const sinceMs = isProgress ? nowMs : parseTime(before?.lastUpdateTime);
   const endMs = (sinceMs ?? nowMs) + seconds * 1000;
   const dueAtMs = nowMs < endMs ? endMs : lastChanceMs(snapshot, members, endMs);
   const lastUpdateTime = formatTime(sinceMs ?? nowMs);
@@ -179,7 +183,16 @@ function followDeadline(
   }
   const message = `the update to ${told.updateRevision} has made no progress for ${seconds} s`;
   const failed = { status: 'False', reason: 'ProgressDeadlineExceeded', message, lastUpdateTime };
-  return { status: withUndo(set, withCondition(failed)) };
+  const status = withCondition(failed);
+  return { status: hasFailedMember(snapshot, members) ? withUndo(set, status) : status };
+}
+
+/** A member that has passed a long start gets the whole deadline to become ready. */
+function hasFinishedStarting(snapshot: Snapshot, members: readonly Member[]): boolean {
+  const before = listedOrdinals(snapshot.set.status?.rollout?.starting);
+  return members.some(
+    ({ pod, ordinal }) => before.has(ordinal) && pod && !isStarting(pod) && !problemOf(pod),
+  );
 }
 
 /**
@@ -226,7 +239,7 @@ export function newFailures(set: AnySet, status: AnySetStatus): AnySetCondition[
     if (type === OTHER_BUDGET)
       return reason !== 'ProtectsQuorum' && reason !== before(type)?.reason;
     if (type !== 'Progressing' || state !== 'False' || reason === SYNC_FAILED) return false;
-    const isOurs = set.kind === 'OrdinalSet' || reason === 'InvalidSpec';
-    return isOurs && reason !== before(type)?.reason;
+    if (reason === 'InvalidSpec') return message !== before(type)?.message;
+    return set.kind === 'OrdinalSet' && reason !== before(type)?.reason;
   });
 }

@@ -8,6 +8,10 @@ export function firstToUpdate({ spec }: AnySet, start: number): number {
   return start + (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
 }
 
+/** SS-421: a lost pod below the partition returns with the current revision. */
+export const isBelowPartition = (set: AnySet, ordinal: number) =>
+  ordinal < ordinalStart(set) + (set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
+
 export function isReached(set: AnySet, ordinal: number): boolean {
   const isRolling = set.spec?.updateStrategy?.type === 'RollingUpdate';
   return isRolling && ordinal >= firstToUpdate(set, ordinalStart(set));

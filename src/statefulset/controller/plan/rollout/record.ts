@@ -8,6 +8,7 @@ import { ordinalOf, revisionOf } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Stage, Task } from '../snapshot.ts';
+import { startingMembers } from './failed-revision.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import { isBroken, isFlapping } from './pod-health.ts';
 import { isUpdated } from './down-members.ts';
@@ -44,20 +45,19 @@ export function rolloutRecord(
     if (hasWorked && !updated.has(ordinal)) working.push(ordinal);
   }
   for (const ordinal of updated) revisions.delete(ordinal);
-  // A member that is offline, or restarted in order to leave, must not return with a revision that
-  // has failed.
-  for (const pod of condemned.filter(
-    (one) => !isTerminating(one) && isBroken(one, snapshot.nowMs),
-  )) {
-    const ordinal = ordinalOf(pod);
-    if (desiredOrdinals(set).isMember(ordinal))
-      revisions.set(ordinal, nameOf(snapshot.revisions.current));
-    else revisions.delete(ordinal);
+  // A removed member that is restarted in order to leave must not return with a revision that has
+  // failed.
+  for (const pod of condemned) {
+    const hasFailed = !isTerminating(pod) && isBroken(pod, snapshot.nowMs);
+    if (hasFailed && !desiredOrdinals(set).isMember(ordinalOf(pod)))
+      revisions.delete(ordinalOf(pod));
   }
+  const starting = startingMembers(snapshot, members);
   return {
     revision: nameOf(snapshot.revisions.update),
     ...(updated.size > 0 && { updated: formatOrdinals([...updated]) }),
     ...(working.length > 0 && { working: formatOrdinals(working) }),
+    ...(starting.length > 0 && { starting: formatOrdinals(starting) }),
     previous: [...new Set(revisions.values())].toSorted().map((revision) => ({
       revision,
       members: formatOrdinals(

@@ -4,6 +4,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { PENDING } from '../../../../core/api/meta/kstatus.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
+import { isStallReason } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { FoundMembers } from '../find-members.ts';
@@ -75,7 +76,8 @@ export function recreateProgress(snapshot: Snapshot, status: AnySetStatus): AnyS
   const { set } = snapshot;
   const stored = set.status?.conditions?.find(({ type }) => type === PROGRESSING);
   if (set.spec?.updateStrategy?.type !== 'Recreate' || !stored) return status;
-  if ([PENDING, SYNC_FAILED, 'InvalidSpec'].includes(stored.reason ?? '')) return status;
+  const { reason = '' } = stored;
+  if (reason === PENDING || reason === SYNC_FAILED || isStallReason(reason)) return status;
   const replicas = desiredOrdinals(set).count;
   const { updatedReplicas, readyReplicas, replicas: created } = status;
   const done = [updatedReplicas, readyReplicas, created].every((count) => count === replicas);

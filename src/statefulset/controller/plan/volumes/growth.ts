@@ -41,11 +41,14 @@ export function planGrowth(
     const claims = boundClaims(snapshot, ordinal);
     const small = claims.filter(({ found, wanted }) => isLess(sizeOf(found), wanted));
     const growing = claims.filter(({ found }) => isLess(capacityOf(found), sizeOf(found)));
+    const awaited = new Map(growing.map(({ found }) => [nameOf(found), found]));
     if (small.length > 0 && (!isHeldUp || member.unavailable)) {
       const update = small.map(({ found, wanted }) => ofSize(found, wanted));
       growth.tasks.push({ ordinal, actions: [growthOf(podName, update)] });
+      // Only the events of an awaited PVC wake the set, so these count as awaited from now on.
+      for (const claim of update) awaited.set(nameOf(claim), claim);
     }
-    growth.waits.push(...growing.map(({ found }) => growthWait(found)));
+    growth.waits.push(...[...awaited.values()].map(growthWait));
     if (pod) dueAtMs = Math.min(dueAtMs, nextRestartMs(snapshot, pod, ordinal) ?? Infinity);
     const isBusy = small.length > 0 || growing.some(({ found }) => !isGrowthHeld(found));
     isHeldUp ||= isOrdered && isBusy;

@@ -1,9 +1,11 @@
 // Updates the annotations of PVCs and pods that the set has adopted, or that an earlier version
-// created (OS-205, OS-411, OS-412). This restarts no pod.
+// created (OS-205, OS-411, OS-412), and restores lost labels (OS-103). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { earlierOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
 import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
+import { choosesAll } from '../cache/pod-facts.ts';
+import { withLostLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
@@ -17,6 +19,7 @@ export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
+    ...(choosesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
     ...(set.spec?.overrides ? pods.flatMap((pod) => markPod(snapshot, pod)) : []),
   ];
   const isBusy = ({ ordinal }: Task) =>
@@ -43,6 +46,13 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
   const update = [{ ...claim, metadata: { ...claim.metadata, annotations } }];
   const claims = { ...noClaimChanges(podNameOf(set, ordinal)), update };
   return [{ ordinal, actions: [{ type: 'update-claims', claims }] }];
+}
+
+function relabel(snapshot: Snapshot, pod: Pod): Task[] {
+  const repaired = withLostLabels(snapshot, pod);
+  if (!repaired) return [];
+  const claims = noClaimChanges(nameOf(pod));
+  return [{ ordinal: ordinalOf(pod), actions: [{ type: 'update-pod', pod: repaired, claims }] }];
 }
 
 function markPod({ set }: Snapshot, pod: Pod): Task[] {

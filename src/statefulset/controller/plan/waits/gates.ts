@@ -26,6 +26,12 @@ export const GATES = {
     wanted: 'absent',
     why: 'The set is being deleted: its pods are left as they are.',
   },
+  SetStalled: {
+    rule: 'OS-109',
+    field: 'status.conditions[Progressing].status',
+    wanted: 'True',
+    why: 'No member is removed while the last edit of the set is stalled.',
+  },
   RecreateGateOff: {
     rule: 'SS-500',
     field: STRATEGY,

@@ -1,0 +1,49 @@
+// Recognizes a member whose old template can no longer start, for example because its Secret was
+// pruned or its image removed. That it has worked earlier then says nothing (OS-302).
+import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isPending } from '../../../../core/workload/plan/pod-state.ts';
+import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
+import type { Member } from '../member.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { SYNC_FAILED } from './conditions.ts';
+import { brokenFromMs, hasStarted } from './pod-health.ts';
+
+export function cannotStart({ set, nowMs }: Snapshot, { pod, podName }: Member): boolean {
+  if (!pod) {
+    // Admission refuses the pod, as when its ServiceAccount is gone.
+    const { message = '' } = findCondition(set.status?.conditions, SYNC_FAILED) ?? {};
+    return message.includes(`"${podName}" is forbidden`) && !message.includes('exceeded quota');
+  }
+  if (brokenFromMs(pod, nowMs) > nowMs) return false;
+  const isRefused = containerStatusesOf(pod).some(({ state }) =>
+    /Image|^CreateContainer/.test(state?.waiting?.reason ?? ''),
+  );
+  return isRefused || waitsForDroppedVolume(pod, set.spec?.template.spec);
+}
+
+/**
+ * A pod's status does not say which volume it waits for. So this suspects a Secret or a ConfigMap
+ * that the new template no longer mounts.
+ */
+function waitsForDroppedVolume(pod: Pod, wanted: PodSpec | undefined): boolean {
+  if (!isPending(pod) || !pod.spec?.nodeName || hasStarted(pod)) return false;
+  const kept = mountedObjects(wanted);
+  return mountedObjects(pod.spec).some((name) => name !== ROOT_CA && !kept.includes(name));
+}
+
+/** Admission adds this ConfigMap to every pod. */
+const ROOT_CA = 'ConfigMap/kube-root-ca.crt';
+
+function mountedObjects(spec: PodSpec | undefined): string[] {
+  return (spec?.volumes ?? []).flatMap(({ secret, configMap, projected }) => {
+    const sources = [
+      { secret: secret && { name: secret.secretName }, configMap },
+      ...(projected?.sources ?? []),
+    ];
+    return sources.flatMap((source) => [
+      ...(source.secret ? [`Secret/${source.secret.name}`] : []),
+      ...(source.configMap ? [`ConfigMap/${source.configMap.name}`] : []),
+    ]);
+  });
+}
