@@ -35,8 +35,12 @@ export function plan(facts: Facts): Plan {
 
 function invalidSet({ sets }: Draft): Wait | undefined {
   const conditions = sets.flatMap(({ status }) => status?.conditions ?? []);
-  const message = conditions.find(({ reason }) => reason === 'InvalidSpec')?.message;
-  return message ? needsAction('InvalidSpec', message) : undefined;
+  const { reason, message } =
+    conditions.find((one) => one.reason === 'InvalidSpec' || one.reason === 'UpdateRefused') ?? {};
+  // The only override of a set is `spec.template` of the Cassandra.
+  return reason && message
+    ? needsAction(reason, message.replaceAll('spec.overrides[0]: ', ''))
+    : undefined;
 }
 
 /** Runs before the second node joins, so that every replica of the roles gets the superuser. */

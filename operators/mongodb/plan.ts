@@ -49,7 +49,7 @@ export function plan(facts: Facts): Step | undefined {
   if (obstacle) return obstacle;
 
   const primary = primaryOf(facts);
-  const refusal = incompatibleVersion(facts);
+  const refusal = incompatibleVersion(facts) ?? stalledSet(facts);
   if (refusal && facts.reports.size === 0) return refusal;
   if (!primary) return planWithoutPrimary(facts);
 
@@ -66,6 +66,15 @@ export function plan(facts: Facts): Step | undefined {
     planFcv(facts, primary) ??
     refusal
   );
+}
+
+/** The set keeps its members as they are, for example after a mistake in `spec.template`. */
+function stalledSet({ set }: Facts): Step | undefined {
+  const { reason, message = '' } = findCondition(set?.status?.conditions, 'Progressing') ?? {};
+  const isCurrent = set?.status?.observedGeneration === set?.metadata.generation;
+  if (!isCurrent || (reason !== 'InvalidSpec' && reason !== 'UpdateRefused')) return undefined;
+  // The first override of the set is `spec.template` of the MongoDB.
+  return needsAction(reason, message.replaceAll('spec.overrides[0]: ', ''));
 }
 
 function missingSnapshot({ mongodb, isSnapshotMissing }: Facts): Step | undefined {

@@ -19,6 +19,8 @@ import { changedFields, type FieldChange } from '../../core/api/meta/changed-fie
 import { notesOnNewBudget } from './forecast-budget.ts';
 import { wordsFor } from './plan/command.ts';
 import { warningsOfRelease } from './plan/deleted-claims.ts';
+import { emptiedVolumeFault } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
+import { runningSet } from './plan/engine-view.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided } from './plan/kinds/explain-divided.ts';
 import type { Step } from './plan/reason.ts';
@@ -209,10 +211,11 @@ async function forecastOne(
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
   const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
-  const foretold = forecastSet(
-    { live: live && kindOfSet.read(live), wanted: wantedSet, given },
-    facts,
-  );
+  const running = live && kindOfSet.read(runningSet(live, facts));
+  const claim = (name: string) => facts.claims?.find((one) => nameOf(one) === name);
+  const emptied = running?.kind === 'OrdinalSet' && emptiedVolumeFault(running, wantedSet, claim);
+  if (emptied) return { ...known, change: 'refused', refusal: emptied };
+  const foretold = forecastSet({ live: running, wanted: wantedSet, given }, facts);
   return { ...known, ...writeForecast(foretold, write) };
 }
 

@@ -22,6 +22,7 @@ import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.t
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client, ListSelection } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
+import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
 import type { LeftOut } from '../format/backup-format.ts';
@@ -212,6 +213,15 @@ async function listKind(client: Client, kind: ResourceDefinition, selection: Lis
   };
   const inSmallPages = Object.assign(Object.create(api) as typeof api, { list });
   return (await listAll(inSmallPages, selection)).items;
+}
+
+/** A stalled set is read with the spec that its members have, which names their PVCs. */
+async function listRunning(
+  client: Client,
+  kind: ResourceDefinition,
+  selection: { namespace?: string },
+) {
+  return await withAcceptedSpecs((await listAll(client.resource(kind), selection)).items, client);
 }
 
 /** While a conversion webhook is down, only the stored version of its kind can be read. */

@@ -9,12 +9,15 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../core/api/meta/status-error.ts';
+import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { RESTORED_INVALID } from '../../../core/api/ordinal/mistakes-policy.ts';
 import { controllerRevisions, statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
 import type { LeftOut } from '../format/backup-format.ts';
 import { titleOf } from './stored-objects.ts';
+import { markedIfInvalid } from './invalid-sets.ts';
 import { listPods } from './list-pods.ts';
 import type { Reading } from './read-objects.ts';
 import { isRevision, ordinalInName, setAtRevision } from './set-objects.ts';
@@ -32,6 +35,10 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
   const objects: KubernetesObject[] = [];
   const leftOut: LeftOut[] = [];
   const notes: LeftOut[] = [];
+  for (const set of sets) {
+    const stall = set.status?.accepted && reportedStall(set);
+    if (stall) notes.push({ what: titleOf(set), reason: `${STALLED_NOTE}: ${stall.message}` });
+  }
   for (const set of sets.filter(isRollingOut)) {
     const what = `rollout of ${titleOf(set)}`;
     try {
@@ -51,6 +58,9 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
   }
   return { objects, leftOut, notes };
 }
+
+const STALLED_NOTE =
+  'its last edit is stalled, so it is stored with the spec that its members have';
 
 const UNDONE_NOTE =
   'the update was undone, so the set will be restored with the template that its members run';
@@ -136,8 +146,13 @@ export async function resumeRollout(client: Client, set: AnySet, signal?: AbortS
     timeoutMs: FIRST_STATUS_MS_MAX,
     ...(signal && { signal }),
   });
+  const marked = markedIfInvalid(set) && {
+    op: 'add',
+    path: `/metadata/annotations/${RESTORED_INVALID.replace('/', '~1')}`,
+    value: 'true',
+  };
   await api.patch(name, {
     type: 'json',
-    body: [{ op: 'replace', path: '/spec', value: set.spec }],
+    body: [{ op: 'replace', path: '/spec', value: set.spec }, ...(marked ? [marked] : [])],
   });
 }

@@ -1,5 +1,6 @@
 // A set as its controller sees it, so that the planner decides here as it would in the cluster.
 import type { ControllerRevision, Pod } from '../../../core/api/generated/types.ts';
+import { recordedSpec, reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { secondsToMs } from '../../../core/api/meta/duration.ts';
 import { matches } from '../../../core/api/meta/labels.ts';
@@ -42,6 +43,13 @@ export function snapshotOf(set: AnySet, facts: Facts): Snapshot {
     nowMs,
     options,
   };
+}
+
+/** The set with the spec that its members have, which is an earlier one if it is stalled. */
+export function runningSet(set: AnySet, { revisions = [] }: Pick<Facts, 'revisions'>): AnySet {
+  const record = reportedStall(set) && set.status?.accepted;
+  const revision = record && revisions.find((one) => nameOf(one) === record.revision);
+  return record && revision ? { ...set, spec: recordedSpec(record, revision) } : set;
 }
 
 function leaderOf(

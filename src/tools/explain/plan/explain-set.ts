@@ -4,6 +4,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { reportedStall, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
 import {
@@ -22,7 +23,7 @@ import {
 import { podObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from './command.ts';
 import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
-import { membersOf, snapshotOf } from './engine-view.ts';
+import { membersOf, runningSet, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
 import { explainGate, isOfOne } from './explain-gate.ts';
@@ -56,7 +57,12 @@ type ExplainedSet = Explained & { readonly isSettled: boolean };
 
 function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
   const faults = [...faultsOf(set), ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : [])];
-  if (faults.length > 0) return explainInvalid(set, faults, facts);
+  const stall =
+    faults.length > 0
+      ? { reason: 'InvalidSpec' as const, message: faults.join('; ') }
+      : reportedStall(set);
+  // A divided set explains a missing link better, together with its clusters.
+  if (stall && (faults.length > 0 || !isDivided(set))) return explainStalled(set, stall, facts);
   if (isDivided(set)) return explainDivided(set, facts);
   const snapshot = snapshotOf(set, facts);
   const decided = plan(snapshot);
@@ -134,8 +140,8 @@ function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
   );
 }
 
-/** The controller leaves an invalid set and its pods untouched (OS-101). */
-function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
+/** The controller only repairs a set whose last edit it has not accepted (OS-109). */
+function explainStalled(set: AnySet, stall: Stall, facts: Facts) {
   const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
     const ordinal = ordinalOf(pod);
     const ordinals = { first: ordinal, last: ordinal };
@@ -144,20 +150,28 @@ function explainInvalid(set: AnySet, faults: readonly string[], facts: Facts) {
   });
   const ready = reports.filter(({ state }) => state === 'ready').length;
   const reason = makeReason('InvalidSpec', {
-    message: `its spec is invalid, so the controller does not reconcile it: ${faults.join('; ')}`,
-    opens: 'correct the spec:',
+    message: `${stall.reason === 'InvalidSpec' ? `${invalidText(set)}: ` : ''}${stall.message}`,
+    opens:
+      stall.reason === 'InvalidSpec'
+        ? 'correct the spec:'
+        : 'remove that cause, or correct the spec:',
     commands: [kubectl('edit', set)],
   });
   return {
     object: `${set.kind}/${nameOf(set)}`,
     namespace: namespaceOf(set),
     severity: severityOfSet([reason], reports),
-    summary: `${ready} of ${desiredOrdinals(set).count} ready`,
+    summary: `${ready} of ${desiredOrdinals(runningSet(set, facts)).count} ready`,
     waits: [reason],
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,
   };
 }
+
+const invalidText = ({ status }: AnySet) =>
+  status?.accepted
+    ? 'its last edit is not carried out, and lost pods are recreated as they were'
+    : 'its spec is invalid, so the controller does not reconcile it';
 
 /** The existing and the desired ordinals, ascending. */
 function ordinalsOf(set: AnySet, others: readonly number[]): number[] {

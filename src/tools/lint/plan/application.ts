@@ -2,9 +2,10 @@
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { DecodeError, type ValuePath } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
-import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
+import { isJsonObject, type Json, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { DATABASES_GROUP } from '../../../core/api/ordinal/operator-names.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 import { workloadOf, type Workload } from './workload.ts';
@@ -81,6 +82,7 @@ export const unknownFieldsOf = (manifest: KubernetesObject) => UNKNOWN_FIELDS.ge
 
 function decode(object: KubernetesObject): KubernetesObject {
   const isSet = object.kind === 'OrdinalSet';
+  checkPatches(object);
   // The schemas in CRDs are large, and the rules read none of them.
   const isKnown = isBuiltIn(object) && object.kind !== 'CustomResourceDefinition';
   const type = isSet ? 'StatefulSet' : object.kind;
@@ -93,6 +95,28 @@ function decode(object: KubernetesObject): KubernetesObject {
   UNKNOWN_FIELDS.set(object, unknown);
   const known = { ...(fields as unknown as AnySet), apiVersion: object.apiVersion };
   return isSet ? withQuorumOf(object, known) : known;
+}
+
+/** Throws DecodeError for the patches of templates, whose types the API server cannot check. */
+function checkPatches(object: KubernetesObject): void {
+  const { spec } = object as { spec?: { template?: Json; overrides?: Json } };
+  const check = (patch: Json | undefined, type: string, path: ValuePath) => {
+    try {
+      if (patch) decodeObject(patch, { type });
+    } catch (error) {
+      if (error instanceof DecodeError) error.path = ['spec', ...path, ...error.path];
+      throw error;
+    }
+  };
+  if (object.apiVersion.startsWith(`${DATABASES_GROUP}/`))
+    check(spec?.template, 'PodTemplateSpec', ['template']);
+  const overrides =
+    object.kind === 'OrdinalSet' && Array.isArray(spec?.overrides) ? spec.overrides : [];
+  // An override has the two templates under the same names as the spec of a StatefulSet.
+  for (const [at, override] of overrides.entries()) {
+    const { template = null, volumeClaimTemplates = null } = isJsonObject(override) ? override : {};
+    check({ template, volumeClaimTemplates }, 'StatefulSetSpec', ['overrides', at]);
+  }
 }
 
 /** Keeps `minAvailable`, the only OrdinalSet-specific field that the rules read. */

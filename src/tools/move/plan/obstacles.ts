@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim, Pod, Role } from '../../../core/api/generat
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
+import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
@@ -105,6 +106,7 @@ function ofSource(survey: Survey): Found[] {
   const [old, going] = [own.find(isOld), own.find((pod) => !wanted.has(nameOf(pod)))];
   const [shared] = sharedClaims(survey);
   const [autoscaler] = survey.autoscalers;
+  const stall = reportedStall(set);
   return [
     isTerminating(set) && [`${name} is being deleted`, 'choose another set'],
     (members.length === 0 || annotationOf(set, STANDS_FOR) !== undefined) && [
@@ -114,6 +116,10 @@ function ofSource(survey: Survey): Found[] {
     owner && [
       `${name} belongs to ${owner.kind} ${owner.name}, whose operator would undo each step`,
       `copy the ${owner.kind} with \`ordinal backup\` and \`ordinal restore\``,
+    ],
+    stall && [
+      `the last edit of ${name} is stalled, so its members do not have its spec: ${stall.message}`,
+      'correct or revert that edit',
     ],
     isDivided(set) && [`${name} is divided over clusters`, 'change spec.clusters instead'],
     autoscaler !== undefined && [

@@ -11,6 +11,7 @@ import type { ResourceDefinition } from '../../../../core/api/resource-definitio
 import { deployments, statefulSets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
+import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { namedClaims, templateOf } from '../../objects/claim-users.ts';
@@ -52,7 +53,8 @@ export async function listWorkloads(
   const lists = await Promise.all(
     KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
   );
-  return lists.flatMap((list) => list?.items ?? []).filter(isOfUser);
+  const workloads = lists.flatMap((list) => list?.items ?? []).filter(isOfUser);
+  return await withAcceptedSpecs(workloads, client);
 }
 
 export interface Candidates {

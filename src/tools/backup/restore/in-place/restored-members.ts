@@ -15,6 +15,7 @@ import { statefulSets } from '../../../../core/api/resources.ts';
 import { isBlock } from '../../../../core/api/storage/volume-disk.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
+import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
@@ -60,10 +61,9 @@ export async function liveSet(
 ): Promise<AnySet | undefined> {
   const name = namespacedName(set);
   const unlessHidden = ignoring(isHidden);
-  return (
-    (await client.resource(ordinalSets).get(name).catch(unlessHidden)) ??
-    (await client.resource(statefulSets).get(name).catch(unlessHidden))
-  );
+  const ours = await client.resource(ordinalSets).get(name).catch(unlessHidden);
+  if (ours) return (await withAcceptedSpec(ours, client)).set;
+  return await client.resource(statefulSets).get(name).catch(unlessHidden);
 }
 
 export interface Application {

@@ -6,6 +6,7 @@ import { sleep, steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import { markedIfInvalid } from '../../objects/invalid-sets.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectMaker } from './create-objects.ts';
 import { needs } from './object-needs.ts';
@@ -127,6 +128,13 @@ export class RestoreQueue {
     if (earlier && isSet(object)) {
       const finish = () => resumeRollout(this.#client, object, this.#work.signal);
       return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });
+    }
+    const invalid = markedIfInvalid(object);
+    if (invalid) {
+      this.#work.warn(
+        `${titleOf(object)} was invalid when it was backed up, and starts no pod until you correct it; see \`ordinal why\``,
+      );
+      return await this.#maker.makeOne(object, { first: invalid, finish: async () => {} });
     }
     const stages = statusStages(this.#client, object, this.#work);
     await this.#maker.makeOne(object, stages).catch(async (error: unknown) => {
