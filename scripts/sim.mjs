@@ -3,6 +3,7 @@
 //   npm run sim -- --seeds N [--from SEED] [--step S] [--jobs J]
 //   npm run sim -- SEED --database                          its one set runs a database
 //   npm run sim -- SEED --quorum                            its database needs a quorum
+//   npm run sim -- SEED --mistakes                          its user mistypes, pauses and adopts
 //   npm run sim -- SEED --reverts                           its user takes back each edit
 //   npm run sim -- SEED --move                              a set moves between two clusters
 //   npm run sim -- SEED --clusters                          one set runs in several clusters
@@ -37,6 +38,7 @@ const { values: options, positionals } = parseArgs({
     trace: { type: 'boolean', default: false },
     database: { type: 'boolean', default: false },
     quorum: { type: 'boolean', default: false },
+    mistakes: { type: 'boolean', default: false },
     reverts: { type: 'boolean', default: false },
     move: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
@@ -54,6 +56,7 @@ const list = (text) => (text === undefined || text === '' ? [] : text.split(',')
 const SCENARIOS = {
   database: 'databaseScenario',
   quorum: 'quorumScenario',
+  mistakes: 'mistakeScenario',
   reverts: 'revertScenario',
 };
 const scenarioKind = Object.keys(SCENARIOS).find((name) => options[name]);

@@ -12,6 +12,7 @@ import { DatabaseUser } from './database-user.ts';
 import { Database } from './database.ts';
 import { EngineAudit } from './engine-audit.ts';
 import { engineProgram } from './engine-process.ts';
+import { ForcedSync } from './forced-sync.ts';
 import { History } from './history.ts';
 import { Link, type LinkOptions } from './link.ts';
 import { managerProgram } from './manager-process.ts';
@@ -40,6 +41,7 @@ export class Cluster {
   readonly shards: Shards | undefined;
   readonly quorum: Voters | undefined;
   readonly databaseUser = new DatabaseUser(this.history);
+  readonly forcedSync = new ForcedSync(this);
   readonly disk: SimulatedDisk;
   readonly server: SimulatedServer;
   readonly users: Users;
@@ -52,6 +54,8 @@ export class Cluster {
   readonly appsManager: SupervisedProcess | undefined;
   readonly apps: Apps | undefined;
   readonly scenario: Scenario;
+  /** The controller of a StatefulSet that becomes an OrdinalSet during the story. */
+  readonly #untilAdoption: SupervisedProcess | undefined;
   readonly #random: Random;
   /** Write points of the disk until the server dies; infinite: it doesn't. */
   writesToLive = Number.POSITIVE_INFINITY;
@@ -93,6 +97,9 @@ export class Cluster {
     const judges = judge ? { judge } : database ? {} : { rollouts };
     this.audits = ['engine-a', 'engine-b'].map((name) => new EngineAudit(world, name, judges));
     this.engines = [this.#createEngine(0, bug), this.#createEngine(1, bug)];
+    if (scenario.sets.some(({ kind }) => kind !== scenario.kind)) {
+      this.#untilAdoption = this.#createEngine(2, bug, new EngineAudit(world, 'engine-c', judges));
+    }
     const names = Array.from({ length: scenario.nodeCount }, (_, index) => `node-${index}`);
     this.nodes = names.map((name) => this.#createNode(name));
     if (!scenario.isDatabase) return;
@@ -123,6 +130,7 @@ export class Cluster {
     this.manager.start();
     this.appsManager?.start();
     this.engines[0].start();
+    this.#untilAdoption?.start();
     if (this.scenario.leaderElection) this.engines[1].start();
   }
 
@@ -147,6 +155,7 @@ export class Cluster {
     this.appsManager?.start();
     if (this.scenario.leaderElection) this.engines[1].start();
     else this.engines[1].kill();
+    this.forcedSync.start();
     this.moods.heal(new Set(this.database?.brokenPods.map(uidOf)));
   }
 
@@ -160,10 +169,15 @@ export class Cluster {
     return new Link({ world, server, random: this.#fork(), userAgent, latencyMs, ...hooks });
   }
 
-  #createEngine(number: 0 | 1, bug: PlantedBug | undefined): SupervisedProcess {
+  #createEngine(
+    number: 0 | 1 | 2,
+    bug: PlantedBug | undefined,
+    audit = this.audits[number]!,
+  ): SupervisedProcess {
     const { world, history } = this;
-    const { emulatedVersion, maxUnavailable, recreate, leaderElection, kind } = this.scenario;
-    const audit = this.audits[number]!;
+    const { emulatedVersion, maxUnavailable, recreate } = this.scenario;
+    const { leaderElection, kind } =
+      number === 2 ? { leaderElection: false, kind: 'StatefulSet' } : this.scenario;
     const link = this.#link('kube-controller-manager', {
       ...(bug === 'loses-events' ? { losesEvents: 10 } : {}),
       onEffect(request, reply, alive) {
@@ -181,7 +195,7 @@ export class Cluster {
       world,
       history,
       audit,
-      engine: options,
+      engine: { ...options, onPlan: this.forcedSync.judge },
       kind:
         kind === 'OrdinalSet'
           ? ordinalSetKind(
@@ -194,7 +208,7 @@ export class Cluster {
       bug,
       onLost: () => engine.crash(),
     });
-    const engine = this.#supervise(`engine-${'ab'[number]}`, link, program);
+    const engine = this.#supervise(`engine-${'abc'[number]}`, link, program);
     return engine;
   }
 

@@ -185,8 +185,12 @@ export class EngineAudit {
     if (uidOf(decision.snapshot.set) !== uidOf(body)) {
       return this.#fail('statusIsHonest', `${keyOf(body)}: that of another set`);
     }
-    // OS-334: the record that is stored before a plan is carried out leaves the rest unchanged.
-    const withoutRecord = ({ status }: AnySet) => ({ ...status, rollout: undefined });
+    // OS-334: the records that are stored before a plan is carried out leave the rest unchanged.
+    const withoutRecord = ({ status }: AnySet) => ({
+      ...status,
+      rollout: undefined,
+      accepted: undefined,
+    });
     const isRecord =
       !semanticEqual(body.status, decision.snapshot.set.status) &&
       semanticEqual(withoutRecord(body), withoutRecord(decision.snapshot.set));

@@ -3,9 +3,11 @@
 import { controllerRevisions, persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { createInformerFactory } from '../../src/core/client/informer-factory.ts';
 import { createManager } from '../../src/core/client/manager.ts';
-import type { EngineOptions } from '../../src/statefulset/controller/plan/snapshot.ts';
 import type { SetKind } from '../../src/statefulset/controller/set-kind.ts';
-import { createStatefulSetController } from '../../src/statefulset/controller/statefulset-controller.ts';
+import {
+  createStatefulSetController,
+  type StatefulSetControllerOptions,
+} from '../../src/statefulset/controller/statefulset-controller.ts';
 import { followCache } from './cache-check.ts';
 import type { EngineAudit } from './engine-audit.ts';
 import type { History } from './history.ts';
@@ -18,7 +20,7 @@ export interface EngineProgramOptions {
   readonly world: World;
   readonly history: History;
   readonly audit: EngineAudit;
-  readonly engine: EngineOptions;
+  readonly engine: StatefulSetControllerOptions;
   readonly kind: SetKind;
   readonly leaderElection: boolean;
   readonly bug: PlantedBug | undefined;
@@ -46,7 +48,10 @@ export function engineProgram(options: EngineProgramOptions): Program {
       claims: () => caches.claims.resourceVersion,
     });
     const context = { client, informers: factoryOf(informers, bug), clock, random, logger };
-    const onPlan: typeof audit.plan = (snapshot, plan) => audit.plan(snapshot, plan);
+    const onPlan: typeof audit.plan = (snapshot, plan) => {
+      audit.plan(snapshot, plan);
+      engine.onPlan?.(snapshot, plan);
+    };
     const controller = createStatefulSetController(context, { ...engine, onPlan }, kind);
     const revisions = informers.informer(controllerRevisions);
     const followed = { world, history };

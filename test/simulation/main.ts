@@ -2,6 +2,7 @@
 export { run } from './run.ts';
 export {
   databaseScenario,
+  mistakeScenario,
   quorumScenario,
   revertScenario,
   scenarioOf,

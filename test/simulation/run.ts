@@ -7,6 +7,8 @@ import { unfinishedDatabase } from './database-liveness.ts';
 import { databaseWorkloads, replaceDamaged, tidyUp } from './database-workloads.ts';
 import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
+import { applyCorrectManifest, settle, worseThan } from './mistakes/ending.ts';
+import { adopt, userEdits } from './mistakes/story.ts';
 import { Operator } from './operator.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import {
@@ -113,12 +115,13 @@ function schedule(cluster: Cluster, { steps }: Scenario): void {
       world.log('schedule', `#${step.index} ${step.name}`);
       const fault = faults[step.name];
       if (fault) return fault(cluster, step);
-      const users = {
+      const users: Record<string, (typeof quorumEdits)[string]> = {
         ...workloads,
         ...databaseWorkloads,
         ...appsWorkloads,
         ...(cluster.shards && revertWorkloads),
         ...(cluster.quorum && { ...quorumEdits, ...quorumAccidents }),
+        ...(cluster.scenario.hasMistakes && { ...userEdits, adopt }),
       };
       users[step.name]?.(cluster, step)?.catch(refused);
     });
@@ -130,6 +133,7 @@ async function comeRight(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   if (cluster.database) return comeRightAsDatabase(cluster);
   if (cluster.shards) return comeRightAfterReverts(cluster);
+  if (cluster.scenario.hasMistakes) return comeRightAfterMistakes(cluster);
   if (cluster.quorum) return comeRightWithQuorum(cluster);
   const operator = new Operator(cluster);
   const endMs = world.elapsedMs + LIVENESS_MS;
@@ -185,6 +189,20 @@ async function comeRightWithQuorum(cluster: Cluster): Promise<void> {
     if (doesBetter) world.fail('neverWorse', describeState(cluster));
   }
   if (!world.violation) await correctAndConverge(cluster);
+}
+
+/** Unaided, each member does as well as in a StatefulSet. With a correct manifest, it converges. */
+async function comeRightAfterMistakes(cluster: Cluster): Promise<void> {
+  const { world, scenario } = cluster;
+  await settle(cluster);
+  if (world.violation) return;
+  const { cluster: twin } = await runFaults(withStatefulSet(scenario));
+  await settle(twin);
+  const { violation } = twin.world;
+  const worse = worseThan(twin, cluster);
+  if (violation) world.fail(violation.invariant, `with a StatefulSet: ${violation.message}`);
+  else if (worse !== undefined) world.fail('neverWorse', worse);
+  else await applyCorrectManifest(cluster);
 }
 
 async function comeRightWith(

@@ -9,6 +9,7 @@ import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import { appsWorkloads } from './apps/apps-workloads.ts';
 import { DATABASE_FAULTS, databaseWorkloads } from './database-workloads.ts';
 import { faults } from './faults.ts';
+import { randomUserSet, WITH_HOLDS, WITH_PRUNING } from './mistakes/story.ts';
 import { randomQuorumSet } from './quorum/random-quorum-set.ts';
 import { quorumAccidents, quorumDisasters, quorumEdits } from './quorum/story.ts';
 import { randomDatabase } from './random-database.ts';
@@ -53,6 +54,8 @@ export interface Scenario {
   readonly hasReverts?: boolean;
   /** The one set runs a database with a quorum (quorum/). */
   readonly hasQuorum?: boolean;
+  /** Its user mistypes, pauses, adopts and upgrades one way (mistakes/). */
+  readonly hasMistakes?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -63,7 +66,7 @@ const WORKLOADS_MAX = 12;
 const RESTARTS_MAX = 12;
 
 /** Where the sets of a scenario are. */
-export function setResource({ kind }: Pick<Scenario, 'kind'>): ResourceDefinition<StatefulSet> {
+export function setResource({ kind }: { readonly kind: string }): ResourceDefinition<StatefulSet> {
   return kind === 'OrdinalSet' ? (ordinalSets as ResourceDefinition<StatefulSet>) : statefulSets;
 }
 
@@ -130,6 +133,31 @@ export function quorumScenario(seed: number): Scenario {
     maxUnavailable: true,
     nodeCount: 5,
     sets: [randomQuorumSet(random) as StatefulSet],
+    steps: numbered(steps),
+  };
+}
+
+/** The same database with an ordinary user. A quarter of the stories begin with a StatefulSet. */
+export function mistakeScenario(seed: number): Scenario {
+  const random = seededRandom(seed);
+  const isAdopted = seed % 4 === 0;
+  const prunes = seed % 3 === 0;
+  const isCanary = !prunes && random.integer(3) === 0;
+  const draw = (names: readonly string[], most: number) =>
+    Array.from({ length: 1 + random.integer(most) }, () => drawStep(oneOf(names, random), random));
+  const steps = [
+    ...draw(prunes ? WITH_PRUNING : WITH_HOLDS, 4),
+    ...(isAdopted
+      ? draw(['adopt'], 1)
+      : draw(prunes ? ['rotate-and-prune'] : ['mistake', 'pause'], 1)),
+    ...draw(['pod-is-deleted', 'pod-is-evicted', 'pod-fails'], 5),
+    ...draw(['engine-crash', 'engine-crash-after-effect'], 2),
+  ];
+  return {
+    ...quorumScenario(seed),
+    hasMistakes: true,
+    maxUnavailable: false,
+    sets: [randomUserSet(random, { isAdopted, isCanary }) as StatefulSet],
     steps: numbered(steps),
   };
 }

@@ -204,7 +204,8 @@ class NodeAgent {
     const ready = !broken && this.#options.moods.of(uid) === undefined;
     const isSeen = pod.status?.observedGeneration === pod.metadata.generation;
     const isReported = phase === 'Running' && isReady(pod) === ready && isSeen;
-    if (isReported && semanticEqual(container?.state, pod.status?.containerStatuses?.[0]?.state))
+    const { state, started } = pod.status?.containerStatuses?.[0] ?? {};
+    if (isReported && semanticEqual(container?.state, state) && container?.started === started)
       return;
     await this.#pause();
     // It may have changed its mind.

@@ -29,7 +29,7 @@ import { createClient } from '../../src/core/client/create-client.ts';
 import type { Transport } from '../../src/core/client/transport.ts';
 import type { Link } from './link.ts';
 import { NAMESPACE } from './random-set.ts';
-import { type Scenario, setResource } from './scenario.ts';
+import { setResource } from './scenario.ts';
 import { SimulatedProcess } from './simulated-process.ts';
 import type { World } from './world.ts';
 
@@ -46,6 +46,10 @@ export class Users {
   constructor(world: World, link: Link) {
     this.#process = new SimulatedProcess(world, 'users');
     this.client = createClient(persistent(link.transportFor(this.#process), this.#process));
+  }
+
+  get clock() {
+    return this.#process.clock;
   }
 
   /** What a cluster has before anybody uses it. */
@@ -91,7 +95,7 @@ export class Users {
   }
 
   async createSet(set: StatefulSet): Promise<void> {
-    await this.client.resource(setResource(set as Pick<Scenario, 'kind'>)).create(set);
+    await this.client.resource(setResource(set)).create(set);
   }
 
   async patchSet(set: StatefulSet, spec: object): Promise<void> {

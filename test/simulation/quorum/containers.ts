@@ -1,8 +1,9 @@
 // The containers of the database's pods: whether they work, and what their kubelets report.
 import type { ContainerStatus, Pod } from '../../../src/core/api/generated/types.ts';
-import { uidOf } from '../../../src/core/api/meta/object.ts';
+import { nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { formatTime } from '../../../src/core/base/pure/time.ts';
 import type { Cluster } from '../cluster.ts';
+import { conversionMsOf, formatOf, secretOf } from '../mistakes/manifests.ts';
 
 /** A faulty image either exits, or runs without ever answering. */
 export type Defect = 'crashes' | 'hangs';
@@ -16,6 +17,14 @@ export class Containers {
   /** By the UID of a pod: until when its container is down, and until when its probe fails. */
   readonly downUntilMs = new Map<string, number>();
   readonly unreadyUntilMs = new Map<string, number>();
+  readonly prunedSecrets = new Set<string>();
+  /** The pods that were started on data of a later version. */
+  readonly downgraded = new Set<string>();
+  /** By the UID of a pod: why its container never runs. */
+  readonly #failures = new Map<string, string | undefined>();
+  readonly #convertsUntilMs = new Map<string, number>();
+  /** By volume. */
+  readonly #formats = new Map<string, number>();
   readonly #statuses = new Map<string, ContainerStatus>();
   readonly #connectedAtMs = new Map<string, number>();
   readonly #cluster: Cluster;
@@ -26,7 +35,26 @@ export class Containers {
 
   defectOf = (pod: Pod) => this.defects.get(pod.spec?.containers[0]?.image ?? '');
 
-  works = (pod: Pod) => this.#runs(pod) && !this.defectOf(pod) && !this.#isCutOff(pod);
+  works = (pod: Pod) =>
+    this.#runs(pod) && !this.defectOf(pod) && !this.#isCutOff(pod) && !this.#converts(pod);
+
+  /** A new container reads its Secret, and then converts the data. */
+  start(pod: Pod, volume: string): void {
+    const uid = uidOf(pod);
+    if (this.#failures.has(uid)) return;
+    const found = this.#formats.get(volume) ?? 0;
+    if (this.prunedSecrets.has(secretOf(pod))) {
+      this.#failures.set(uid, 'CreateContainerConfigError');
+    } else if (found > formatOf(pod)) {
+      this.#failures.set(uid, 'CrashLoopBackOff');
+      this.downgraded.add(nameOf(pod));
+    } else {
+      this.#failures.set(uid, undefined);
+      this.#formats.set(volume, formatOf(pod));
+      const takesMs = found < formatOf(pod) ? conversionMsOf(pod) : 0;
+      this.#convertsUntilMs.set(uid, this.#cluster.world.elapsedMs + takesMs);
+    }
+  }
 
   /** A container has no status of its own until the database's next tick. */
   statusOf = (pod: Pod): ContainerStatus =>
@@ -43,11 +71,14 @@ export class Containers {
     const before = this.statusOf(pod);
     const runs = this.#runs(pod);
     const running = before.state?.running ?? { startedAt: formatTime(world.nowMs) };
+    const reason = this.#failures.get(uidOf(pod)) ?? 'CrashLoopBackOff';
+    const hasCrashed = !runs && !before.state?.waiting && reason === 'CrashLoopBackOff';
     const status = {
       ...before,
       ready: hasQuorum && !this.#lasts(this.unreadyUntilMs, pod),
-      restartCount: before.restartCount + (runs || before.state?.waiting ? 0 : 1),
-      state: runs ? { running } : { waiting: { reason: 'CrashLoopBackOff' } },
+      restartCount: before.restartCount + (hasCrashed ? 1 : 0),
+      ...(pod.spec?.containers[0]?.startupProbe && { started: runs && !this.#converts(pod) }),
+      state: runs ? { running } : { waiting: { reason } },
     };
     this.#statuses.set(uidOf(pod), status);
     if (JSON.stringify(status) !== JSON.stringify(before)) moods.poke(uidOf(pod));
@@ -67,7 +98,12 @@ export class Containers {
   #lasts = (untilMs: ReadonlyMap<string, number>, pod: Pod) =>
     this.#cluster.world.elapsedMs < (untilMs.get(uidOf(pod)) ?? 0);
 
-  #runs = (pod: Pod) => this.defectOf(pod) !== 'crashes' && !this.#lasts(this.downUntilMs, pod);
+  #converts = (pod: Pod) => this.#lasts(this.#convertsUntilMs, pod);
+
+  #runs = (pod: Pod) =>
+    this.defectOf(pod) !== 'crashes' &&
+    !this.#failures.get(uidOf(pod)) &&
+    !this.#lasts(this.downUntilMs, pod);
 
   #isCutOff = ({ spec }: Pod) =>
     this.#cluster.nodes.some(({ name, link }) => name === spec?.nodeName && link.blocked);

@@ -56,7 +56,7 @@ export async function correctAndConverge(cluster: Cluster): Promise<void> {
  * The deadlock of OrderedReady, which a StatefulSet has too: a pod is not created until a lower one
  * is ready, which needs that pod for its quorum. The policy is what the user has to correct.
  */
-function waitsInOrder({ quorum, history }: Cluster): boolean {
+export function waitsInOrder({ quorum, history }: Cluster): boolean {
   const { set, voters } = quorum!;
   const present = voters.filter((voter) => history.objects(pods).has(`${NAMESPACE}/db-${voter}`));
   return set.spec?.podManagementPolicy !== 'Parallel' && !isMajority(present, voters);

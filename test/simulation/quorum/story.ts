@@ -17,9 +17,8 @@ type Workload = (cluster: Cluster, step: Step) => Promise<unknown> | undefined;
 const databaseOf = ({ quorum }: Cluster) => quorum!;
 
 export async function changeSpec(cluster: Cluster, spec: object): Promise<void> {
-  await cluster.users.patch<AnySet>(setResource(cluster.scenario), databaseOf(cluster).set, {
-    spec,
-  });
+  const { set } = databaseOf(cluster);
+  await cluster.users.patch<AnySet>(setResource(set), set, { spec });
 }
 
 function pickedPod(cluster: Cluster, { pick }: Step): Pod | undefined {

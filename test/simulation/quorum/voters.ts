@@ -3,14 +3,14 @@
 import type { Pod } from '../../../src/core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { parseQuantity, quantityToNumber } from '../../../src/core/api/meta/quantity.ts';
-import type { AnySet, SetHook } from '../../../src/core/api/ordinal/any-set.ts';
-import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
+import { ordinalSets, type AnySet, type SetHook } from '../../../src/core/api/ordinal/any-set.ts';
+import { persistentVolumeClaims, pods, statefulSets } from '../../../src/core/api/resources.ts';
 import type { HookOutcome } from '../../../src/core/workload/run-hook.ts';
 import type { Cluster } from '../cluster.ts';
+import { secretOf } from '../mistakes/manifests.ts';
 import { ordinalOf } from '../plan-rules.ts';
 import { memberOrdinals } from '../random-database.ts';
 import { NAMESPACE } from '../random-set.ts';
-import { setResource } from '../scenario.ts';
 import { Containers } from './containers.ts';
 
 const TICK_MS = 1_000;
@@ -33,12 +33,21 @@ interface Server {
 export const isMajority = (some: readonly number[], voters: readonly number[]) =>
   2 * voters.filter((voter) => some.includes(voter)).length > voters.length;
 
+/** Servers talk only to those that have the same key. */
+function largestGroup(servers: readonly Server[]): Server[] {
+  const groups = servers.map(({ pod }) =>
+    servers.filter((other) => secretOf(other.pod) === secretOf(pod)),
+  );
+  return groups.toSorted((a, b) => b.length - a.length)[0] ?? [];
+}
+
 export class Voters {
   readonly containers: Containers;
   readonly #cluster: Cluster;
   readonly #data = new Map<string, Data>();
   /** UIDs of the pods in which `hooks.leave` has removed the voter. */
   readonly #left = new Set<string>();
+  readonly #volumes = new Map<number, Set<string>>();
   readonly #copying = new Set<string>();
   #committed: Data = { voters: [], index: 0 };
   /** The servers that form the quorum; empty without one. */
@@ -66,7 +75,16 @@ export class Voters {
 
   get set(): AnySet {
     const { history, scenario } = this.#cluster;
-    return [...history.objects(setResource(scenario)).values()][0] ?? scenario.sets[0]!;
+    const sets = [
+      ...history.objects(ordinalSets).values(),
+      ...history.objects(statefulSets).values(),
+    ];
+    return sets[0] ?? scenario.sets[0]!;
+  }
+
+  /** The members that have run on more than one volume. */
+  get onOtherVolumes(): number[] {
+    return [...this.#volumes].flatMap(([ordinal, volumes]) => (volumes.size > 1 ? ordinal : []));
   }
 
   #servers(): Server[] {
@@ -93,7 +111,11 @@ export class Voters {
 
   #tick(): void {
     const servers = this.#servers();
-    const working = servers.filter(({ pod }) => this.containers.works(pod));
+    for (const { pod, ordinal, volume } of servers) {
+      this.containers.start(pod, volume);
+      this.#volumes.set(ordinal, (this.#volumes.get(ordinal) ?? new Set()).add(volume));
+    }
+    const working = largestGroup(servers.filter(({ pod }) => this.containers.works(pod)));
     const founder = this.#committed.index === 0 && working[0];
     if (founder) this.#data.set(founder.volume, { voters: [founder.ordinal], index: 1 });
     this.#formQuorum(working);

@@ -1,0 +1,65 @@
+// How the story of an ordinary user ends: each member is compared with its twin in a StatefulSet,
+// and then the user applies a correct manifest.
+import { pods } from '../../../src/core/api/resources.ts';
+import type { Cluster } from '../cluster.ts';
+import { describeState, waitsInOrder } from '../quorum/ending.ts';
+import { isReadyAndComplete } from '../quorum/outcomes.ts';
+import { changeSpec } from '../quorum/story.ts';
+import { formatOf, secretOf } from './manifests.ts';
+import { release, releaseOf } from './story.ts';
+
+/** Long enough for five slow conversions. */
+const UNAIDED_MS = 480_000;
+const CORRECTED_MS = 900_000;
+
+export const settle = ({ world }: Cluster) => world.run(world.elapsedMs + UNAIDED_MS);
+
+/** Why the OrdinalSet's members are worse off than those of its twin, if they are. */
+export function worseThan(twin: Cluster, cluster: Cluster): string | undefined {
+  const [ours, theirs] = [cluster.quorum!, twin.quorum!];
+  const emptied = ours.onOtherVolumes.filter((one) => !theirs.onOtherVolumes.includes(one));
+  if (emptied.length > 0) return `[${emptied.join()}] have run without their data`;
+  const downgraded = [...ours.containers.downgraded].filter(
+    (name) => !theirs.containers.downgraded.has(name),
+  );
+  if (downgraded.length > 0) return `${downgraded.join()} met data of a later version`;
+  if (ours.serving.length >= theirs.serving.length) return undefined;
+  return `${describeState(cluster)}; in a StatefulSet ${describeState(twin)}`;
+}
+
+export async function applyCorrectManifest(cluster: Cluster): Promise<void> {
+  const { world, history } = cluster;
+  const database = cluster.quorum!;
+  world.log('users', 'a correct manifest is applied');
+  const resumed = {
+    paused: false,
+    updateStrategy: { rollingUpdate: { partition: 0 } },
+    ...(waitsInOrder(cluster) && { podManagementPolicy: 'Parallel' }),
+  };
+  void release(cluster, { image: 'app:corrected' }).then(() => changeSpec(cluster, resumed));
+  const { format, key } = releaseOf(cluster);
+  const all = () => [...history.objects(pods).values()];
+  const hasConverged = () =>
+    isReadyAndComplete(database.set) &&
+    database.serving.length === database.set.spec?.replicas &&
+    all().every((pod) => formatOf(pod) === format && secretOf(pod) === `key-${key}`);
+  await world.run(world.elapsedMs + 5_000);
+  if (all().some((pod) => secretOf(pod) !== `key-${key}`)) await restartOldKeys(cluster);
+  await world.run(world.elapsedMs + CORRECTED_MS, hasConverged);
+  if (!hasConverged()) world.fail('correctionWorks', describeState(cluster));
+}
+
+/** The first member with a new key cannot join the others, so the user deletes their pods. */
+async function restartOldKeys(cluster: Cluster): Promise<void> {
+  const { world, history, users } = cluster;
+  await world.run(world.elapsedMs + 120_000);
+  void changeSpec(cluster, { podManagementPolicy: 'Parallel' });
+  for (const pod of history.objects(pods).values()) {
+    if (secretOf(pod) === `key-${releaseOf(cluster).key}`) continue;
+    const { namespace = '', name = '' } = pod.metadata;
+    users.client
+      .resource(pods)
+      .delete({ namespace, name })
+      .catch(() => {});
+  }
+}
