@@ -16,6 +16,7 @@ import { hookScenarios } from './hooks.ts';
 import { installedApplicationScenarios } from './installed-applications.ts';
 import { killedOperatorRestoreScenario } from './killed-operator-restore.ts';
 import { memberScenarios } from './members.ts';
+import { mistakeScenarios } from './mistakes.ts';
 import { mongodbScenario } from './mongodb.ts';
 import { namespaceVerificationScenarios } from './namespace-verification.ts';
 import { operatorGuideScenarios } from './operator-guides.ts';
@@ -28,7 +29,12 @@ import { retainedCopiesScenario } from './retained-copies.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
 import type { Scenario } from './scenario.ts';
 import { cassandraSequences } from './sequences/cassandra.ts';
-import { etcdRestoreSequences, etcdSequences } from './sequences/etcd.ts';
+import {
+  etcdMistakeSequences,
+  etcdRestoreSequences,
+  etcdSequences,
+  tenDrainsScenario,
+} from './sequences/etcd.ts';
 import { mongodbSequences } from './sequences/mongodb.ts';
 import type { Run } from './suite.ts';
 import { threeNightsScenario } from './three-nights.ts';
@@ -53,6 +59,7 @@ const written: readonly Scenario[] = [
   ...hookScenarios,
   ...memberScenarios,
   ...updateScenarios,
+  ...mistakeScenarios,
   postgresqlScenario,
   mongodbScenario,
   fencingScenario,
@@ -74,6 +81,8 @@ const written: readonly Scenario[] = [
   ...adviceScenarios,
   ...etcdSequences,
   ...etcdRestoreSequences,
+  ...etcdMistakeSequences,
+  tenDrainsScenario,
   ...unhealthyBackupScenarios,
   ...[
     killedOperatorRestoreScenario,

@@ -1,13 +1,14 @@
 // Real etcd in an OrdinalSet with the settings that the guide recommends.
 import { setTimeout as lasting } from 'node:timers/promises';
 import { pods } from 'ordinalset';
+import { expect } from 'vitest';
 import { ON_POOL } from '../profiles.ts';
-import type { Stage } from '../scenario.ts';
+import type { Scenario, Stage } from '../scenario.ts';
 import type { TestNamespace } from '../test-namespace.ts';
 import { headlessService, sized, withMemory, type SetOptions } from '../test-set.ts';
 import { backups, restores, type RestoredDatabase } from './restores.ts';
 import { sequenceScenarios } from './sequence.ts';
-import { accidents, edits } from './steps.ts';
+import { accidents, edits, type Steps } from './steps.ts';
 import { Writer } from './writer.ts';
 
 /** The first three members found the cluster, and are never removed. */
@@ -118,10 +119,11 @@ async function startEtcd({ db, namespace }: Stage): Promise<RestoredDatabase> {
     writer,
     members: () => namesOf(replicas),
     scale: (count) => db.apply({ spec: { replicas: (replicas = count) } }),
-    update: (version) => db.apply({ version }),
+    update: (version) =>
+      db.apply({ version, container: SET.container!, claims: claims(), spec: { overrides: [] } }),
     growVolumes() {
       mebibytes += 50;
-      return db.apply({ claims: claims() });
+      return db.apply({ claims: claims(), container: SET.container! });
     },
     killContainer: (pod) => namespace.shell(pod, 'kill -USR1 1'),
     isSettled: () => db.reports('Progressing', 'Complete') && db.reports('Ready', 'Ready'),
@@ -161,3 +163,64 @@ export const etcdRestoreSequences = sequenceScenarios({
   scenarios: 2,
   runsInPairs: false,
 });
+
+const UNQUOTED = { spec: { containers: [{ name: 'main', env: [{ name: 'PORT', value: 2379 }] }] } };
+
+/** The API server stores each of these. The next update corrects it. */
+const MISTAKES: Readonly<Record<string, SetOptions>> = {
+  'renamed-template': {
+    claims: { datadir: sized('300Mi') },
+    container: { ...SET.container, volumeMounts: [{ name: 'datadir', mountPath: '/data' }] },
+  },
+  'unquoted-override': { spec: { overrides: [{ ordinals: ['0-4'], template: UNQUOTED }] } },
+  'invalid-port': { container: { ...SET.container, ports: [{ containerPort: 70_000 }] } },
+  'privileged-container': {
+    container: { ...SET.container, securityContext: { privileged: true } },
+  },
+};
+
+const mistakes: Steps = Object.fromEntries(
+  Object.entries(MISTAKES).map(([name, mistake]) => [name, ({ db }) => db.apply(mistake)]),
+);
+
+export const etcdMistakeSequences = sequenceScenarios({
+  name: 'mistakes',
+  images: ['etcd'],
+  start: startEtcd,
+  groups: [mistakes, accidents, accidents, edits, accidents],
+  scenarios: 3,
+  runsInPairs: true,
+});
+
+export const tenDrainsScenario: Scenario = {
+  name: 'ten-drains',
+  profiles: ['hardened'],
+  runsAlone: true,
+  needsRealCluster: true,
+  images: ['node', 'etcd'],
+  async run(stage) {
+    const { cluster, db, namespace } = stage;
+    const database = await startEtcd(stage);
+    const leader = () =>
+      database
+        .members()
+        .map((name) => namespace.pod(name))
+        .find((pod) => pod?.metadata.labels?.['apps.ordinal.dev/protected-leader']);
+    try {
+      await database.scale(3);
+      for (let count = 1; count <= 10; count++) {
+        await db.running([0, 1, 2]);
+        await namespace.until('the leader is protected', () => leader() !== undefined);
+        const node = leader()?.spec?.nodeName ?? '';
+        await cluster.api
+          .kubectl(['drain', node, '--pod-selector=app=db', '--timeout=180s'])
+          .finally(() => cluster.api.kubectl(['uncordon', node]));
+        await database.writer.untilWriting(namespace, `after drain ${count}`);
+      }
+      await db.running([0, 1, 2]);
+      expect(await database.writer.expectAllWrites(database.members())).toBeGreaterThan(0);
+    } finally {
+      database.close();
+    }
+  },
+};

@@ -1,6 +1,5 @@
 // The steps from which sequences are drawn. None waits for its consequences, so they overlap.
 import { setTimeout as lasting } from 'node:timers/promises';
-import { until } from '../../e2e/until.ts';
 import type { Stage } from '../scenario.ts';
 import type { Writer } from './writer.ts';
 
@@ -80,19 +79,12 @@ export const accidents: Steps = {
   drain: (context) =>
     context.inBackground(async () => {
       const [{ api }, node] = [context.cluster, pickedNode(context)];
-      const drain = () =>
-        api.kubectl(['drain', node, '--delete-emptydir-data', '--timeout=25s']).then(
-          () => true,
-          (error: unknown) => {
-            // The two budgets overlap for a moment when the leader changes (OS-329).
-            if (String(error).includes('more than one PodDisruptionBudget')) return false;
-            // A PodDisruptionBudget may rightly hold the drain up.
-            if (/timeout|deadline/.test(String(error).replace('--timeout', ''))) return true;
-            throw error;
-          },
-        );
       try {
-        await until('the budgets no longer overlap', drain, { seconds: 90, everyMs: 1000 });
+        await api.kubectl(['drain', node, '--delete-emptydir-data', '--timeout=25s']);
+      } catch (error) {
+        // A PodDisruptionBudget may rightly hold the drain up, but two of them must never abort it.
+        const text = String(error).replace('--timeout', '');
+        if (text.includes('more than one') || !/timeout|deadline/.test(text)) throw error;
       } finally {
         await api.kubectl(['uncordon', node]);
       }
