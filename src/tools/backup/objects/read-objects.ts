@@ -204,7 +204,8 @@ export async function readEverything({ client, namespace }: OpenCluster): Promis
 async function listKind(client: Client, kind: ResourceDefinition, selection: ListSelection) {
   const api = client.resource(kind);
   const isLarge = kind.group === '' && [secrets.kind, configMaps.kind].includes(kind.kind);
-  if (!isLarge) return (await listAll(api, selection)).items;
+  // A stalled set is read with the spec that its members have, which names their PVCs.
+  if (!isLarge) return await withAcceptedSpecs((await listAll(api, selection)).items, client);
   const list: typeof api.list = async (asked, options) => {
     const limit = asked?.limit && { limit: LARGE_OBJECTS_AT_ONCE };
     const page = await api.list({ ...asked, ...limit }, options);
@@ -213,15 +214,6 @@ async function listKind(client: Client, kind: ResourceDefinition, selection: Lis
   };
   const inSmallPages = Object.assign(Object.create(api) as typeof api, { list });
   return (await listAll(inSmallPages, selection)).items;
-}
-
-/** A stalled set is read with the spec that its members have, which names their PVCs. */
-async function listRunning(
-  client: Client,
-  kind: ResourceDefinition,
-  selection: { namespace?: string },
-) {
-  return await withAcceptedSpecs((await listAll(client.resource(kind), selection)).items, client);
 }
 
 /** While a conversion webhook is down, only the stored version of its kind can be read. */
