@@ -74,7 +74,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   restore: [
     'ordinal restore /mnt/backups sts/web',
     'ordinal restore /mnt/backups sts/web --in-place --dry-run',
-    'ordinal restore /mnt/backups sts/web --new-namespace copy',
+    'ordinal restore /mnt/backups sts/web --new-namespace rehearsal --isolated',
     'ordinal restore --abort sts/web',
   ],
   reassign: [

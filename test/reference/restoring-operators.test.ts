@@ -2,10 +2,10 @@
 import { test } from 'vitest';
 import { RECOVERIES } from '../../src/tools/catalog/plan/recoveries.ts';
 import type { Actions, Match, Path, Store } from '../../src/tools/catalog/plan/recovery.ts';
-import { code, expectEndOfPage, table } from './markdown.ts';
+import { code, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `A restore creates custom resources anew, and their operators would treat them
-as new. This section lists what \`ordinal restore\` does about that, also in copies and verifications.
+as new. This page lists what \`ordinal restore\` does about that, also in copies and verifications.
 The tables follow the operators' source code.`;
 
 const ACTIONS = `These objects would run again, and some would load an old backup over the restored
@@ -74,22 +74,22 @@ test('the reference on restoring operators is up to date', async () => {
   const actionRows = RECOVERIES.flatMap(({ name, actions }) =>
     actions ? [[name, actions.map(actionsText).join('; ')]] : [],
   );
-  await expectEndOfPage('docs/reference/backup.md', [
-    '## Restoring the objects of operators',
+  await expectPage('docs/reference/restoring-operators.md', [
+    '# Restoring the objects of operators',
     INTRODUCTION,
-    '### One-time actions',
+    '## One-time actions',
     ACTIONS,
     table(['Operator', 'Kinds that are left out'], actionRows),
     OTHER_ACTIONS,
-    '### Status',
+    '## Status',
     STATUS,
     table(['Operator', 'Kind', 'Restored status', 'Removed without it'], storeRows(statusCells)),
-    '### PVCs and pods',
+    '## PVCs and pods',
     CLAIMS,
-    '### Health',
+    '## Health',
     HEALTH,
     table(['Operator', 'Kind', 'Sign of health'], storeRows(healthCells)),
-    '### Restoring in place',
+    '## Restoring in place',
     IN_PLACE,
   ]);
 });
