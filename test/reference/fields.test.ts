@@ -30,7 +30,11 @@ function rowsBelow(path: string, parent: JSONSchemaProps): Row[] {
 function typeOf(schema: JSONSchemaProps): string {
   const items = itemsOf(schema);
   if (items) return `list of ${typeOf(items)}`;
-  if (schema.enum) return schema.enum.map((value) => code(value as string)).join(', ');
+  if (schema.enum)
+    return schema.enum
+      .filter(Boolean)
+      .map((value) => code(value as string))
+      .join(', ');
   if (schema['x-kubernetes-int-or-string']) return 'integer or string';
   const { minimum, maximum, type = 'object' } = schema;
   if (maximum !== undefined) return `${type}, ${minimum ?? 0} to ${maximum}`;

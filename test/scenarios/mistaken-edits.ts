@@ -175,6 +175,14 @@ export const CORRECT_EDITS: [string, Edit][] = [
     'ports with a name of 15 characters and without one',
     set('main', { ports: [{ name: 'tcp-postgresql1', containerPort: 1 }, { containerPort: 2 }] }),
   ],
+  [
+    'empty values instead of the defaults',
+    set('spec', {
+      podManagementPolicy: '',
+      updateStrategy: { type: '' },
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: '', whenScaled: '' },
+    }),
+  ],
   ['empty and null label values', set('labels', { empty: '', none: null })],
   ['a selector with an expression', selecting('NotIn', 'tier', 'web')],
   [

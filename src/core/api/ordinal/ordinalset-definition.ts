@@ -26,11 +26,15 @@ const defaulted = ({ schema }: Field, value: unknown): Field => ({
   presence: 'defaulted',
 });
 
+/** As in a StatefulSet, an empty value means the default. Charts render it for an unset value. */
+const choice = (words: string[], description: string) =>
+  defaulted(oneOf(...words, '')(description), words[0]);
+
 const required = (schema: JSONSchemaProps): Field => ({ schema, presence: 'required' });
 
 function specField(): Field {
   const retention = (when: string) =>
-    defaulted(oneOf('Retain', 'Delete')(`What happens to PVCs when the set is ${when}.`), 'Retain');
+    choice(['Retain', 'Delete'], `What happens to PVCs when the set is ${when}.`);
   const rollingUpdate = {
     partition: count('Members below this ordinal are not updated.'),
     maxUnavailable: numberOrPercent(
@@ -38,12 +42,11 @@ function specField(): Field {
     ),
     ...ownRollingUpdate,
   };
-  const strategy = oneOf('RollingUpdate', 'OnDelete', 'Recreate');
   const updateStrategy = object(
     {
-      type: defaulted(
-        strategy('Pods are replaced in order, only when you delete them, or all at once.'),
-        'RollingUpdate',
+      type: choice(
+        ['RollingUpdate', 'OnDelete', 'Recreate'],
+        'Pods are replaced in order, only when you delete them, or all at once.',
       ),
       rollingUpdate: object(rollingUpdate, about('The settings of a rolling update.')),
     },
@@ -64,12 +67,9 @@ function specField(): Field {
       description: 'The PVCs of each member, as in a StatefulSet.',
       ...optional,
     }),
-    podManagementPolicy: defaulted(
-      oneOf(
-        'OrderedReady',
-        'Parallel',
-      )('Whether pods are created and deleted one at a time or together.'),
-      'OrderedReady',
+    podManagementPolicy: choice(
+      ['OrderedReady', 'Parallel'],
+      'Whether pods are created and deleted one at a time or together.',
     ),
     persistentVolumeClaimRetentionPolicy: defaulted(
       object(

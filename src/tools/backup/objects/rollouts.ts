@@ -102,7 +102,7 @@ function changesTemplate(set: AnySet, pod: Pod, stored: ControllerRevision | und
   if (ordinal === undefined || !isControlledBy(pod, set)) return false;
   const { updateStrategy, paused, ordinals } = set.spec ?? {};
   const firstUpdated = (ordinals?.start ?? 0) + (updateStrategy?.rollingUpdate?.partition ?? 0);
-  const isRolling = (updateStrategy?.type ?? 'RollingUpdate') === 'RollingUpdate';
+  const isRolling = (updateStrategy?.type || 'RollingUpdate') === 'RollingUpdate';
   const isHeld = isRolling && (paused === true || Number(ordinal) < firstUpdated);
   const running = pod.metadata.labels?.['controller-revision-hash'];
   if (stored && (isHeld || isUndone(set))) return running !== nameOf(stored);
