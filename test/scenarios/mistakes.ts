@@ -53,7 +53,7 @@ export const mistakeScenarios: readonly Scenario[] = [
       await cluster.restartController?.();
       await losePod(db, 0);
       await db.expectData([0, 1]);
-      await expect(namespace.ordinal('why', db.word)).rejects.toThrow('accept-empty-volumes=data');
+      expect(await namespace.ordinal('why', db.word)).toContain('accept-empty-volumes=data');
 
       const copy = db.copyIn(await otherNamespace());
       await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
@@ -82,6 +82,7 @@ export const mistakeScenarios: readonly Scenario[] = [
   },
   {
     name: 'refused-replacement',
+    onlyInFullRun: true,
     profiles: ['hardened'],
     async run({ db }) {
       await db.start(2);
@@ -98,6 +99,7 @@ export const mistakeScenarios: readonly Scenario[] = [
   },
   {
     name: 'adopt-during-rollout',
+    onlyInFullRun: true,
     profiles: ['hardened'],
     async run({ db, namespace }) {
       const spec = { updateStrategy: { rollingUpdate: { partition: 1 } } };
