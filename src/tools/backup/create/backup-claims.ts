@@ -24,10 +24,9 @@ import { claimsBeside } from './plan-copies.ts';
 import { discardVolumes } from './write-volumes.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
-import { byNamespace, claimUsers, templateOf } from '../objects/claim-users.ts';
-import { isClaim } from '../objects/stored-objects.ts';
+import { byNamespace, claimUsers, podTemplateOf } from '../objects/claim-users.ts';
+import { isClaim, isOfOddObject } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { isSet } from '../objects/set-objects.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
 import { noSnapshot, WITHOUT_SNAPSHOTS, type OnFailure } from './snapshots.ts';
@@ -69,8 +68,13 @@ export async function backUpClaims(
     if (!isLasting(error)) for (const claim of claims) mayPass.add(claim);
   };
   const readable: PersistentVolumeClaim[] = [];
-  const awaited = await claimsAwaitingRestore(cluster, objects);
-  for (const claim of awaited) onFailure([claim], beingRestored(claim));
+  const mayHaveClaims = (one: KubernetesObject) => isClaim(one) || !!podTemplateOf(one);
+  for (const near of byNamespace(objects.filter(mayHaveClaims))) {
+    const awaited = await claimsAwaitingRestore(cluster, near).catch((error: unknown) =>
+      onFailure(near.filter(isClaim), error),
+    );
+    for (const claim of awaited ?? []) onFailure([claim], beingRestored(claim));
+  }
   for (const claim of objects.filter(isClaim).filter((one) => !missing.has(keyOf(one)))) {
     const phase = claim.status?.phase;
     if (isExcluded(claim)) continue;
@@ -116,9 +120,10 @@ async function dropUnconfirmed(
 ): Promise<void> {
   for (const near of byNamespace(claims.filter((one) => output.measures.has(keyOf(one))))) {
     const namespace = namespaceOf(near[0]!);
-    const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
+    const listing = listAll(client.resource(persistentVolumeClaims), { namespace });
     for (const claim of near) {
       try {
+        const { items } = await listing;
         // Snapshots and helper pods find a PVC by name. If the PVC was recreated meanwhile, they
         // may have read the wrong volume.
         if (items.some((one) => nameOf(one) === nameOf(claim) && uidOf(one) !== uidOf(claim))) {
@@ -157,31 +162,22 @@ function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure):
  * Returns the PVCs that an unfinished restore is going to write, including those that do not exist
  * yet. Their present contents are what that restore is meant to replace.
  */
-async function claimsAwaitingRestore(
-  { client }: OpenCluster,
-  objects: readonly KubernetesObject[],
-) {
-  const claims: PersistentVolumeClaim[] = [];
-  for (const near of byNamespace(
-    objects.filter((one) => isClaim(one) || isSet(one) || templateOf(one).length > 0),
-  )) {
-    const namespace = namespaceOf(near[0]!);
-    const names = [
-      ...new Set((await unfinishedIn(client, namespace)).flatMap((one) => one.claimNames)),
-    ];
-    const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
-      (one) => one.claims,
-    );
-    const present = near.filter(isClaim).map(nameOf);
-    for (const name of names.filter((one) => used.includes(one) || present.includes(one))) {
-      claims.push({
-        apiVersion: 'v1',
-        kind: 'PersistentVolumeClaim',
-        metadata: { namespace, name },
-      });
-    }
-  }
-  return claims;
+async function claimsAwaitingRestore({ client }: OpenCluster, near: readonly KubernetesObject[]) {
+  const namespace = namespaceOf(near[0]!);
+  const names = [
+    ...new Set((await unfinishedIn(client, namespace)).flatMap((one) => one.claimNames)),
+  ];
+  const used = claimWorkloads(names, { live: near, stored: [], pods: [] }).flatMap(
+    (one) => one.claims,
+  );
+  const present = near.filter(isClaim).map(nameOf);
+  return names
+    .filter((one) => used.includes(one) || present.includes(one))
+    .map((name): PersistentVolumeClaim => ({
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace, name },
+    }));
 }
 
 const BEING_DELETED =
@@ -192,9 +188,8 @@ const beingRestored = (claim: PersistentVolumeClaim) =>
     action: 'if it was interrupted, run the same `ordinal restore` again',
   });
 
-/** Objects that Ordinal does not expect cause the built-in errors, and the target never does. */
 const concernsVolume = (error: unknown) =>
-  [TypeError, RangeError, SyntaxError].some((type) => error instanceof type) ||
+  isOfOddObject(error) ||
   (error instanceof StatusError && error.code !== 401) ||
   (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code));
 

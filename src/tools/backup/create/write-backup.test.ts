@@ -255,6 +255,17 @@ it('objects that are too large to encode at once come back, also encrypted', asy
   }
 });
 
+it.skipIf(noGnuPrograms)(
+  'a backup that is deleted while it is read is not called damaged',
+  async () => {
+    const { name } = await backUp({ driver: LOCAL_PROVISIONER });
+    const backup = await read();
+    await place().remove(name);
+    const parts = backup.data(backup.volumes[0]!)[Symbol.asyncIterator]();
+    await expect(parts.next()).rejects.toThrow('was deleted while it was being read');
+  },
+);
+
 describe('--keep', () => {
   const left = () => readdirSync(join(root, 'backups')).toSorted();
 

@@ -118,6 +118,10 @@ async function readerOf(
 ): Promise<(file: string) => Promise<Buffer>> {
   const read = async (file: string) => {
     const content = await place.read(name, file);
+    if (!content && !(await place.list()).includes(name)) {
+      const action = 'retention or `backup prune` may have run; run the command again';
+      throw missing(`the backup ${name} was deleted while it was being read`, action);
+    }
     if (!content) throw damaged(name, file, 'is missing');
     if (sha256(content) !== sums.get(file)) throw damaged(name, file);
     return content;

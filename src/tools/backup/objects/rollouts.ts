@@ -16,7 +16,7 @@ import { controllerRevisions, statefulSets } from '../../../core/api/resources.t
 import type { Client } from '../../../core/client/client.ts';
 import { untilSeen } from '../../../core/client/until-seen.ts';
 import type { LeftOut } from '../format/backup-format.ts';
-import { titleOf } from './stored-objects.ts';
+import { isOfOddObject, titleOf } from './stored-objects.ts';
 import { markedIfInvalid } from './invalid-sets.ts';
 import { listPods } from './list-pods.ts';
 import type { Reading } from './read-objects.ts';
@@ -52,7 +52,7 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
       if (changing.length > 0) notes.push({ what, reason });
       if (revision && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
     } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
+      if (!(error instanceof StatusError) && !isOfOddObject(error)) throw error;
       leftOut.push({ what, reason: error.message });
     }
   }

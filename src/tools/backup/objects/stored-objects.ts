@@ -110,6 +110,10 @@ export const isClaim = (object: KubernetesObject): object is PersistentVolumeCla
 export const isVolume = (object: KubernetesObject): object is PersistentVolume =>
   groupKindOf(object) === '/PersistentVolume';
 
+/** An object that Ordinal does not expect causes such an error, and a full target never does. */
+export const isOfOddObject = (error: unknown): error is Error =>
+  [TypeError, RangeError, SyntaxError].some((type) => error instanceof type);
+
 export const isKeptKind = (groupKind: string) => !NEVER_KEPT.has(groupKind);
 
 export const isKept = (object: KubernetesObject) => !isTerminating(object) && isOfUser(object);
