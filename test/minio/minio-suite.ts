@@ -102,7 +102,7 @@ describeWithPods('the commands', () => {
     await run('restore', '--in-place');
     expect(await inPod('cksum /d/rows')).toBe(digest);
     expect(await run('restore', '--list', '--max-age=1h')).toMatch(
-      /^NAME.*\n.* passed\n.* replaced data +none\n$/,
+      /^NAME.*\n.* passed +\w{8}\n.* replaced data +none +\w{8}\n$/,
     );
   });
 });
