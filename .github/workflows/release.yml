@@ -1,6 +1,6 @@
 # Runs all of CI when a tag vX.Y.Z is pushed, and then publishes the controller's image for amd64 and arm64 with SBOMs, as
 # ghcr.io/OWNER/REPOSITORY:X.Y.Z, and its chart, as ghcr.io/OWNER/charts/ordinal. The npm package is published only if the
-# repository has the secret NPM_TOKEN.
+# repository has the secret NPM_TOKEN. All three are published with a signed provenance, which names this workflow and the commit.
 name: Release
 on:
   push:
@@ -19,22 +19,27 @@ jobs:
     permissions:
       contents: read
       packages: write
+      # To sign and store the provenance.
+      id-token: write
+      attestations: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 24
-      - uses: azure/setup-helm@v4
-      - uses: oras-project/setup-oras@v1
-      - uses: anchore/sbom-action/download-syft@v0
+      - uses: azure/setup-helm@1a275c3b69536ee54be43f2070a358922e12c8d4 # v4.3.1
+      - uses: oras-project/setup-oras@22ce207df3b08e061f537244349aac6ae1d214f6 # v1.2.4
+      - uses: anchore/sbom-action/download-syft@e22c389904149dbc22b58101806040fa8d37a610 # v0.24.0
         id: syft
       - name: Check that the tag is the version of the package
         run: |
           version=$(node -p 'require("./package.json").version')
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "the tag must be v$version"; exit 1; }
           echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}:$version" >>"$GITHUB_ENV"
+      - name: Name the repository in the package, because npm compares it with the provenance
+        run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm ci
       - name: Build the images and their SBOMs
         env:
@@ -55,6 +60,7 @@ jobs:
           docker load --input amd64.tar
           docker run --rm --read-only "$IMAGE-amd64" --version
       - name: Publish the image and the chart
+        id: published
         env:
           TOKEN: ${{ github.token }}
         run: |
@@ -67,7 +73,23 @@ jobs:
             oras attach --artifact-type application/spdx+json "$IMAGE" "$sbom.spdx.json:application/spdx+json"
           done
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          .ci/release publish-chart "$RUNNER_TEMP/release" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
+          charts=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts
+          .ci/release publish-chart "$RUNNER_TEMP/release" "oci://$charts"
+          image_digest=$(oras resolve "$IMAGE")
+          chart_digest=$(oras resolve "$charts/ordinal:${IMAGE##*:}")
+          printf '%s\n' "image=${IMAGE%:*}" "image-digest=$image_digest" "chart=$charts/ordinal" "chart-digest=$chart_digest" >>"$GITHUB_OUTPUT"
+      - name: Publish the provenance of the image
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+        with:
+          subject-name: ${{ steps.published.outputs.image }}
+          subject-digest: ${{ steps.published.outputs.image-digest }}
+          push-to-registry: true
+      - name: Publish the provenance of the chart
+        uses: actions/attest-build-provenance@977bb373ede98d70efdf65b84cb5f73e068dcc2a # v3.0.0
+        with:
+          subject-name: ${{ steps.published.outputs.chart }}
+          subject-digest: ${{ steps.published.outputs.chart-digest }}
+          push-to-registry: true
       - name: Publish the package
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
@@ -75,4 +97,4 @@ jobs:
           [ -n "$NODE_AUTH_TOKEN" ] || { echo '::warning::The package was not published, because NPM_TOKEN is not set.'; exit; }
           registry=$(npm config get registry)
           npm config set "${registry#https:}:_authToken=$NODE_AUTH_TOKEN"
-          .ci/release publish-package "$RUNNER_TEMP/release"
+          .ci/release publish-package "$RUNNER_TEMP/release" --provenance --access public
