@@ -36,6 +36,7 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     shellImage: 'localhost/busybox:1',
     localClass: 'local',
     loadImages: async (names) => void (await Promise.all(names.map(loadImage))),
+    loadArchive: async (path) => void (await script('load', path)),
     offerSharedVolume: () => Promise.resolve('shared'),
     filesOf: async ({ metadata }) => filesIn(`${disks}/${metadata.name}`),
     reach: (server) => script('forward', new URL(server).port),

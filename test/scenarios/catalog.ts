@@ -9,6 +9,7 @@ import { changeOfMindScenarios } from './changes-of-mind.ts';
 import { chartUpgradeScenarios } from './chart-upgrades.ts';
 import { clusterScheduleScenario } from './cluster-schedule.ts';
 import type { Cluster } from './cluster.ts';
+import { controllerUpgradeScenario } from './controller-upgrade.ts';
 import { databaseRecoveryScenarios } from './database-recoveries.ts';
 import { fencingScenario } from './fencing.ts';
 import { handWrittenScenarios } from './hand-written-volumes.ts';
@@ -66,6 +67,7 @@ const written: readonly Scenario[] = [
   ...chartUpgradeScenarios,
   ...databaseRecoveryScenarios,
   argoCdScenario,
+  controllerUpgradeScenario,
   retainedCopiesScenario,
   auditScenario,
   backupGuideScenario,

@@ -68,6 +68,8 @@ export interface Cluster {
   readonly localClass: string;
   /** Loads images of test/real/images.sh, unless they are loaded already. */
   loadImages(names: readonly string[]): Promise<void>;
+  /** Loads an image archive on every node. Only the real cluster has it. */
+  loadArchive?(path: string): Promise<void>;
   /** Returns a storage class from which the namespace can get one volume that all nodes share. */
   offerSharedVolume(namespace: string): Promise<string>;
   /** Returns the URL at which this cluster's controller reaches an API on the loopback address. */

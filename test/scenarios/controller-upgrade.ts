@@ -1,0 +1,93 @@
+// Installs the controller of version 0.1.0 by that version's guide, and upgrades it by today's.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { leases, pods, type Pod } from 'ordinalset';
+import { expect } from 'vitest';
+import { VERSION } from '../../src/core/base/version.ts';
+import { runCommand } from '../e2e/kubectl.ts';
+import { outputOf } from './cluster.ts';
+import type { Scenario, Stage } from './scenario.ts';
+
+/** The last build of version 0.1.0. */
+const PREVIOUS = '870d102d';
+const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
+const SYSTEM = 'ordinal-system';
+
+async function shell(script: string, env: Record<string, string>): Promise<void> {
+  const argv = ['bash', '-euo', 'pipefail', '-c', script];
+  outputOf(argv, await runCommand(argv, { env, timeoutMs: 600_000 }));
+}
+
+async function buildPrevious(directory: string): Promise<string> {
+  const folder = join(directory, 'previous');
+  const script = `mkdir "$FOLDER"; git -C "$CHECKOUT" archive ${PREVIOUS} | tar -x -C "$FOLDER"
+    cd "$FOLDER"; npm ci --silent --no-audit`;
+  await shell(script, { FOLDER: folder, CHECKOUT });
+  return folder;
+}
+
+/**
+ * Runs the first commands under a heading of a checkout's guide, with that checkout's `ordinal`.
+ * There is no registry, so the image is loaded on the nodes under the name that it is pushed as.
+ */
+async function followGuide({ cluster, directory }: Stage, checkout: string, heading: string) {
+  const guide = readFileSync(join(checkout, 'docs/guides/production.md'), 'utf8');
+  const block = /```console\n(.*?)```/s.exec(guide.slice(guide.indexOf(`## ${heading}\n`)))?.[1];
+  const [build = '', push = '', ...rest] = (block ?? '').trim().split(/\s*\n\s*/);
+  const [, archive = '', image] =
+    /^skopeo copy oci-archive:(\S+) docker:\/\/(\S+)$/.exec(push) ?? [];
+  const env = { KUBECONFIG: cluster.api.kubeconfig, DIRECTORY: directory, CHECKOUT: checkout };
+  const prelude = 'cd "$DIRECTORY"; ordinal() { node "$CHECKOUT/bin/ordinal.js" "$@"; }';
+  await shell(`${prelude}; ${build} --tag ${image}`, env);
+  await cluster.loadArchive?.(join(directory, archive));
+  await shell([prelude, ...rest].join('\n'), env);
+}
+
+async function leadingPod({ cluster, namespace }: Stage): Promise<Pod> {
+  const { client } = cluster.api;
+  return await namespace.until('one of exactly two controller pods leads', async () => {
+    const { items } = await client.resource(pods).list({ namespace: SYSTEM });
+    const lock = { namespace: SYSTEM, name: 'ordinal-controller' };
+    const holder = (await client.resource(leases).get(lock)).spec?.holderIdentity;
+    return (
+      items.length === 2 && items.find(({ metadata }) => holder?.startsWith(`${metadata.name}_`))
+    );
+  });
+}
+
+export const controllerUpgradeScenario: Scenario = {
+  name: 'controller-upgrade',
+  profiles: ['plain'],
+  runsAlone: true,
+  needsRealCluster: true,
+  withoutController: true,
+  async run(stage) {
+    const { cluster, db, directory, namespace, afterwards } = stage;
+    const previous = await buildPrevious(directory);
+    afterwards(async () => {
+      await cluster.api.kubectl(['delete', 'ordinalsets', '--all', '-n', namespace.name]);
+      await cluster.api.ordinal(['uninstall', '--crds']);
+    });
+    await followGuide(stage, previous, 'Install');
+    const hooks = { leave: { command: ['true'] } };
+    await db.start(3, { kind: 'OrdinalSet', spec: { minAvailable: 'Majority', hooks } });
+    const before = db.identities([0, 1, 2]);
+
+    await followGuide(stage, CHECKOUT, 'Upgrade');
+    const { metadata } = await leadingPod(stage);
+    const build = metadata.annotations?.['ordinal.dev/build'];
+    const log = await cluster.api.kubectl(['logs', '-n', SYSTEM, metadata.name ?? '']);
+    expect(log.split('\n')[0]).toBe(`ordinal-controller ${VERSION}, build ${build}`);
+
+    // The new controller has reconciled the set once it has added a member.
+    await db.apply({ spec: { replicas: 4 } });
+    await db.running([0, 1, 2, 3]);
+    await namespace.kubectl('wait', db.word, '--for=jsonpath={.status.readyReplicas}=4');
+    await namespace.kubectl('wait', db.word, '--for=condition=Ready');
+    expect(await namespace.events('OutdatedCRD')).toEqual([]);
+    expect(db.identities([0, 1, 2])).toEqual(before);
+    expect(db.stops).toEqual([]);
+    await db.expectData([0, 1, 2]);
+  },
+};
