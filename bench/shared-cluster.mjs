@@ -2,6 +2,7 @@
 // turns on a real API server with played nodes. docs/reference/performance.md has the method.
 // Usage: K8S_BIN=FOLDER node bench/shared-cluster.mjs [--parts sets,limited,members,foreign]
 //          [--sets 100] [--rounds 3] [--foreign 20000]
+import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -156,6 +157,11 @@ async function measureMembers() {
         const startMs = performance.now();
         await sets.create(nodes, { replicas, podManagementPolicy: 'Parallel', storage: '1Gi' });
         const seconds = (performance.now() - startMs) / 1000;
+        const running = await ordinal.api.call(
+          'GET',
+          '/api/v1/pods?fieldSelector=status.phase=Running',
+        );
+        assert.equal(running.items.length, count * replicas);
         row(
           `${count} Parallel sets of ${replicas} under one leader`,
           `ready in ${seconds.toFixed(0)} s, peak memory ${peakMiB(child).toFixed(0)} MiB`,
