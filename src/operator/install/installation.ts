@@ -26,7 +26,7 @@ export interface InstallOptions extends Pick<ManifestOptions, 'openshift'> {
 }
 
 /** Enough for 1,000 members; docs/reference/controller.md has the measurements. */
-export const CONTROLLER_RESOURCES = { requests: { cpu: '50m', memory: '256Mi' } };
+export const CONTROLLER_RESOURCES = { requests: { cpu: '50m', memory: '320Mi' } };
 
 /** On the pod template, so that applying the manifests of another build replaces the pods. */
 const podAnnotations = { 'ordinal.dev/version': VERSION, 'ordinal.dev/build': BUILD };
