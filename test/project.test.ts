@@ -112,14 +112,16 @@ test('relative links in documents lead to files and headings that exist', () => 
   expect(broken).toEqual([]);
 });
 
-test('the index of the manual, or else CONTRIBUTING, links to every page', () => {
+test('each page is linked from the index of the manual, or from that for contributors', () => {
   const index = readFileSync(at('docs/README.md'), 'utf8');
-  const contributing = readFileSync(at('CONTRIBUTING.md'), 'utf8');
+  const contributing = readFileSync(at('docs/contributing/README.md'), 'utf8');
   const isLinked = (path: string) =>
     /^docs\/(contributing|semantics\/proofs)/.test(path)
-      ? contributing.includes(`(${path})`)
+      ? contributing.includes(`(${posix.relative('docs/contributing', path)})`)
       : index.includes(`(${path.slice('docs/'.length)})`);
-  const pages = documents.filter((path) => /^docs\/(?!decisions|README)/.test(path));
+  const pages = documents.filter((path) =>
+    /^docs\/(?!decisions|README|contributing\/README)/.test(path),
+  );
   expect(pages.filter((path) => !isLinked(path))).toEqual([]);
 });
 

@@ -61,9 +61,7 @@ test('the relative links of its pages lead to its own files', () => {
     (path) => path.endsWith('.md') && !path.startsWith('node_modules'),
   );
   expect(pages).toContain('docs/README.md');
-  // These two are guides to the repository, where project.test.ts checks their links.
-  const forUsers = pages.filter((page) => !['ARCHITECTURE.md', 'CONTRIBUTING.md'].includes(page));
-  const dead = forUsers.flatMap((page) =>
+  const dead = pages.flatMap((page) =>
     [...readFileSync(join(own, page), 'utf8').matchAll(/(?:\]\(|\bsrc(?:set)?=")([^)"#\s]+)/g)]
       .map(([, link = '']) => link)
       .filter((link) => !/^\w+:/.test(link) && !existsSync(join(own, dirname(page), link)))

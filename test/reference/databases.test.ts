@@ -15,7 +15,7 @@ import {
 import { code, escaped, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `\`ordinal lint\`, \`check\` and \`why\` share one catalog of
-databases, which are recognized by the names of their images. See [Maturity](../maturity.md#lint) for the origin of these facts.
+databases, which are recognized by the names of their images. See [Maturity](../maturity.md) for the origin of these facts.
 The repository's \`docs/contributing/tool-recipes.md\` describes how to add one.`;
 
 const VERSIONS = `The rule \`major-version\` reads the version from the tag. A _series_ is a major version, or a

@@ -63,8 +63,8 @@ export function whatIsNotReady(state: ApplicationState): string[] {
 }
 
 /**
- * Caps `minReadySeconds`. Larger values only pace rollouts, and waiting for them after each fault
- * would take hours.
+ * A larger `minReadySeconds` is not waited for at all. Such values only pace rollouts, and waiting
+ * for them after each fault would take hours.
  */
 const MIN_READY_SECONDS_MAX = 30;
 
