@@ -19,6 +19,7 @@ export {
   watching,
   type ControllerForOptions,
 } from './operator/framework/controller-for.ts';
+export type { Named } from './core/client/named-client.ts';
 export type { OperatorContext, ReconcileContext } from './operator/framework/reconcile-context.ts';
 export {
   webhookFor,
@@ -58,6 +59,14 @@ export {
   variantAnnotations,
   variantToKeep,
 } from './operator/framework/template-variant.ts';
+export {
+  chooseUserIds,
+  podSecurityContext,
+  userIdsOf,
+  withUserIds,
+} from './operator/framework/user-ids.ts';
+export { memoryBytes } from './operator/framework/memory-bytes.ts';
+export { trimCommand } from './operator/framework/trim-command.ts';
 export { withCrashLogs } from './operator/framework/crash-log.ts';
 export { partialRestoreAdvice, waitForRestore } from './operator/framework/restores.ts';
 export {

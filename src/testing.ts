@@ -9,6 +9,7 @@ import { silentLogger, type Logger } from './core/base/logger.ts';
 import { systemRandom } from './core/base/random.ts';
 import { kubeconfigText } from './cluster/apiserver/identity/kubeconfig-file.ts';
 import type { Client } from './core/client/client.ts';
+import type { NamedClient } from './core/client/named-client.ts';
 import type { HttpConnection } from './core/client/connection/http-transport.ts';
 import { selectControllers } from './cluster/embedded/controller-names.ts';
 import type { Awaited } from './tools/explain/wait-for.ts';
@@ -66,16 +67,23 @@ export interface ControlPlane {
   stop(): Promise<void>;
 }
 
+interface StartedControlPlane extends ControlPlane {
+  readonly client: NamedClient;
+}
+
 /**
  * Starts an API server and the controllers on a free port of loopback. Throws OrdinalError if this
  * machine cannot run the requested nodes: `ordinal doctor` tells what is missing.
  */
-export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
+export async function startControlPlane(
+  options: ControlPlaneOptions = {},
+): Promise<StartedControlPlane> {
   const { nodes = 0, manifests = [], logger = silentLogger } = options;
-  const plane =
+  const plane = (
     nodes === 0 && options.from === undefined
       ? await startInProcess(options, logger)
-      : await startInOwnProcess(options, logger);
+      : await startInOwnProcess(options, logger)
+  ) as StartedControlPlane;
   if (manifests.length === 0) return plane;
   try {
     const { applyManifests } = await import('./core/client/apply-manifests.ts');

@@ -5,9 +5,13 @@ import {
   defineCustomKind,
   defineOperator,
   field,
+  isControlledBy,
+  refuseForeign,
   services,
   setCondition,
   statefulSets,
+  type Named,
+  type ObjectMeta,
   type ObjectOf,
   type ReconcileContext,
   type StatefulSetSpec,
@@ -29,8 +33,8 @@ export const redises = defineCustomKind({
   ],
 });
 
-type Redis = ObjectOf<typeof redises>;
-type Context = ReconcileContext<Redis>;
+type Redis = Named<ObjectOf<typeof redises>>;
+type Context = ReconcileContext<ObjectOf<typeof redises>>;
 
 export const redisOperator = defineOperator({
   name: 'redis-operator',
@@ -44,9 +48,13 @@ export const redisOperator = defineOperator({
   ],
 });
 
-async function reconcile(redis: Redis, { own, writeStatus, recorder }: Context): Promise<void> {
-  const selector = { redis: redis.metadata.name ?? '' };
-  await own(services, { spec: { clusterIP: 'None', selector, ports: [{ port: 6379 }] } });
+async function reconcile(redis: Redis, context: Context): Promise<void> {
+  const { cached, own, writeStatus, recorder } = context;
+  const labels = { redis: redis.metadata.name };
+  refuseForeign(cached(services).get(redis.metadata), { owner: redis, labels });
+  refuseForeign(cached(statefulSets).get(redis.metadata), { owner: redis, labels });
+  const spec = { clusterIP: 'None', selector: labels, ports: [{ port: 6379 }] };
+  await own(services, { metadata: { labels }, spec });
   const set = await own(statefulSets, setFor(redis, redis.spec.replicas));
 
   const readyReplicas = set.status?.readyReplicas ?? 0;
@@ -60,13 +68,15 @@ async function reconcile(redis: Redis, { own, writeStatus, recorder }: Context):
 }
 
 /** Deleting a set stops all pods at once. Scaling it down stops the primary last. */
-async function end(redis: Redis, { own }: Context): Promise<boolean> {
+async function end(redis: Redis, { cached, own }: Context): Promise<boolean> {
+  const set = cached(statefulSets).get(redis.metadata);
+  if (set && !isControlledBy(set, redis)) return true;
   const { metadata, status } = await own(statefulSets, setFor(redis, 0));
   return status?.replicas === 0 && status.observedGeneration === metadata.generation;
 }
 
-function setFor(redis: Redis, replicas: number): { spec: StatefulSetSpec } {
-  const { name = '' } = redis.metadata;
+function setFor(redis: Redis, replicas: number): { metadata: ObjectMeta; spec: StatefulSetSpec } {
+  const { name } = redis.metadata;
   const labels = { redis: name };
   const copy = `--replicaof ${name}-0.${name} 6379`;
   const script = `case $HOSTNAME in *-0) set -- ;; *) set -- ${copy} ;; esac
@@ -82,6 +92,7 @@ function setFor(redis: Redis, replicas: number): { spec: StatefulSetSpec } {
   const resources = { requests: { storage: '1Gi' } };
   const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources } };
   return {
+    metadata: { labels },
     spec: {
       replicas,
       serviceName: name,

@@ -16,6 +16,7 @@ import {
   defineCustomKind,
   defineOperator,
   defineResource,
+  events,
   execInPod,
   field,
   keyOf,
@@ -23,6 +24,7 @@ import {
   may,
   namespaces,
   pods,
+  refuseForeign,
   rightsOf,
   secrets,
   statefulSets,
@@ -143,6 +145,16 @@ const seen = (namespace: string, text: string, timeoutMs = 60_000) =>
     timeoutMs,
     until: (cache) => cache?.status?.seen === text,
   });
+
+/** Waits for the first one. */
+async function warningsIn(namespace: string): Promise<string[]> {
+  const read = async () =>
+    (await plane.client.resource(events).list({ namespace })).items
+      .filter(({ type }) => type === 'Warning')
+      .map(({ involvedObject, reason, message }) => `${involvedObject.kind} ${reason}: ${message}`);
+  await expect.poll(read, { timeout: 30_000 }).not.toEqual([]);
+  return [...new Set(await read())];
+}
 
 const reading = operatorWith({
   owns: [configMaps],
@@ -301,6 +313,47 @@ describe('metrics and health', () => {
       'the leader election durations are inconsistent: lease 5000, renewal 10000',
     );
   });
+});
+
+describe("with somebody else's ConfigMap of the same name", () => {
+  const warningsWith = async (isCareful: boolean) => {
+    const { namespace } = await start(
+      operatorWith({
+        owns: [configMaps],
+        async reconcile(cache, { cached, client, own }) {
+          const existing = cached(configMaps).get(cache.metadata);
+          if (!existing) return { requeueAfterMs: 10 };
+          if (isCareful) refuseForeign(existing, { owner: cache, labels: { of: 'cache' } });
+          const made = await own(configMaps, { data: { by: 'operator' } });
+          const { items } = await client.resource(configMaps).list({ namespace });
+          for (const one of [cache, existing, made, ...items])
+            expectTypeOf(one.metadata.name).toEqualTypeOf<string>();
+          return undefined;
+        },
+      }),
+    );
+    const [api, metadata] = [plane.client.resource(configMaps), { namespace, name: 'a' }];
+    await api.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { by: 'user' } });
+    await create(namespace);
+    return { warnings: await warningsIn(namespace), by: (await api.get(metadata)).data?.['by'] };
+  };
+
+  test('`own` takes it over, and leaves a warning', async () => {
+    const warnings = [expect.stringMatching(/^Cache TookOver: ConfigMap a already existed/)];
+    expect(await warningsWith(false)).toEqual({ warnings, by: 'operator' });
+  });
+
+  test('`refuseForeign` keeps it, and the refusal becomes a warning', async () => {
+    const warnings = [expect.stringMatching(/^Cache Failing: ConfigMap a already exists and/)];
+    expect(await warningsWith(true)).toEqual({ warnings, by: 'user' });
+  });
+});
+
+test('a failing reconcile leaves a warning on its object', async () => {
+  const reconcile = () => Promise.reject(new Error('no luck'));
+  const { namespace } = await start(operatorWith({ reconcile }));
+  await create(namespace);
+  expect(await warningsIn(namespace)).toEqual(['Cache ReconcileFailed: no luck']);
 });
 
 describe('webhooks', () => {

@@ -1,7 +1,7 @@
 // Tests the validation rules without a server, and the operator with and without running pods.
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { isConditionTrue, statefulSets } from 'ordinalset';
+import { findCondition, isConditionTrue, statefulSets } from 'ordinalset';
 import { admit, startControlPlane, startOperator, waitFor } from 'ordinalset/testing';
 import type { ControlPlane, ControlPlaneOptions } from 'ordinalset/testing';
 import { kind } from './kind.ts';
@@ -49,4 +49,14 @@ await test('members become ready', { skip: process.platform !== 'linux' }, async
     until: (object) => isConditionTrue(object?.status?.conditions, 'Ready'),
     timeoutMs: 90_000,
   });
+
+  // A new spec is not ready while the pods still have the old one.
+  const change = { type: 'merge', body: { spec: { image: 'busybox:2' } } } as const;
+  await plane.client.resource(kind).patch({ namespace: 'default', name: 'a' }, change);
+  const changed = await waitFor(plane, {
+    resource: kind,
+    name: 'a',
+    until: (object) => findCondition(object?.status?.conditions, 'Ready')?.observedGeneration === 2,
+  });
+  assert.equal(isConditionTrue(changed?.status?.conditions, 'Ready'), false);
 });

@@ -2,10 +2,12 @@
 import {
   controllerFor,
   defineOperator,
+  refuseForeign,
   services,
   setCondition,
   statefulSets,
   webhookFor,
+  type Named,
   type ObjectOf,
   type StatefulSetSpec,
 } from 'ordinalset';
@@ -14,18 +16,24 @@ import { kind } from './kind.ts';
 const controller = controllerFor(kind, {
   owns: [statefulSets, services],
   // Add RBAC permissions with `uses: [may(secrets, 'get')]`. The tests report missing ones.
-  async reconcile(object, { own, writeStatus }) {
-    const spec = setFor(object);
-    await own(services, { spec: { clusterIP: 'None', selector: spec.selector.matchLabels } });
-    const set = await own(statefulSets, { spec });
+  async reconcile(object, { cached, own, writeStatus }) {
+    const labels = labelsOf(object);
+    // `own` would take over somebody else's object of the same name.
+    refuseForeign(cached(services).get(object.metadata), { owner: object, labels });
+    refuseForeign(cached(statefulSets).get(object.metadata), { owner: object, labels });
+    await own(services, { metadata: { labels }, spec: { clusterIP: 'None', selector: labels } });
+    const set = await own(statefulSets, { metadata: { labels }, spec: setFor(object) });
 
-    const readyReplicas = set.status?.readyReplicas ?? 0;
-    const isReady = readyReplicas === object.spec.replicas;
+    const { replicas = 0, readyReplicas = 0, updatedReplicas = 0 } = set.status ?? {};
+    // Until its controller has seen the new spec, the set's status describes the old pods.
+    const updated =
+      set.status?.observedGeneration === set.metadata.generation ? updatedReplicas : 0;
+    const isReady = [replicas, readyReplicas, updated].every((n) => n === object.spec.replicas);
     const ready = {
       type: 'Ready',
       status: isReady ? 'True' : 'False',
       reason: isReady ? 'AllReady' : 'Waiting',
-      message: `${readyReplicas} of ${object.spec.replicas} members are ready`,
+      message: `${readyReplicas} of ${object.spec.replicas} members are ready, and ${updated} are updated`,
       observedGeneration: object.metadata.generation,
     };
     const conditions = setCondition(object.status?.conditions, ready, new Date());
@@ -48,8 +56,13 @@ export const operator = defineOperator({
   webhooks: [webhook],
 });
 
-function setFor({ metadata: { name = '' }, spec }: ObjectOf<typeof kind>): StatefulSetSpec {
-  const labels = { 'example.com/samples': name };
+type Resource = Named<ObjectOf<typeof kind>>;
+
+const labelsOf = ({ metadata }: Resource) => ({ 'example.com/samples': metadata.name });
+
+function setFor(object: Resource): StatefulSetSpec {
+  const { metadata, spec } = object;
+  const labels = labelsOf(object);
   const member = {
     name: 'member',
     image: spec.image,
@@ -59,7 +72,7 @@ function setFor({ metadata: { name = '' }, spec }: ObjectOf<typeof kind>): State
   const resources = { requests: { storage: spec.storage } };
   return {
     replicas: spec.replicas,
-    serviceName: name,
+    serviceName: metadata.name,
     selector: { matchLabels: labels },
     template: { metadata: { labels }, spec: { containers: [member] } },
     volumeClaimTemplates: [

@@ -13,6 +13,7 @@ import type {
   WriteOptions,
 } from './client.ts';
 import { namingKind } from './not-served.ts';
+import type { NamedClient } from './named-client.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 
 const PATCH_CONTENT_TYPES: Record<PatchType, string> = {
@@ -23,11 +24,12 @@ const PATCH_CONTENT_TYPES: Record<PatchType, string> = {
 };
 
 /** A client that sends everything through `transport`, which stays the caller's to close. */
-export function createClient(transport: Transport): Client {
-  return {
+export function createClient(transport: Transport): NamedClient {
+  const client: Client = {
     transport,
     resource: (definition) => createResourceClient(transport, definition),
   };
+  return client as NamedClient;
 }
 
 function createResourceClient<T extends KubernetesObject>(

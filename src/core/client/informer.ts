@@ -17,7 +17,7 @@ export interface EventHandler<T> {
 
 /** Reads from an informer's cache. Objects are deeply frozen. */
 export interface Lister<T> {
-  get(name: { namespace?: string; name: string }): T | undefined;
+  get(name: { namespace?: string | undefined; name: string }): T | undefined;
   /** All objects, of one namespace if given, in no particular order. */
   list(namespace?: string): T[];
   /** Objects whose index function gave `value`; see Informer.addIndex. */

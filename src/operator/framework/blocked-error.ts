@@ -2,8 +2,8 @@
 import type { Waiting } from './update-conditions.ts';
 
 /**
- * When `reconcile` throws this error, the operator catches it and reports `waiting` in the object's
- * `Ready` condition.
+ * Catch it in `reconcile` to report `waiting` in the object's `Ready` condition. Otherwise it
+ * becomes a warning event with that reason.
  */
 export class BlockedError extends Error {
   readonly waiting: Waiting;

@@ -2,7 +2,9 @@
 // reconcile function. The controller's RBAC permissions are derived from this definition.
 import { may, type Right } from '../../core/api/custom/rights.ts';
 import { splitKey, type KubernetesObject } from '../../core/api/meta/object.ts';
+import { isConflict } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
+import { errorMessage } from '../../core/base/errors.ts';
 import type {
   Controller,
   Reconcile,
@@ -10,14 +12,12 @@ import type {
 } from '../../core/client/controller-context.ts';
 import { createController, WORKERS } from '../../core/client/controller.ts';
 import { watchMapped, watchObjects, watchOwned } from '../../core/client/watches.ts';
+import { BlockedError } from './blocked-error.ts';
 import { measured, publishDepth } from './controller-metrics.ts';
 import { FinalizerKeeper, type Finalizers } from './finalizer-keeper.ts';
+import type { Named } from '../../core/client/named-client.ts';
 import { objectGauges } from './object-gauges.ts';
-import {
-  reconcileContext,
-  type OperatorContext,
-  type ReconcileContext,
-} from './reconcile-context.ts';
+import { reconcileContext, type NamedContext, type OperatorContext } from './reconcile-context.ts';
 
 export interface Watched<T extends KubernetesObject = KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
@@ -57,10 +57,13 @@ export interface ControllerForOptions<T extends KubernetesObject> {
   readonly workers?: number;
   /**
    * Called when an object or one that it owns has changed, and never concurrently for one object.
-   * The object comes from a cache and is read-only. An error causes a retry with back-off. Deleted
-   * objects cause no call; use `finalizers` for those.
+   * The object comes from a cache and is read-only. An error causes a warning event and a retry
+   * with back-off. Deleted objects cause no call; use `finalizers` for those.
    */
-  readonly reconcile: (object: T, context: ReconcileContext<T>) => Promise<ReconcileResult | void>;
+  readonly reconcile: (
+    object: Named<T>,
+    context: NamedContext<T>,
+  ) => Promise<ReconcileResult | void>;
   /**
    * Cleanup functions by finalizer name, such as `example.com/disks`. Objects get the finalizers
    * before they are reconciled. For a terminating object, these functions run in order instead of
@@ -115,15 +118,22 @@ function createFor<T extends KubernetesObject>(
   const finalizers = new FinalizerKeeper(context.client.resource(resource), options.finalizers);
   const publish = objectGauges(metrics, resource.kind);
   const reconcile: Reconcile = async (key, signal) => {
-    const object = informer.lister.get(splitKey(key));
+    const object = informer.lister.get(splitKey(key)) as Named<T> | undefined;
     if (!object) {
       publish(key, []);
       return finalizers.forget(key);
     }
     const setGauges = publish.bind(undefined, key);
     const call = reconcileContext(context, { resource, object, owns, caches, signal, setGauges });
-    if (finalizers.isKept(key, object)) return await options.reconcile(object, call);
-    return await finalizers.handle(key, object, call);
+    try {
+      if (finalizers.isKept(key, object)) return await options.reconcile(object, call);
+      return await finalizers.handle(key, object, call);
+    } catch (error) {
+      // A conflict only means that the cache was behind.
+      if (!signal.aborted && !isConflict(error))
+        context.recorder.event(object, 'Warning', eventOf(error));
+      throw error;
+    }
   };
   const controller = createController({
     name,
@@ -141,4 +151,9 @@ function createFor<T extends KubernetesObject>(
   });
   if (metrics) publishDepth(controller, name, metrics);
   return controller;
+}
+
+function eventOf(error: unknown) {
+  const reason = error instanceof BlockedError ? error.waiting.reason : 'ReconcileFailed';
+  return { reason, message: errorMessage(error) };
 }

@@ -7,10 +7,11 @@ import {
 import { isTerminating, type KubernetesObject } from '../../core/api/meta/object.ts';
 import type { ResourceClient } from '../../core/client/client.ts';
 import type { ReconcileResult } from '../../core/client/controller-context.ts';
+import type { Named } from '../../core/client/named-client.ts';
 import type { ReconcileContext } from './reconcile-context.ts';
 
 export type Finalizers<T extends KubernetesObject> = Readonly<
-  Record<string, (object: T, context: ReconcileContext<T>) => Promise<boolean>>
+  Record<string, (object: Named<T>, context: ReconcileContext<T>) => Promise<boolean>>
 >;
 
 const ASK_AGAIN_MS = 1_000;
@@ -51,7 +52,7 @@ export class FinalizerKeeper<T extends KubernetesObject> {
     if (!isTerminating(object)) return this.#write(key, object, names.reduce(addFinalizer, object));
     const name = names.find((candidate) => containsFinalizer(object, candidate));
     if (name === undefined) return undefined;
-    const isDone = await this.#finalizers[name]?.(object, context);
+    const isDone = await this.#finalizers[name]?.(object as Named<T>, context);
     if (!isDone) return { requeueAfterMs: ASK_AGAIN_MS };
     return this.#write(key, object, removeFinalizer(object, name));
   }

@@ -1,13 +1,21 @@
 // The context that `reconcile` receives with its object.
 import type { ObjectMeta } from '../../core/api/generated/types.ts';
 import { jsonEqual } from '../../core/api/meta/json-equal.ts';
-import { controllerReference, type KubernetesObject } from '../../core/api/meta/object.ts';
+import {
+  controllerReference,
+  isControlledBy,
+  nameOf,
+  namespacedName,
+  uidOf,
+  type KubernetesObject,
+} from '../../core/api/meta/object.ts';
 import { groupVersion, type ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import type { ControllerContext, EventRecorder } from '../../core/client/controller-context.ts';
 import type { Informer, Lister } from '../../core/client/informer.ts';
 import type { Transport } from '../../core/client/transport.ts';
+import type { Named, NamedClient } from '../../core/client/named-client.ts';
 import type { Gauge } from './object-gauges.ts';
 
 export interface OperatorContext extends ControllerContext {
@@ -31,17 +39,20 @@ export interface ReconcileContext<
   /**
    * Applies an object of a resource in `owns`. The reconciled object becomes its owner, and
    * provides the default name and namespace. Fields that were applied earlier and are now omitted
-   * are removed.
+   * are removed. An existing object of that name is taken over, with a warning event, unless you
+   * call `refuseForeign` first.
    */
   readonly own: <O extends KubernetesObject>(
     resource: ResourceDefinition<O>,
     object: Omit<NoInfer<O>, keyof KubernetesObject> & { readonly metadata?: ObjectMeta },
-  ) => Promise<O>;
+  ) => Promise<Named<O>>;
   /**
    * Returns the cache of a resource, which is read without an API request. The resource must be the
    * controller's own, or be listed in `owns` or `watches`.
    */
-  readonly cached: <O extends KubernetesObject>(resource: ResourceDefinition<O>) => Lister<O>;
+  readonly cached: <O extends KubernetesObject>(
+    resource: ResourceDefinition<O>,
+  ) => Lister<Named<O>>;
   /**
    * Writes the status if it differs. Throws a conflict when the object has changed since it was
    * read.
@@ -49,6 +60,11 @@ export interface ReconcileContext<
   readonly writeStatus: (status: StatusOf<T>) => Promise<void>;
   /** Replaces this object's series in `/metrics`. They are removed when it is deleted. */
   readonly setGauges: (gauges: readonly Gauge[]) => void;
+}
+
+/** What `reconcile` receives. A `ReconcileContext` that a program builds may have any client. */
+export interface NamedContext<T extends KubernetesObject> extends ReconcileContext<T> {
+  readonly client: NamedClient;
 }
 
 interface Call<T extends KubernetesObject> extends Pick<ReconcileContext, 'setGauges'> {
@@ -72,11 +88,19 @@ const NO_CONNECTION: HttpConnection = {
 export function reconcileContext<T extends KubernetesObject>(
   context: OperatorContext,
   { resource, object, owns, caches, signal, setGauges }: Call<T>,
-): ReconcileContext<T> {
-  const { client, operatorName: fieldManager = resource.singular } = context;
+): NamedContext<T> {
+  const { recorder, operatorName: fieldManager = resource.singular } = context;
+  const client = context.client as NamedClient;
+  const cached = <O extends KubernetesObject>(wanted: ResourceDefinition<O>) => {
+    const cache = caches.find((one) => isSame(one.resource, wanted));
+    if (!cache) throw undeclared(wanted, '`owns` or `watches`');
+    return cache.lister as Lister<Named<O>>;
+  };
   let newest: T & { status?: unknown } = object;
   return {
     ...context,
+    client,
+    cached,
     signal,
     setGauges,
     connection: context.connection ?? NO_CONNECTION,
@@ -90,12 +114,15 @@ export function reconcileContext<T extends KubernetesObject>(
         ownerReferences: [controllerReference(object)],
       };
       const whole = { apiVersion: groupVersion(owned), kind: owned.kind, ...parts, metadata };
-      return await client.resource(owned).apply(whole as O, { fieldManager, force: true, signal });
-    },
-    cached<O extends KubernetesObject>(wanted: ResourceDefinition<O>) {
-      const cache = caches.find((one) => isSame(one.resource, wanted));
-      if (!cache) throw undeclared(wanted, '`owns` or `watches`');
-      return cache.lister as Lister<O>;
+      const before = cached(owned).get(namespacedName(whole));
+      const applied = await client
+        .resource(owned)
+        .apply(whole as O, { fieldManager, force: true, signal });
+      if (before && uidOf(before) === uidOf(applied) && !isControlledBy(before, object)) {
+        const message = `${owned.kind} ${nameOf(applied)} already existed. This ${resource.kind} has taken it over, and deleting the ${resource.kind} now deletes it too`;
+        recorder.event(object, 'Warning', { reason: 'TookOver', message });
+      }
+      return applied;
     },
     async writeStatus(status) {
       // Compares without undefined fields, as the server would store the status.

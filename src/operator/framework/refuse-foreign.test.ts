@@ -17,6 +17,7 @@ const controlledBy = (changes: object) => ({
 
 test('our own object and an orphan with our labels may be written', () => {
   expect(check(controlledBy({}))).not.toThrow();
+  expect(check({ ...controlledBy({}), labels: {} })).not.toThrow();
   expect(check({})).not.toThrow();
 });
 

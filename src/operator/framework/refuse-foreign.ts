@@ -2,6 +2,7 @@
 // operator wants to use.
 import {
   controllerOf,
+  isControlledBy,
   isTerminating,
   nameOf,
   type KubernetesObject,
@@ -41,7 +42,8 @@ export function refuseForeign(
   );
   const hasOtherController =
     controller && (controller.kind !== owner.kind || controller.name !== nameOf(owner));
-  if (!hasLabels || hasOtherController) throw nameConflict(existing.kind, nameOf(existing), owner);
+  const isOwn = !hasOtherController && (hasLabels || isControlledBy(existing, owner));
+  if (!isOwn) throw nameConflict(existing.kind, nameOf(existing), owner);
 
   if (isTerminating(existing) || (controller && controller.uid !== owner.metadata.uid)) {
     const message = `Waiting until the previous ${existing.kind} ${nameOf(existing)} is deleted`;

@@ -22,6 +22,10 @@ export function variantAnnotations(variant: string, pods: unknown): Record<strin
   return { [VARIANT]: variant, [HASH]: hashOf(pods) };
 }
 
+/** The variant that an existing set has now. */
+export const variantOf = (set: KubernetesObject): string =>
+  set.metadata.annotations?.[VARIANT] ?? FIRST_VARIANT;
+
 /**
  * Returns the variant that an existing set has to keep, or undefined if the operator is free to
  * choose. `podsIn` must compute the `pods` argument of `variantAnnotations` from the current spec.
@@ -31,6 +35,6 @@ export function variantToKeep(
   podsIn: (variant: string) => unknown,
 ): string | undefined {
   if (!set) return undefined;
-  const { [VARIANT]: variant = FIRST_VARIANT, [HASH]: hash } = set.metadata.annotations ?? {};
+  const [variant, hash] = [variantOf(set), set.metadata.annotations?.[HASH]];
   return hash === undefined || hash === hashOf(podsIn(variant)) ? variant : undefined;
 }
