@@ -156,6 +156,40 @@ tests:
               description: 'Run: ordinal why mongodb/shop -n a'
       - { eval_time: 22m, alertname: OrdinalDatabaseCertificateExpiring }
 
+  - name: a certificate of an hour alerts only after its renewal was due
+    interval: 1m
+    input_series:
+      - series: 'ordinal_database_certificate_expiry_timestamp_seconds{kind="MongoDB",namespace="a",name="shop"}'
+        values: 1500x20
+      - series: 'ordinal_database_certificate_lifetime_seconds{kind="MongoDB",namespace="a",name="shop"}'
+        values: 3600x20
+    alert_rule_test:
+      - { eval_time: 14m, alertname: OrdinalDatabaseCertificateExpiring }
+      - eval_time: 17m
+        alertname: OrdinalDatabaseCertificateExpiring
+        exp_alerts:
+          - exp_labels: { kind: MongoDB, namespace: a, name: shop, severity: critical }
+            exp_annotations:
+              summary: 'The certificate of MongoDB a/shop expires in less than 14 days.'
+              description: 'Run: ordinal why mongodb/shop -n a'
+
+  - name: CAChanged, but not for a new leader of the operator
+    interval: 1m
+    input_series:
+      - series: 'ordinal_database_ca_checksum{kind="MongoDB",namespace="a",name="shop",pod="one"}'
+        values: 7x5 stale
+      - series: 'ordinal_database_ca_checksum{kind="MongoDB",namespace="a",name="shop",pod="two"}'
+        values: _x6 7x4 3x10
+    alert_rule_test:
+      - { eval_time: 9m, alertname: OrdinalDatabaseCAChanged }
+      - eval_time: 20m
+        alertname: OrdinalDatabaseCAChanged
+        exp_alerts:
+          - exp_labels: { kind: MongoDB, namespace: a, name: shop, severity: warning }
+            exp_annotations:
+              summary: 'The CA of MongoDB a/shop has changed within the last day.'
+              description: 'Restart the clients that read the CA only when they start. It is in the ConfigMap shop-ca.'
+
   - name: only an operator that has run is missed
     interval: 1m
     input_series:

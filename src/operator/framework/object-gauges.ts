@@ -1,8 +1,10 @@
 // Per-object gauges of a controller, including the database gauges that our Prometheus alerting
 // rules use.
 import type { Condition } from '../../core/api/generated/types.ts';
+import { fnv32 } from '../../core/api/meta/fnv.ts';
 import { splitKey } from '../../core/api/meta/object.ts';
 import type { Metric, MetricLabels, MetricSink } from '../../core/base/metric-registry.ts';
+import { expiryOf, lifetimeMsOf, pemBlocks, type KeyMaterial } from './tls/key-material.ts';
 
 export interface Gauge extends Omit<Metric, 'type'> {
   /** Labels in addition to `kind`, `namespace` and `name`. */
@@ -46,6 +48,8 @@ export interface DatabaseHealth {
   readonly snapshot?: JobTimes | undefined;
   readonly repair?: JobTimes | undefined;
   readonly certificateExpiresMs?: number | undefined;
+  /** What the members serve, as `keepCertificates` returns it. */
+  readonly certificates?: readonly Omit<KeyMaterial, 'key'>[] | undefined;
 }
 
 const HELP = {
@@ -57,6 +61,9 @@ const HELP = {
   last_repair_timestamp_seconds: 'When the last scheduled repair finished',
   repair_due_timestamp_seconds: 'When the repair after the last finished one is due',
   certificate_expiry_timestamp_seconds: "When the members' certificate or one of its CAs expires",
+  certificate_lifetime_seconds:
+    'The whole period of validity of the certificate that expires first',
+  ca_checksum: 'A number that changes whenever the CAs that clients have to trust change',
 };
 
 const gauge = (
@@ -87,5 +94,17 @@ export function databaseGauges(health: DatabaseHealth): Gauge[] {
     timestamp('last_repair_timestamp_seconds', repair?.lastMs),
     timestamp('repair_due_timestamp_seconds', repair?.dueMs),
     timestamp('certificate_expiry_timestamp_seconds', health.certificateExpiresMs),
+    certificateGauges(health.certificates ?? []),
   ].flat();
+}
+
+function certificateGauges(served: NonNullable<DatabaseHealth['certificates']>): Gauge[] {
+  const [first] = served.toSorted((a, b) => expiryOf(a) - expiryOf(b));
+  if (!first) return [];
+  const lifetimeMs = lifetimeMsOf(first);
+  const authorities = [...new Set(served.flatMap(({ ca }) => pemBlocks(ca)))];
+  return [
+    ...gauge('certificate_lifetime_seconds', lifetimeMs && lifetimeMs / 1000),
+    ...gauge('ca_checksum', fnv32(authorities.toSorted().join(''))),
+  ];
 }

@@ -107,6 +107,11 @@ const WHY_DATABASE =
 const perDatabase = (metric: string, ...more: string[]) =>
   `max by (${['cluster', 'kind', 'namespace', 'name', ...more].join(', ')}) (ordinal_database_${metric})`;
 
+const CERTIFICATE_LEFT = `${perDatabase('certificate_expiry_timestamp_seconds')} - time()`;
+/** The highest or lowest value of the last day, from any replica of the operator. */
+const caChecksum = (extreme: 'min' | 'max') =>
+  `${extreme} by (cluster, kind, namespace, name) (${extreme}_over_time(ordinal_database_ca_checksum[1d]))`;
+
 const DATABASE_ALERTS: Readonly<Record<string, Alert>> = {
   OrdinalDatabaseStalled: {
     expr: `${perDatabase('status_condition{condition="Stalled"}', 'reason')} == 1`,
@@ -157,11 +162,21 @@ const DATABASE_ALERTS: Readonly<Record<string, Alert>> = {
     severity: 'warning',
     summary: `The certificate of ${DATABASE} is invalid, or has not reached all members.`,
   },
+  // cert-manager renews a certificate when a third of its lifetime is left.
   OrdinalDatabaseCertificateExpiring: {
-    expr: `${perDatabase('certificate_expiry_timestamp_seconds')} - time() < 14 * 86400`,
+    expr: `${CERTIFICATE_LEFT} < 14 * 86400 unless ${CERTIFICATE_LEFT} > ${perDatabase('certificate_lifetime_seconds')} / 4`,
     for: '5m',
     severity: 'critical',
     summary: `The certificate of ${DATABASE} expires in less than 14 days.`,
+  },
+  // A client with the old CA works until it opens a new connection, so its failure comes later.
+  OrdinalDatabaseCAChanged: {
+    expr: `${caChecksum('max')} != ${caChecksum('min')}`,
+    for: '0m',
+    severity: 'warning',
+    summary: `The CA of ${DATABASE} has changed within the last day.`,
+    description:
+      'Restart the clients that read the CA only when they start. It is in the ConfigMap {{ $labels.name }}-ca.',
   },
   // Compare with the last day instead of using `absent`, which would also fire where an operator is
   // not installed.

@@ -62,6 +62,12 @@ export function expiryOf(material: Omit<KeyMaterial, 'key'>): number {
   return chain.length > 0 ? Math.min(...chain.map(endOf)) : 0;
 }
 
+/** The whole period of validity of the certificate of the chain that expires first. */
+export function lifetimeMsOf(material: Omit<KeyMaterial, 'key'>): number | undefined {
+  const [first] = chainOf(material).sort((a, b) => endOf(a) - endOf(b));
+  return first && endOf(first) - Date.parse(first.validFrom);
+}
+
 export function listsNames(certificate: string, names: readonly string[]): boolean {
   const entries = parse(certificate)[0]?.subjectAltName?.split(', ') ?? [];
   return names.every(
