@@ -1,5 +1,5 @@
 # A MongoDB replica set, managed by Ordinal's MongoDB operator. The user's password is in the Secret
-# shop-user-app, and `kubectl get mongodb shop -o yaml` shows the address.
+# shop-user-app, and the connection string is in status.uri.
 apiVersion: databases.ordinal.dev/v1alpha1
 kind: MongoDB
 metadata:
@@ -10,4 +10,4 @@ spec:
   storage: 2Gi
   tls: {} # clients get the CA from the ConfigMap shop-ca
   users:
-    - { name: app, database: shop, roles: [readWrite] }
+    - { name: app, roles: [readWrite@shop] }

@@ -1,9 +1,9 @@
 // The operators that come with Ordinal. The build bundles this file with the built package.
 import { createClient, createHttpTransport, createOperator, systemClock } from 'ordinalset';
 import type { HttpConnection, Logger } from 'ordinalset';
-import { cassandraOperator } from './cassandra/cassandra-operator.ts';
+import { cassandraOperator, cassandraOperatorWith } from './cassandra/cassandra-operator.ts';
 import { foresee as foreseeCassandra } from './cassandra/foresee.ts';
-import { mongodbOperator } from './mongodb/mongodb-operator.ts';
+import { mongodbOperator, mongodbOperatorWith } from './mongodb/mongodb-operator.ts';
 import { foresee as foreseeMongoDB } from './mongodb/foresee.ts';
 
 export { createOperator, openCluster } from 'ordinalset';
@@ -13,8 +13,12 @@ export { createOperator, openCluster } from 'ordinalset';
  * manages one custom resource kind.
  */
 export const operators = {
-  cassandra: { definition: cassandraOperator, foresee: foreseeCassandra },
-  mongodb: { definition: mongodbOperator, foresee: foreseeMongoDB },
+  cassandra: {
+    definition: cassandraOperator,
+    define: cassandraOperatorWith,
+    foresee: foreseeCassandra,
+  },
+  mongodb: { definition: mongodbOperator, define: mongodbOperatorWith, foresee: foreseeMongoDB },
 };
 
 /**

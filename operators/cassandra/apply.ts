@@ -1,5 +1,12 @@
 // Creates and updates the Kubernetes objects that a Cassandra owns.
-import { FIRST_VARIANT, ordinalSets, podDisruptionBudgets, refuseForeign } from 'ordinalset';
+import {
+  ordinalSets,
+  podDisruptionBudgets,
+  refuseForeign,
+  chooseUserIds,
+  userIdsOf,
+  withUserIds,
+} from 'ordinalset';
 import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
 import type { Facts } from './facts.ts';
 import { decommissionTask } from './leaving.ts';
@@ -42,7 +49,10 @@ function isSecured({ cassandra, cached }: Context, { ledger }: Pick<Facts, 'ledg
   return ledger.stage !== 'new' || (ledger.wasRebuilt === true && isOpen);
 }
 
-export async function applyObjects(context: Context, known: Pick<Facts, 'ledger' | 'reports'>) {
+export async function applyObjects(
+  context: Context,
+  known: Pick<Facts, 'ledger' | 'reports' | 'pods'>,
+) {
   const { cassandra } = context;
   for (const service of buildServices(cassandra, isSecured(context, known)))
     await context.own(services, service);
@@ -52,14 +62,18 @@ export async function applyObjects(context: Context, known: Pick<Facts, 'ledger'
   // Rolling updates are paused during a decommission, because a node restart would break its data
   // streams.
   const paused = decommissionTask(known)?.state === 'running';
+  const hasRun = known.ledger.stage !== 'new' || known.pods.size > 0;
   const sets: OrdinalSet[] = [];
   const variants: string[] = [];
   for (const rack of cassandra.spec.racks) {
-    const kept = variantToKeep(rackSet(context, rack), (one) => podsOf(cassandra, rack, one));
-    const variant = kept ?? LATEST_VARIANT;
+    const set = rackSet(context, rack);
+    const ids = chooseUserIds(set, { hasRun, openshift: context.openshift });
+    const kept = variantToKeep(set, (one) => podsOf(cassandra, rack, one));
+    const variant = kept && userIdsOf(kept) === ids ? kept : withUserIds(LATEST_VARIANT, ids);
     const desired = buildRackSet(cassandra, rack, { nodes, variant, paused });
     sets.push(await context.own(ordinalSets, desired));
     variants.push(variant);
   }
-  return { sets, variant: variants.includes(FIRST_VARIANT) ? FIRST_VARIANT : LATEST_VARIANT };
+  const [oldest = LATEST_VARIANT] = variants.toSorted();
+  return { sets, variant: oldest };
 }

@@ -57,8 +57,9 @@ test.each([
 
 test.each([
   [{ config: { listen_address: 'x' } }, 'config.listen_address is set by the operator'],
-  [{ resources: { limits: { memory: 'much' } } }, 'at least 512Mi'],
-  [{ resources: { limits: { memory: '1.2.3Gi' } } }, 'at least 512Mi'],
+  [{ resources: { limits: { memory: '8GB' } } }, '"8GB" is not a quantity'],
+  [{ resources: { limits: { memory: '1.2.3Gi' } } }, 'is not a quantity'],
+  [{ resources: { limits: { memory: '256Mi' } } }, 'at least 512Mi'],
   [{ repairSchedule: 'weekly' }, 'repairSchedule: '],
 ])('the operator refuses %j', async (given, words) => {
   expect(specError(await shop(given))).toContain(words);

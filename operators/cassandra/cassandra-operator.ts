@@ -11,10 +11,10 @@ import {
 } from 'ordinalset';
 import { configMaps, ordinalSets, persistentVolumeClaims, podDisruptionBudgets } from 'ordinalset';
 import { lastRestoreOf, pods, services, waitForRestore } from 'ordinalset';
-import type { KubernetesObject, ReconcileContext, Waiting } from 'ordinalset';
+import type { KubernetesObject, Waiting } from 'ordinalset';
 import { runAction, type ActionContext } from './actions.ts';
 import { applyObjects, checkNames, rackSet } from './apply.ts';
-import { cassandras, type Cassandra } from './cassandra-kind.ts';
+import { cassandras } from './cassandra-kind.ts';
 import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { syncCertificates } from './certificates.ts';
 import { newDraft, waitUntilUp } from './draft.ts';
@@ -33,11 +33,10 @@ import { specError } from './validate.ts';
 /** The pauses between reconciliations. Each one runs a command in every pod. */
 const PAUSE_MS = { busy: 1000, perNode: 200, afterNodetool: 4000, afterError: 4000, idle: 30_000 };
 
-async function reconcile(cassandra: Cassandra, base: ReconcileContext<Cassandra>) {
+async function reconcile(context: Context) {
   // Reconciling a terminating Cassandra would recreate the objects that are being
   // garbage-collected.
-  if (isTerminating(cassandra)) return undefined;
-  const context = { ...base, cassandra };
+  if (isTerminating(context.cassandra)) return undefined;
   const outcome = await takeStep(context).catch((error) => failed(error));
   if (outcome.failure || outcome.plan) {
     const status = buildStatus(outcome, context);
@@ -69,7 +68,7 @@ async function takeStep(context: Context): Promise<Result> {
   await store(ledger);
   const { sets, variant } = await applyObjects(
     certificates.hasClientSecret ? context : withoutTls(context),
-    { ledger, reports },
+    { ledger, reports, pods: objects.pods },
   );
 
   const nowMs = context.clock.now();
@@ -165,22 +164,25 @@ const labelledObjects = {
   ],
 };
 
-const controller = controllerFor(cassandras, {
-  owns: [ordinalSets, services, podDisruptionBudgets],
-  watches: [watching(pods, labelledObjects), watching(persistentVolumeClaims, labelledObjects)],
-  uses: [
-    // These permissions also cover the ledger, the login Secrets and running the node script.
-    ...certificateRights,
-    may(pods, 'delete'),
-    may(persistentVolumeClaims, 'delete'),
-    may([pods, 'log'], 'get'),
-    may([pods, 'portforward'], 'get', 'create'),
-  ],
-  reconcile,
-});
+export function cassandraOperatorWith({ openshift }: Pick<Context, 'openshift'>) {
+  const controller = controllerFor(cassandras, {
+    owns: [ordinalSets, services, podDisruptionBudgets],
+    watches: [watching(pods, labelledObjects), watching(persistentVolumeClaims, labelledObjects)],
+    uses: [
+      // These permissions also cover the ledger, the login Secrets and running the node script.
+      ...certificateRights,
+      may(pods, 'delete'),
+      may(persistentVolumeClaims, 'delete'),
+      may([pods, 'log'], 'get'),
+      may([pods, 'portforward'], 'get', 'create'),
+    ],
+    reconcile: (cassandra, context) => reconcile({ ...context, cassandra, openshift }),
+  });
+  return defineOperator({
+    name: 'cassandra-operator',
+    kinds: [cassandras],
+    controllers: [controller],
+  });
+}
 
-export const cassandraOperator = defineOperator({
-  name: 'cassandra-operator',
-  kinds: [cassandras],
-  controllers: [controller],
-});
+export const cassandraOperator = cassandraOperatorWith({ openshift: false });

@@ -9,7 +9,7 @@ import {
   secrets,
   storedData,
 } from 'ordinalset';
-import type { Pod, Waiting } from 'ordinalset';
+import type { Certificates, Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { retentionOptions } from './credentials.ts';
 import type { Facts } from './facts.ts';
@@ -27,6 +27,7 @@ export interface RingCertificates {
   /** The CAs that clients trust. */
   readonly ca: string;
   readonly expiresMs: number;
+  readonly served: readonly NonNullable<Certificates['served']>[];
   readonly state: Waiting | string;
   /**
    * False until the user's TLS Secret has been valid once. While this is false, pods must not mount
@@ -74,6 +75,7 @@ export async function syncCertificates(
   const { state } = all.find((one) => typeof one.state !== 'string') ?? forClients ?? own;
   return {
     ca,
+    served,
     expiresMs: Math.min(...served.map((one) => one.expiresMs)),
     state: conflict ?? state,
     hasClientSecret: isUsable,

@@ -1,10 +1,10 @@
 // The Secrets with the superuser's password. They are kept or deleted together with the volumes,
 // and are never generated again while something depends on the old values.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, storedData, nameConflict, needsAction } from 'ordinalset';
+import { BlockedError, storedData, nameConflict, needsAction, trimCommand } from 'ordinalset';
 import { secrets, type StoredDataOptions } from 'ordinalset';
 import type { Login } from './cql.ts';
-import { childName, labelsOf, purgeCommand } from './names.ts';
+import { childName, labelsOf, namespaceOf, purgeCommand } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
 import type { Context } from './observe.ts';
 
@@ -34,6 +34,7 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
   const name = childName(cassandra, 'superuser');
   const secret = await storedData(secrets, name, retentionOptions(context));
   const { username = DEFAULT_USERNAME, password } = secret.data;
+  await refuseNewlines(context, secret.data, isInData);
   // A complete Secret that the user has created is only read.
   if (secret.isForeign && password) return { username, password };
   // A user-created Secret that has only a user name gets a generated password.
@@ -50,6 +51,28 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
   const login = { username, password: password || randomBytes(24).toString('base64url') };
   await secret.write({ ...secret.data, ...login });
   return login;
+}
+
+/**
+ * Cassandra would accept a newline as a part of the login, but nobody types it. A value that is
+ * already in the database stays, because clients that read the Secret depend on it.
+ */
+async function refuseNewlines(
+  context: Context,
+  data: Readonly<Record<string, string>>,
+  isInData: boolean,
+): Promise<void> {
+  const { cassandra } = context;
+  const entries = ['username', 'password'].filter((entry) => /[\r\n]$/.test(data[entry] ?? ''));
+  if (entries.length === 0) return;
+  const appliedName = childName(cassandra, 'applied-login');
+  const applied = await storedData(secrets, appliedName, retentionOptions(context));
+  const entry = entries.find((one) => !isInData || (applied.data[one] ?? data[one]) !== data[one]);
+  if (entry === undefined) return;
+  const name = childName(cassandra, 'superuser');
+  const command = trimCommand(namespaceOf(cassandra), name, entry);
+  const message = `In Secret ${name}, the ${entry} ends in a newline. Remove it: ${command}`;
+  throw new BlockedError(needsAction('InvalidPassword', message));
 }
 
 /**

@@ -1,5 +1,5 @@
 // Tells `ordinal plan` what the operator would do with a changed Cassandra.
-import { FIRST_VARIANT, variantToKeep } from 'ordinalset';
+import { FIRST_VARIANT, variantToKeep, userIdsOf, withUserIds } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { firstNodes, podName } from './names.ts';
 import { buildRackSet } from './objects.ts';
@@ -21,7 +21,8 @@ export function foresee(wanted: Cassandra, live: Cassandra | undefined) {
 function variantAfter(wanted: Cassandra, live: Cassandra | undefined, rack: string): string {
   const variant = live?.status?.podTemplateVariant ?? FIRST_VARIANT;
   const liveSet = live && buildRackSet(live, rack, { nodes: [], variant });
-  return variantToKeep(liveSet, () => podsOf(wanted, rack, variant)) ?? LATEST_VARIANT;
+  const kept = variantToKeep(liveSet, () => podsOf(wanted, rack, variant));
+  return kept ?? withUserIds(LATEST_VARIANT, userIdsOf(variant));
 }
 
 function membershipNotes(wanted: Cassandra, live: Cassandra | undefined): string[] {

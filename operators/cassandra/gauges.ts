@@ -18,6 +18,7 @@ export function gaugesOf({ facts, plan, certificates }: Outcome, conditions: rea
     snapshot: { lastMs: draft?.ledger.lastSnapshotMs },
     repair: draft && repairTimes(draft),
     certificateExpiresMs: certificates?.expiresMs,
+    certificates: certificates?.served,
   });
 }
 

@@ -42,7 +42,8 @@ start() {
     read -r seeds replaced <$run/order
     option=reset_bootstrap_progress=true # otherwise a failed bootstrap blocks the next
   fi
-  JVM_EXTRA_OPTS+=" -Dcassandra.$option"
+  # Cassandra's own remedy for a full heap is kill -9, which process 1 of a container ignores.
+  JVM_EXTRA_OPTS="-XX:+ExitOnOutOfMemoryError $JVM_EXTRA_OPTS -Dcassandra.$option"
   [ -z "$replaced" ] || JVM_EXTRA_OPTS+=" -Dcassandra.replace_address_first_boot=$replaced"
   cp -rL "$CASSANDRA_CONF" $run/conf && export CASSANDRA_CONF=$run/conf
   printf 'dc=%s\nrack=%s\n' "$CASSANDRA_DC" "$CASSANDRA_RACK" >$run/conf/cassandra-rackdc.properties

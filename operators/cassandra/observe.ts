@@ -12,6 +12,8 @@ import { SCRIPT_COMMAND } from './node-script.ts';
 
 export interface Context extends ReconcileContext<Cassandra> {
   readonly cassandra: Cassandra;
+  /** The cluster assigns the user and group IDs of pods. */
+  readonly openshift: boolean;
 }
 
 /** Long enough for a JVM to start on a busy machine. */

@@ -27,6 +27,8 @@ interface Given {
   readonly claims?: Record<string, object>;
   readonly copies?: number;
   readonly progress?: string;
+  /** The message of the set's progress. */
+  readonly detail?: string;
 }
 
 function byNode<T, R>(all: Record<string, T | undefined>, make: (value: T, node: string) => R) {
@@ -56,7 +58,9 @@ function planned({ nodes = THREE, copies = 3, progress = 'Complete', ...given }:
   };
   const members = { ...each((node) => ({ hostId: idOf(node) })), ...given.members };
   const founded = { stage: 'founded', version: '5.0.9', repairBegunMs: NOW_MS, count: 9 } as const;
-  const conditions = [{ type: 'Progressing', status: 'True', reason: progress, message: 'so so' }];
+  const conditions = [
+    { type: 'Progressing', status: 'True', reason: progress, message: given.detail ?? 'so so' },
+  ];
   const ring = byNode(
     { ...each(() => 'UN'), ...given.ring },
     (state, node) =>
@@ -337,3 +341,13 @@ describe('chores', () => {
     expect(planned({ spec }).chores).toEqual(THREE.map((node) => `${node} upgradesstables`));
   });
 });
+
+test.each(['InvalidSpec', 'UpdateRefused'])(
+  'a set that is stalled by %s names its cause',
+  (progress) => {
+    const detail = 'spec.overrides[0]: env[0].value must be a string';
+    const { says, wait, actions } = planned({ progress, detail, spec: { nodes: 4 } });
+    expect(says).toBe(`${progress}: env[0].value must be a string`);
+    expect([wait?.isStalled, actions]).toEqual([true, []]);
+  },
+);

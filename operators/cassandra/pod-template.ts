@@ -1,14 +1,17 @@
 // The pod template of a rack.
-import { FIRST_VARIANT, parseQuantity, quantityToNumber } from 'ordinalset';
+import { FIRST_VARIANT, memoryBytes, podSecurityContext } from 'ordinalset';
 import type { Container, EnvVar, PodTemplateSpec, Volume } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { cassandraYaml } from './cassandra-yaml.ts';
 import { childName, clientTlsVolume, CQL_PORT, labelsOf, OWNER_LABEL } from './names.ts';
 import { DATA_DIR, FILES_DIR, HEAP_NEWSIZE, SCRIPT_COMMAND } from './node-script.ts';
+import { ANSWER_PROBE } from './readiness-probe.ts';
 
 // The current variant (version) of the pod template. Changing the template of a released variant
 // would restart every node that uses it, so add a new variant instead.
-export const LATEST_VARIANT = 'v2';
+export const LATEST_VARIANT = 'v3';
+
+const isBeforeV3 = (variant: string) => /^v[12]\b/.test(variant);
 
 const DEFAULT_MEMORY = '2Gi';
 /** Above 31 GiB, the JVM cannot use compressed pointers. */
@@ -23,12 +26,12 @@ export const rackLabels = (cassandra: Cassandra, rack: string) => ({
   'databases.ordinal.dev/rack': childName(cassandra, rack),
 });
 
+export const memoryOf = ({ spec: { resources } }: Cassandra) =>
+  resources?.limits?.['memory'] ?? resources?.requests?.['memory'] ?? DEFAULT_MEMORY;
+
 /** Returns 0 if the spec has something that is not an amount of memory. */
-export function memoryMiB({ spec: { resources } }: Cassandra): number {
-  const memory = resources?.limits?.['memory'] ?? resources?.requests?.['memory'] ?? DEFAULT_MEMORY;
-  const isQuantity = /^\d+(\.\d+)?([kMG]|[KMG]i)?$/.test(memory);
-  return isQuantity ? quantityToNumber(parseQuantity(String(memory))) / 2 ** 20 : 0;
-}
+export const memoryMiB = (cassandra: Cassandra) =>
+  (memoryBytes(memoryOf(cassandra)) ?? 0) / 2 ** 20;
 
 /** The operator's template and the user's patch, which together determine the pods. */
 export function podsOf(cassandra: Cassandra, rack: string, variant: string) {
@@ -41,14 +44,7 @@ export function podsOf(cassandra: Cassandra, rack: string, variant: string) {
     spec: {
       containers: [container(cassandra, rack, variant)],
       volumes: volumes(cassandra),
-      securityContext: {
-        runAsNonRoot: true,
-        runAsUser: USER_ID,
-        runAsGroup: USER_ID,
-        fsGroup: USER_ID,
-        fsGroupChangePolicy: 'OnRootMismatch',
-        seccompProfile: { type: 'RuntimeDefault' },
-      },
+      securityContext: podSecurityContext(variant, USER_ID),
       topologySpreadConstraints: [
         {
           maxSkew: 1,
@@ -78,7 +74,9 @@ function container(cassandra: Cassandra, rack: string, variant: string): Contain
     env: environment(cassandra, rack, variant),
     resources: resources ?? { limits: { memory: DEFAULT_MEMORY } },
     // The port opens when the node has its data and has joined the ring.
-    readinessProbe: { tcpSocket: { port: CQL_PORT }, periodSeconds: 2, timeoutSeconds: 5 },
+    readinessProbe: isBeforeV3(variant)
+      ? { tcpSocket: { port: CQL_PORT }, periodSeconds: 2, timeoutSeconds: 5 }
+      : ANSWER_PROBE,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [

@@ -1,9 +1,9 @@
 // The checks of a Cassandra that its CustomResourceDefinition cannot express.
-import { scheduleError } from 'ordinalset';
+import { scheduleError, memoryBytes } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { reservedSettings } from './cassandra-yaml.ts';
 import { childName, nameOf } from './names.ts';
-import { memoryMiB } from './pod-template.ts';
+import { memoryMiB, memoryOf } from './pod-template.ts';
 
 const MIN_MEMORY_MIB = 512;
 
@@ -18,6 +18,9 @@ export function specError(cassandra: Cassandra): string | undefined {
   const secretName = cassandra.spec.tls?.secretName;
   if (['tls', 'client-tls', 'ca-key'].some((own) => childName(cassandra, own) === secretName)) {
     return `tls.secretName: the operator writes Secret ${secretName} itself. Give yours another name`;
+  }
+  if (memoryBytes(memoryOf(cassandra)) === undefined) {
+    return `resources: the memory ${JSON.stringify(memoryOf(cassandra))} is not a quantity. Write it like 8Gi or 8G`;
   }
   if (memoryMiB(cassandra) < MIN_MEMORY_MIB) {
     return `resources: a node needs at least ${MIN_MEMORY_MIB}Mi of memory`;

@@ -1,16 +1,26 @@
 // Writes what was planned: to pods, PVCs, the Service, the OrdinalSet and the members.
-import { isControlledBy, limitRanges, markPod, ordinalSets, type OrdinalSet } from 'ordinalset';
+import {
+  isControlledBy,
+  limitRanges,
+  markPod,
+  ordinalSets,
+  type OrdinalSet,
+  chooseUserIds,
+  userIdsOf,
+  withUserIds,
+} from 'ordinalset';
 import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
 import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
 import { replicaSetIdIn } from './member-report.ts';
-import { claimName, FCV, HEALTHY_GATE, namespaceOf, ROLE_LABEL } from './names.ts';
+import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_GATE, namespaceOf } from './names.ts';
+import { ROLE_LABEL, SUPPORTED_FCVS } from './names.ts';
 import { buildService, buildSet } from './objects.ts';
 import type { Context, Sessions } from './observe.ts';
-import { isMemberReady, ordinalsToKeep } from './plan.ts';
+import { isDownForPeers, isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
 import { latestVariantFor, podsOf } from './pod-template.ts';
 import type { RunCommand } from './session.ts';
-import { fcvToRecord, incompatibleVersion } from './versions.ts';
+import { fcvsOfSpec, fcvToRecord, incompatibleVersion } from './versions.ts';
 import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts';
 
 /**
@@ -20,13 +30,14 @@ import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts
 export async function markPods(facts: Facts, { client }: Context): Promise<void> {
   const primary = primaryOf(facts);
   for (const [ordinal, pod] of facts.pods) {
-    // A member that does not respond may be unreachable only for the operator. Its readiness gate
-    // is left unchanged, and so is its role label while no primary is known.
-    const hasResponded = !facts.unreachable.has(ordinal);
-    if (!hasResponded && !primary) continue;
+    // A member that does not respond may be unreachable only for the operator. Unless its peers
+    // confirm that it is down, its readiness gate is left unchanged, and so is its role label while
+    // no primary is known.
+    const isKnown = !facts.unreachable.has(ordinal) || isDownForPeers(facts, ordinal);
+    if (!isKnown && !primary) continue;
     await markPod(client, pod, {
       labels: { [ROLE_LABEL]: ordinal === primary?.ordinal ? 'primary' : undefined },
-      gates: hasResponded ? { [HEALTHY_GATE]: isMemberReady(facts, ordinal) } : {},
+      gates: isKnown ? { [HEALTHY_GATE]: isMemberReady(facts, ordinal) } : {},
     });
   }
 }
@@ -67,7 +78,8 @@ export async function applyObjects(facts: Facts, stage: PodStage, context: Conte
   const ordinals = ordinalsToKeep(facts);
   const offline = blockedOrdinals(facts, ordinals);
   const snapshot = wasInitiated(facts) ? undefined : mongodb.spec.restoreFrom;
-  const desired = buildSet(mongodb, { ordinals, offline, variant, stage, snapshot });
+  const fcvs = fcvsOfSpec(mongodb, facts.set?.metadata.annotations?.[ACCEPTED_VERSION]);
+  const desired = buildSet(mongodb, { ordinals, offline, variant, stage, snapshot, fcvs });
   if (isRefused && facts.set) {
     return {
       set: await context.own(ordinalSets, withPodsOf(facts.set, desired)),
@@ -85,23 +97,27 @@ function withPodsOf({ metadata, spec }: OrdinalSet, desired: ReturnType<typeof b
   const annotations = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => key in desired.metadata.annotations,
   );
+  // A restore of older data is what makes the refused version fit, so this follows the spec.
+  const fcvs = { [SUPPORTED_FCVS]: desired.metadata.annotations[SUPPORTED_FCVS] };
   return {
-    metadata: { ...desired.metadata, annotations: Object.fromEntries(annotations) },
+    metadata: { ...desired.metadata, annotations: { ...Object.fromEntries(annotations), ...fcvs } },
     spec: { ...desired.spec, ...(spec && { template: spec.template, overrides: spec.overrides }) },
   };
 }
 
 async function chooseVariant(
-  { mongodb, set }: Facts,
+  { mongodb, set, pods }: Facts,
   stage: PodStage,
-  { client }: Context,
+  { client, openshift }: Context,
 ): Promise<string> {
+  const hasRun = pods.size > 0 || mongodb.status?.wasInitiated === true;
+  const ids = chooseUserIds(set, { hasRun, openshift });
   const kept = variantToKeep(set, (variant) => podsOf(mongodb, variant, stage));
-  if (kept !== undefined) return kept;
+  if (kept !== undefined && userIdsOf(kept) === ids) return kept;
   const namespace = namespaceOf(mongodb);
   const ranges = await client.resource(limitRanges).list({ namespace });
   const quotas = await client.resource(resourceQuotas).list({ namespace });
-  return latestVariantFor(ranges.items, quotas.items);
+  return withUserIds(latestVariantFor(ranges.items, quotas.items), ids);
 }
 
 export async function runAction(

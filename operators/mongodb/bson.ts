@@ -41,6 +41,12 @@ export class Opaque {
   }
 }
 
+export function timestamp(value: bigint): Opaque {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigUInt64LE(value);
+  return new Opaque(TYPE.timestamp, bytes);
+}
+
 export function int32(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32LE(value);

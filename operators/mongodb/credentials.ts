@@ -1,10 +1,11 @@
 // The Secrets with the keyfile and the users' passwords. Like the volumes, they have no owner, so
 // a MongoDB that is deleted and created again still accepts the same passwords.
 import { randomBytes } from 'node:crypto';
-import { BlockedError, storedData, needsAction, secrets } from 'ordinalset';
+import { BlockedError, storedData, needsAction, secrets, trimCommand } from 'ordinalset';
 import type { Facts } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
+import { userSecretName } from './names.ts';
 import { isRunning, type Context } from './observe.ts';
 
 export function openSecret(mongodb: MongoDB, name: string, { client }: Context) {
@@ -71,7 +72,7 @@ export async function passwordOf(
   user: { readonly name: string; readonly hadSecret: boolean },
   context: Context,
 ) {
-  const secretName = `${nameOf(mongodb)}-user-${user.name}`;
+  const secretName = userSecretName(mongodb, user.name);
   const generate = () => {
     if (!user.hadSecret) return { username: user.name, password: randomBytes(24).toString('hex') };
     const message =
@@ -90,19 +91,7 @@ export async function passwordOf(
   if (!/\p{Cc}/u.test(password)) return password;
   const problem = `In Secret ${secretName}, the password of ${user.name}`;
   const message = /^\P{Cc}+[\r\n]+$/u.test(password)
-    ? `${problem} ends in a newline, which MongoDB refuses. Remove it: ${trimCommand(mongodb, secretName)}`
+    ? `${problem} ends in a newline, which MongoDB refuses. Remove it: ${trimCommand(namespaceOf(mongodb), secretName, 'password')}`
     : `${problem} has a control character, which MongoDB refuses. Choose another password`;
   throw new BlockedError(needsAction('InvalidPassword', message));
-}
-
-/** The password passes through pipes only, so it is in no argument and on no screen. */
-function trimCommand(mongodb: MongoDB, secretName: string): string {
-  const kubectl = `kubectl -n ${namespaceOf(mongodb)}`;
-  return [
-    `${kubectl} get secret ${secretName} -o 'jsonpath={.data.password}'`,
-    'base64 -d',
-    String.raw`tr -d '\r\n'`,
-    `${kubectl} create secret generic ${secretName} --from-file=password=/dev/stdin --dry-run=client -o json`,
-    `${kubectl} patch secret ${secretName} --patch-file=/dev/stdin`,
-  ].join(' | ');
 }

@@ -27,7 +27,7 @@ export interface Facts {
   readonly starting: readonly number[];
   /** Members that refuse the key in the keyfile Secret. */
   readonly rejectingKey: readonly number[];
-  /** Members outside the configuration whose last write is not in the primary's oplog. */
+  /** Removed or recovering members whose last write is not in the primary's oplog. */
   readonly diverged: ReadonlyMap<number, Divergence>;
   /** True if the VolumeSnapshot of `spec.restoreFrom` is needed and does not exist. */
   readonly isSnapshotMissing: boolean;

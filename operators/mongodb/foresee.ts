@@ -5,7 +5,7 @@ import { desiredOrdinals, podName } from './names.ts';
 import { buildSet } from './objects.ts';
 import { finalStage } from './pod-stage.ts';
 import { latestLike, LATEST_VARIANT, podsOf } from './pod-template.ts';
-import { versionRefusal } from './versions.ts';
+import { fcvsOfSpec, versionRefusal } from './versions.ts';
 
 /** Returns the OrdinalSet as it will be in the end, and notes on the steps that lead there. */
 export function foresee(wanted: MongoDB, live: MongoDB | undefined) {
@@ -29,10 +29,8 @@ export function foresee(wanted: MongoDB, live: MongoDB | undefined) {
     ...tlsNotes(wanted, live),
   ];
   const variant = variantAfter(wanted, live);
-  return {
-    sets: [buildSet(wanted, { ordinals, variant, snapshot, stage: stageAfter(wanted, live) })],
-    notes,
-  };
+  const [stage, fcvs] = [stageAfter(wanted, live), fcvsOfSpec(wanted, wanted.spec.version)];
+  return { sets: [buildSet(wanted, { ordinals, variant, snapshot, stage, fcvs })], notes };
 }
 
 const stageAfter = (wanted: MongoDB, live: MongoDB | undefined) =>

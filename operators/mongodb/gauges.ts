@@ -16,6 +16,7 @@ export function gaugesOf(
     members,
     snapshot,
     certificateExpiresMs: certificates?.served?.expiresMs,
+    certificates: certificates?.served && [certificates.served],
   });
 }
 

@@ -1,5 +1,5 @@
 // Asks one member for its state, its replica set configuration and the end of its oplog.
-import type { Opaque } from './bson.ts';
+import { timestamp, type Opaque } from './bson.ts';
 import { errorCode, type RunCommand } from './session.ts';
 
 export interface MemberConfig {
@@ -25,6 +25,8 @@ export interface OpTime {
   readonly t?: number;
 }
 
+export const NO_OP_TIME: OpTime = { ts: timestamp(0n), t: -1 };
+
 interface Peer {
   readonly name: string;
   readonly stateStr: string;
@@ -33,6 +35,8 @@ interface Peer {
   readonly uptime?: number;
   /** When the last heartbeat to it was answered or has failed. */
   readonly lastHeartbeat?: Opaque;
+  /** The last write that it has applied. */
+  readonly optime?: OpTime;
 }
 
 interface Status {
@@ -142,6 +146,12 @@ async function readConfig(run: RunCommand, state: string) {
 export async function hasOplogEntry(run: RunCommand, entry: OpTime): Promise<boolean> {
   const found = await findInOplog(run, { filter: { ts: entry.ts } });
   return found !== undefined && compareOpTimes(found, entry) === 0;
+}
+
+/** True if the oplog begins after this write, so that a member cannot continue from there. */
+export async function hasOplogMovedPast(run: RunCommand, write: OpTime): Promise<boolean> {
+  const oldest = await findInOplog(run, { sort: { $natural: 1 } });
+  return oldest !== undefined && secondsOf(write) > 0 && secondsOf(oldest) > secondsOf(write);
 }
 
 async function findInOplog(run: RunCommand, query: object): Promise<OpTime | undefined> {

@@ -7,9 +7,11 @@ const SECONDS_PER_YEAR = 366 * 86_400;
 
 const user = field.object({
   name: field.string({
-    pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
+    pattern: '^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$',
     maxLength: 40,
-    description: 'The user name. The password is in the Secret NAME-user-USER.',
+    description:
+      'The user name. The password is in the Secret NAME-user-USER, in lowercase and with dashes ' +
+      'for underscores and dots.',
   }),
   database: field.string({
     default: 'admin',
@@ -164,9 +166,15 @@ const memberStatus = field.object({
     },
     {
       optional: true,
-      description: "Set while the last write of a removed member is not in the primary's oplog.",
+      description: "Set while the member's last write is not in the primary's oplog.",
     },
   ),
+});
+
+const userStatus = field.object({
+  name: field.string({ description: 'The user name.' }),
+  secretName: field.string({ description: 'The Secret with the password.' }),
+  uri: field.string({ description: "The connection string with the user's authSource." }),
 });
 
 const status = field.object(
@@ -176,7 +184,10 @@ const status = field.object(
       description: 'The metadata.generation that this status refers to.',
     }),
     conditions: field.conditions(),
-    uri: field.string({ description: 'The connection string for drivers, without credentials.' }),
+    uri: field.string({
+      description: 'The connection string for users of the database admin, without credentials.',
+    }),
+    users: field.array(userStatus, { optional: true, description: 'How each user connects.' }),
     primary: field.string({ optional: true, description: 'The pod of the primary, if any.' }),
     wasInitiated: field.boolean({ description: 'True once the replica set has had a primary.' }),
     replicaSetId: field.string({
@@ -186,6 +197,11 @@ const status = field.object(
     observedRestore: field.string({
       optional: true,
       description: 'Identifies the last restore in place that the operator has noticed.',
+    }),
+    highestTerm: field.integer({
+      optional: true,
+      description:
+        'The highest election term so far. After a restore, the term is raised above it.',
     }),
     podTemplateVariant: field.string({
       optional: true,

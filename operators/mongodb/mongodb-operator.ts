@@ -44,6 +44,7 @@ const DEFAULT_SETTINGS = {
   idleIntervalMs: 5000,
   reportTimeoutMs: 5000,
   divergedAfterMs: 30_000,
+  openshift: false,
 };
 type Settings = typeof DEFAULT_SETTINGS;
 

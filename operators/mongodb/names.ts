@@ -18,6 +18,8 @@ export const REPLICA_SET_ID = 'databases.ordinal.dev/replica-set-id';
 export const FCV = 'databases.ordinal.dev/feature-compatibility-version';
 /** On the OrdinalSet: the `spec.version` of its pod template. */
 export const ACCEPTED_VERSION = 'databases.ordinal.dev/version';
+/** On the OrdinalSet: the FCVs that `spec.version` can open, for `ordinal restore`. */
+export const SUPPORTED_FCVS = 'databases.ordinal.dev/supported-fcvs';
 
 /** The fields of the spec that count members, in the order of their ordinals. */
 const MEMBER_TYPES = ['members', 'hidden', 'delayed', 'arbiters'] as const;
@@ -40,6 +42,9 @@ export const podName = (mongodb: MongoDB, ordinal: number) => `${nameOf(mongodb)
 export const claimName = (mongodb: MongoDB, ordinal: number) => `data-${podName(mongodb, ordinal)}`;
 export const keyfileSecretName = (mongodb: MongoDB) => `${nameOf(mongodb)}-keyfile`;
 export const memberKeysSecretName = (mongodb: MongoDB) => `${nameOf(mongodb)}-member-keys`;
+/** The name of a Secret cannot have the capitals and underscores that a user name can. */
+export const userSecretName = (mongodb: MongoDB, user: string) =>
+  `${nameOf(mongodb)}-user-${user.toLowerCase().replaceAll(/[_.]/g, '-')}`;
 export const memberTlsSecretName = (mongodb: MongoDB) => `${nameOf(mongodb)}-member-tls`;
 
 /** The ordinal at the end of the name of a pod or PVC. */

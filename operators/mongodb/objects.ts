@@ -14,6 +14,7 @@ import {
   PORT,
   REPLICA_SET_ID,
   ROLE_LABEL,
+  SUPPORTED_FCVS,
 } from './names.ts';
 import type { PodStage } from './pod-stage.ts';
 import { podsOf } from './pod-template.ts';
@@ -53,6 +54,8 @@ export interface SetOptions {
   readonly stage?: PodStage;
   /** The VolumeSnapshot from which the first member's PVC is created. */
   readonly snapshot?: string | undefined;
+  /** The FCVs that the version in the spec can open. Empty if that version is unknown. */
+  readonly fcvs?: readonly string[];
 }
 
 export function buildSet(mongodb: MongoDB, options: SetOptions) {
@@ -91,6 +94,7 @@ export function buildSet(mongodb: MongoDB, options: SetOptions) {
       ...variantAnnotations(variant, pods),
       ...dataRecordAnnotations({ claimAnnotations: [REPLICA_SET_ID, FCV] }),
       [ACCEPTED_VERSION]: mongodb.spec.version,
+      [SUPPORTED_FCVS]: options.fcvs?.join() ?? '',
     },
   };
   return { apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet', metadata, spec };

@@ -12,7 +12,8 @@ import {
   type Divergence,
   type Facts,
 } from './facts.ts';
-import { hasOplogEntry, readReport, type MemberReport, type OpTime } from './member-report.ts';
+import { hasOplogEntry, hasOplogMovedPast, readReport } from './member-report.ts';
+import type { MemberReport, OpTime } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, desiredOrdinals, nameOf, namespaceOf, ordinalInName } from './names.ts';
 import { OWNER_LABEL, podName, PORT } from './names.ts';
@@ -28,6 +29,8 @@ export interface Context extends ReconcileContext<MongoDB> {
   readonly reportTimeoutMs: number;
   /** How long a member must keep a write that the primary lacks, before a resync is advised. */
   readonly divergedAfterMs: number;
+  /** The cluster assigns the user and group IDs of pods. */
+  readonly openshift: boolean;
 }
 
 /** Authenticated connections by ordinal. They are closed when the context's signal is aborted. */
@@ -161,12 +164,23 @@ async function findDiverged(facts: Facts, sessions: Sessions, context: Context) 
   if (!runOnPrimary) return diverged;
   const configured = configuredOrdinals(facts);
   for (const ordinal of desiredOrdinals(facts.mongodb)) {
-    const { state, lastWrite } = facts.reports.get(ordinal) ?? {};
-    if (state !== 'REMOVED' || !lastWrite || configured.includes(ordinal)) continue;
-    if (await hasOplogEntry(runOnPrimary, lastWrite)) continue;
-    diverged.set(ordinal, divergenceOf(facts.mongodb, { ordinal, ...lastWrite }, context));
+    const report = facts.reports.get(ordinal);
+    if (!report || (report.state === 'REMOVED' && configured.includes(ordinal))) continue;
+    const write = await writeThatPrimaryLacks(report, runOnPrimary);
+    if (write) diverged.set(ordinal, divergenceOf(facts.mongodb, { ordinal, ...write }, context));
   }
   return diverged;
+}
+
+async function writeThatPrimaryLacks(
+  { state, lastWrite, peers }: MemberReport,
+  runOnPrimary: RunCommand,
+): Promise<OpTime | undefined> {
+  if (state === 'REMOVED' && lastWrite)
+    return (await hasOplogEntry(runOnPrimary, lastWrite)) ? undefined : lastWrite;
+  // A member that has fallen off the oplog stays in this state, in which it refuses all reads.
+  const applied = state === 'RECOVERING' ? peers?.find(({ self }) => self)?.optime : undefined;
+  return applied && (await hasOplogMovedPast(runOnPrimary, applied)) ? applied : undefined;
 }
 
 /**

@@ -3,16 +3,17 @@ import { systemClock } from 'ordinalset';
 import type { OrdinalSet, PersistentVolumeClaim, Pod } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
-import { Opaque, type Document } from './bson.ts';
+import { Opaque, timestamp, type Document } from './bson.ts';
+import { highestTerm } from './election-term.ts';
 import { startingOrdinals, type Facts } from './facts.ts';
-import { readReport, type MemberReport } from './member-report.ts';
+import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { HEALTHY_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
-import { isMemberReady, ordinalsToKeep, plan } from './plan.ts';
+import { isDownForPeers, isMemberReady, ordinalsToKeep, plan } from './plan.ts';
 import type { RunCommand } from './session.ts';
-import { blockedOrdinals, identifyMembers } from './volumes.ts';
+import { afterRestore, blockedOrdinals, identifyMembers } from './volumes.ts';
 
 const OURS = 'aa';
 const THEIRS = 'bb';
@@ -282,4 +283,83 @@ describe('the readiness of a restarted member', () => {
     const pod = { status: { conditions: [{ type: HEALTHY_GATE, status: gate }] } } as Pod;
     expect(isMemberReady({ ...facts, reports, pods: new Map([[1, pod]]) }, 1)).toBe(expected);
   });
+});
+
+test.each(['InvalidSpec', 'UpdateRefused'])(
+  'a set that is stalled by %s names its cause',
+  (reason) => {
+    const message = 'spec.overrides[0]: env[0].value must be a string';
+    const stalledAt = (observedGeneration: number) => {
+      const { set } = factsOf({});
+      const conditions = [{ type: 'Progressing', status: 'False', reason, message }];
+      const status = { ...set?.status, observedGeneration, conditions };
+      const stalled = { ...set, metadata: { ...set?.metadata, generation: 2 }, status };
+      return planned({ facts: { set: stalled as OrdinalSet } });
+    };
+    expect(stalledAt(2)).toMatchObject({
+      text: `${reason}: env[0].value must be a string`,
+      isStalled: true,
+    });
+    expect(stalledAt(1).reason).toBe('Updating');
+  },
+);
+
+describe('the election term', () => {
+  const withTerm = (highestTerm: number) => ({ status: { ...INITIATED, highestTerm } });
+
+  test('is recorded, and never lowered', () => {
+    expect([{}, withTerm(1), withTerm(7)].map((one) => highestTerm(factsOf(one)))).toEqual([
+      2, 2, 7,
+    ]);
+  });
+
+  test('is raised only if the members are behind the record', () => {
+    expect(planned(withTerm(2)).text).toBeUndefined();
+    expect(
+      planned({ ...withTerm(7), states: { 0: 'SECONDARY', 1: 'PRIMARY' } }).action,
+    ).toMatchObject({
+      ordinal: 1,
+      command: { replSetRequestVotes: 1, dryRun: true, term: 7 },
+    });
+  });
+
+  test('gets a margin for unseen elections once after each restore', () => {
+    const set = {
+      metadata: { annotations: { 'ordinal.dev/last-restore': 'a' } },
+    } as unknown as OrdinalSet;
+    const restored = afterRestore(factsOf(withTerm(7)).mongodb, set);
+    expect(restored.status?.highestTerm).toBe(1007);
+    expect(afterRestore(restored, set)).toBe(restored);
+  });
+});
+
+describe('a member that does not answer the operator', () => {
+  test.each([
+    ['a secondary', { 0: 'PRIMARY', 1: 'SECONDARY', 2: DOWN }],
+    ['the primary', { 0: 'SECONDARY', 1: 'SECONDARY', 2: DOWN }],
+  ])('is down if it was %s and a majority agrees', (_, states) => {
+    expect(isDownForPeers(factsOf({ states }), 2)).toBe(true);
+  });
+
+  test.each([
+    ['the others reach it', HEALTHY, [0, 1]],
+    ['the operator reaches nobody', HEALTHY, []],
+    ['the only witness is itself cut off', { 0: 'SECONDARY', 1: DOWN, 2: DOWN }, [0]],
+  ])('is not down if %s', (_, states, reached: number[]) => {
+    const facts = factsOf({ states });
+    const reports = new Map([...facts.reports].filter(([ordinal]) => reached.includes(ordinal)));
+    expect(isDownForPeers({ ...facts, reports }, 2)).toBe(false);
+  });
+});
+
+test('a member that has fallen off the oplog needs a resync, with the command', async () => {
+  const at = (seconds: bigint) => ({ t: 2, ts: timestamp(seconds << 32n) });
+  const primary = (async () => ({ cursor: { firstBatch: [at(100n)] } })) as RunCommand;
+  const isBehind = (seconds: bigint) => hasOplogMovedPast(primary, at(seconds));
+  expect(await Promise.all([99n, 100n, 0n].map(isBehind))).toEqual([true, false, false]);
+
+  const diverged = new Map([[2, { lastWrite: '', since: '', hasLasted: true }]]);
+  expect(planned({ states: { ...HEALTHY, 2: 'RECOVERING' }, facts: { diverged } }).text).toMatch(
+    /^ResyncRequired: shop-2 cannot catch up.*: kubectl delete -n ns pvc\/data-shop-2 pod\/shop-2$/,
+  );
 });

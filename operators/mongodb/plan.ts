@@ -1,10 +1,11 @@
 // Decides which members run and what the operator does next. It performs no I/O.
 import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
+import { raiseTerm } from './election-term.ts';
 import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
 import type { Facts, Primary, Step } from './facts.ts';
-import { hasReached, isHealthy } from './member-report.ts';
+import { hasReached, isHealthy, type MemberReport } from './member-report.ts';
 import { nextChange, type Change } from './membership.ts';
-import { desiredOrdinals, HEALTHY_GATE, keyfileSecretName, podName } from './names.ts';
+import { desiredOrdinals, HEALTHY_GATE, hostOf, keyfileSecretName, podName } from './names.ts';
 import { planWithoutPrimary } from './plan-without-primary.ts';
 import { incompatibleVersion, planFcv } from './versions.ts';
 import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } from './volumes.ts';
@@ -28,6 +29,23 @@ export function isMemberReady({ pods, reports }: Facts, ordinal: number): boolea
   return [...reports.values()].every((other) => hasReached(other, name, uptime));
 }
 
+/**
+ * True if the other members do not reach this one either. Only members that see a majority are
+ * believed, because one that is cut off sees all the healthy ones as down.
+ */
+export function isDownForPeers({ mongodb, reports }: Facts, ordinal: number): boolean {
+  const stateIn = ({ peers }: MemberReport, host: string) =>
+    peers?.find(({ name }) => name === host)?.stateStr;
+  const seesMajority = (report: MemberReport) => {
+    const voters = report.config?.members.filter(({ votes }) => votes > 0) ?? [];
+    return voters.filter(({ host }) => isHealthy(stateIn(report, host))).length * 2 > voters.length;
+  };
+  const states = [...reports.values()]
+    .filter(seesMajority)
+    .flatMap((report) => stateIn(report, hostOf(mongodb, ordinal)) ?? []);
+  return states.length > 0 && !states.some(isHealthy);
+}
+
 /** A member keeps its pod and its PVC until a majority knows that it has left the replica set. */
 export function ordinalsToKeep(facts: Facts): number[] {
   const { mongodb, set, pods } = facts;
@@ -45,7 +63,8 @@ export function plan(facts: Facts): Step | undefined {
     restoreObstacle(facts) ??
     missingSnapshot(facts) ??
     replicaSetConflict(facts) ??
-    keyfileMismatch(facts);
+    keyfileMismatch(facts) ??
+    raiseTerm(facts);
   if (obstacle) return obstacle;
 
   const primary = primaryOf(facts);
@@ -139,10 +158,13 @@ function divergedMembers(facts: Facts): Step | undefined {
   );
   if (diverged.length === 0) return undefined;
   const names = diverged.map((ordinal) => podName(mongodb, ordinal)).join(', ');
+  const isStale = diverged.every((ordinal) => facts.reports.get(ordinal)?.state === 'RECOVERING');
+  const problem = isStale
+    ? "cannot catch up: the last write there is older than the primary's oplog. Delete"
+    : "cannot rejoin: the last write there is not in the primary's oplog. Save any data that you need, then delete";
   return needsAction(
     'ResyncRequired',
-    `${names} cannot rejoin: the last write there is not in the primary's oplog. Save any data ` +
-      `that you need, then delete the volumes to resync: ${discardCommand(facts, diverged)}`,
+    `${names} ${problem} the volumes to resync: ${discardCommand(facts, diverged)}`,
   );
 }
 

@@ -1,4 +1,5 @@
 // The defaults of the pods, and when a running MongoDB gets them.
+import { execFileSync } from 'node:child_process';
 import type { LimitRange, ResourceQuota } from 'ordinalset';
 import { expect, test } from 'vitest';
 import { foresee } from './foresee.ts';
@@ -14,7 +15,7 @@ test('a new MongoDB has requests, a bounded cache and what the official image ne
   expect(containerOf(shop())).toMatchObject({
     image: 'docker.io/library/mongo:8.0',
     args: ['--wiredTigerCacheSizeGB=0.25'],
-    env: [{ name: 'GLIBC_TUNABLES', value: 'glibc.pthread.rseq=1' }],
+    env: expect.arrayContaining([{ name: 'GLIBC_TUNABLES', value: 'glibc.pthread.rseq=1' }]),
     resources: { requests: { memory: '512Mi' } },
   });
 });
@@ -48,8 +49,33 @@ test('a MongoDB of an earlier release gets the new defaults when its pods change
   expect(imageAfter({ args: ['--quiet'] })).toBe('docker.io/library/mongo:8.0');
 });
 
+test('a forecast has the FCVs that the operator records for restores', () => {
+  const annotations = foresee(shop(), shop()).sets[0]?.metadata.annotations;
+  expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
+});
+
 test('the order of keys in a template restarts nobody', () => {
   const textOf = (template: object) =>
     JSON.stringify(buildSet(shop({ template }), { ordinals: [0], variant: LATEST_VARIANT }));
   expect(textOf({ spec: {}, metadata: {} })).toBe(textOf({ metadata: {}, spec: {} }));
 });
+
+test.each([
+  ['10.0.0.1', [], 0],
+  ['fd00::1', [], 1],
+  ['fd00::1', ['--ipv6'], 1],
+])('a pod with the address %s and the args %j passes --ipv6 %i times', (POD_IP, args, count) => {
+  const { command: [, , script = '', ...options] = [], args: rest = [] } =
+    containerOf(shop({ args })) ?? {};
+  const printing = script.replace(/umask.*exec mongod/, 'echo');
+  const words = execFileSync('/bin/sh', ['-c', printing, ...options, ...rest], { env: { POD_IP } });
+  expect(String(words).split('--ipv6').length - 1).toBe(count);
+});
+
+test.each([[null], [{ name: 'mongod', resources: { limits: { memory: '2GB' } } }]])(
+  'the malformed container %j is passed on, so that the set reports it',
+  (container) => {
+    const template = { spec: { containers: [container as never] } };
+    expect(podsOf(shop({ template }), LATEST_VARIANT).patch).toEqual(template);
+  },
+);

@@ -1,5 +1,5 @@
 // The pod template of the members.
-import { FIRST_VARIANT, parseQuantity, quantityToNumber } from 'ordinalset';
+import { FIRST_VARIANT, memoryBytes, userIdsOf, podSecurityContext, withUserIds } from 'ordinalset';
 import type { Container, LimitRange, PodTemplateSpec } from 'ordinalset';
 import type { ResourceQuota, ResourceRequirements } from 'ordinalset';
 import type { MongoDB } from './mongodb-kind.ts';
@@ -15,18 +15,22 @@ import { finalStage, stageAnnotations, type PodStage } from './pod-stage.ts';
 
 // The current variant (version) of the pod template. Changing the template of a released variant
 // would restart every member that uses it, so add a new variant instead.
-export const LATEST_VARIANT = 'v3';
+export const LATEST_VARIANT = 'v4';
 const WITHOUT_REQUESTS = '-no-requests';
 const LATEST_WITHOUT_REQUESTS = LATEST_VARIANT + WITHOUT_REQUESTS;
 
 const isBeforeV3 = (variant: string) => /^v[12]\b/.test(variant);
+const isBeforeV4 = (variant: string) => /^v[123]\b/.test(variant);
 
 /**
- * The latest variant that corresponds to `variant`: with default requests if `variant` has them,
- * and otherwise without.
+ * The latest variant that corresponds to `variant`: with default requests and with fixed user IDs
+ * if `variant` has them, and otherwise without.
  */
 export const latestLike = (variant: string) =>
-  variant.endsWith(WITHOUT_REQUESTS) ? LATEST_WITHOUT_REQUESTS : LATEST_VARIANT;
+  withUserIds(
+    variant.includes(WITHOUT_REQUESTS) ? LATEST_WITHOUT_REQUESTS : LATEST_VARIANT,
+    userIdsOf(variant),
+  );
 
 /** Without requests, the pods would be the first that a kubelet evicts. */
 const DEFAULT_RESOURCES = { requests: { cpu: '100m', memory: '512Mi' } };
@@ -39,6 +43,9 @@ const USER_ID = 999;
  * and mongod refuses such a keyfile.
  */
 const START_SCRIPT = 'umask 077 && cat /etc/mongodb/key >/tmp/key && umask 007 && exec mongod "$@"';
+
+/** Without this option, mongod neither listens on IPv6 addresses nor connects to them. */
+const IPV6_SCRIPT = 'case $POD_IP in *:*) set -- --ipv6 "$@" ;; esac';
 
 /** Default requests could violate a LimitRange or exhaust a quota, so such namespaces get none. */
 export function latestVariantFor(
@@ -79,14 +86,7 @@ function podTemplate(mongodb: MongoDB, variant: string, stage: PodStage): PodTem
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 60,
       readinessGates: [{ conditionType: HEALTHY_GATE }],
-      securityContext: {
-        runAsNonRoot: true,
-        runAsUser: USER_ID,
-        runAsGroup: USER_ID,
-        fsGroup: USER_ID,
-        fsGroupChangePolicy: 'OnRootMismatch',
-        seccompProfile: { type: 'RuntimeDefault' },
-      },
+      securityContext: podSecurityContext(variant, USER_ID),
       affinity: {
         podAntiAffinity: {
           preferredDuringSchedulingIgnoredDuringExecution: spreading(mongodb, variant),
@@ -133,7 +133,7 @@ function withTls(container: Container, { tlsMode }: PodStage): Container {
   };
 }
 
-function firstContainer({ spec }: MongoDB): Container {
+function firstContainer({ spec }: MongoDB, script = START_SCRIPT): Container {
   const options = [
     `--replSet=${REPLICA_SET_NAME}`,
     '--bind_ip_all',
@@ -143,7 +143,7 @@ function firstContainer({ spec }: MongoDB): Container {
   return {
     name: 'mongod',
     image: spec.image ?? `mongo:${spec.version}`,
-    command: ['sh', '-c', START_SCRIPT, 'mongod', ...options],
+    command: ['sh', '-c', script, 'mongod', ...options],
     args: [...spec.args],
     ports: [{ name: 'mongodb', containerPort: PORT }],
     readinessProbe: { tcpSocket: { port: PORT }, periodSeconds: 2 },
@@ -163,34 +163,46 @@ function latestContainer(mongodb: MongoDB, variant: string): Container {
   const ownResources = resourcesInPatch(mongodb);
   // Defaults are not mixed with the user's values: a default request could exceed their limit.
   const defaults =
-    !ownResources && !variant.endsWith(WITHOUT_REQUESTS) ? DEFAULT_RESOURCES : undefined;
+    !ownResources && !variant.includes(WITHOUT_REQUESTS) ? DEFAULT_RESOURCES : undefined;
+  // mongod refuses an option that is given twice.
+  const detectsIpv6 = !isBeforeV4(variant) && !userOptions(mongodb).includes('--ipv6');
+  const podIp = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
   return {
-    ...firstContainer(mongodb),
+    ...firstContainer(mongodb, detectsIpv6 ? `${IPV6_SCRIPT}; ${START_SCRIPT}` : START_SCRIPT),
     // CRI-O refuses short image names.
     image: spec.image ?? `docker.io/library/mongo:${spec.version}`,
     args: [...cacheOptions(mongodb, ownResources ?? defaults), ...spec.args],
     // The official image sets rseq=0, with which mongod 8 exits on Linux 6.19 and later.
-    env: [{ name: 'GLIBC_TUNABLES', value: 'glibc.pthread.rseq=1' }],
+    env: [
+      { name: 'GLIBC_TUNABLES', value: 'glibc.pthread.rseq=1' },
+      ...(detectsIpv6 ? [podIp] : []),
+    ],
     ...(defaults && { resources: defaults }),
   };
 }
 
+const userOptions = ({ spec }: MongoDB) => JSON.stringify([spec.args, spec.template]);
+
+/** The patch is not validated yet. The OrdinalSet reports what is wrong with it. */
 function resourcesInPatch({ spec }: MongoDB): ResourceRequirements | undefined {
   const pod = spec.template?.spec;
   const containers = Array.isArray(pod?.containers) ? pod.containers : [];
-  return containers.find(({ name }) => name === 'mongod')?.resources ?? pod?.resources;
+  return (
+    containers.find((one: Container | null) => one?.name === 'mongod')?.resources ?? pod?.resources
+  );
 }
 
 /**
  * Without a memory limit, every mongod takes half of the node's memory as its cache. This applies
  * MongoDB's own formula, half of what exceeds 1 GiB, to the memory of the container.
  */
-function cacheOptions({ spec }: MongoDB, resources: ResourceRequirements | undefined): string[] {
-  const memory = resources?.limits?.['memory'] ?? resources?.requests?.['memory'];
-  const userOptions = JSON.stringify([spec.args, spec.template]);
-  const mayBeSetByUser = /wiredTigerCacheSize|--storageEngine|--config|"-f"/.test(userOptions);
+function cacheOptions(mongodb: MongoDB, resources: ResourceRequirements | undefined): string[] {
+  const memory = memoryBytes(resources?.limits?.['memory'] ?? resources?.requests?.['memory']);
+  const mayBeSetByUser = /wiredTigerCacheSize|--storageEngine|--config|"-f"/.test(
+    userOptions(mongodb),
+  );
   if (memory === undefined || mayBeSetByUser) return [];
-  const memoryGiB = quantityToNumber(parseQuantity(String(memory))) / 2 ** 30;
+  const memoryGiB = memory / 2 ** 30;
   const cacheGiB = Math.max(MINIMUM_CACHE_GIB, (memoryGiB - 1) / 2);
   return [`--wiredTigerCacheSizeGB=${cacheGiB.toFixed(2)}`];
 }

@@ -1,10 +1,11 @@
 // Builds the status of a MongoDB from the outcome of a reconciliation.
 import { findCondition, isStalled, updateConditions, waitsForUser, withKstatus } from 'ordinalset';
 import type { Certificates, JobTimes, Waiting } from 'ordinalset';
+import { highestTerm } from './election-term.ts';
 import { primaryOf, wasInitiated, type Divergence, type Facts, type Step } from './facts.ts';
 import { isHealthy } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
-import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME } from './names.ts';
+import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';
 import type { Context } from './observe.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 
@@ -30,16 +31,23 @@ export function buildStatus(mongodb: MongoDB, outcome: Outcome, context: Context
     .map((ordinal) => hostOf(mongodb, ordinal));
   const template = outcome.facts?.set?.spec?.template;
   const { tlsMode, keyfileRevision } = template ? stageOf(template) : (mongodb.status ?? {});
+  const uri = `mongodb://${hosts.join(',')}/?replicaSet=${REPLICA_SET_NAME}${usesTls(tlsMode) ? '&tls=true' : ''}`;
   return {
     observedGeneration: mongodb.metadata.generation,
     conditions: buildConditions(mongodb, outcome, context),
-    uri: `mongodb://${hosts.join(',')}/?replicaSet=${REPLICA_SET_NAME}${usesTls(tlsMode) ? '&tls=true' : ''}`,
+    uri,
+    users: mongodb.spec.users.map(({ name, database }) => ({
+      name,
+      secretName: userSecretName(mongodb, name),
+      uri: `${uri}&authSource=${database}`,
+    })),
     tlsMode,
     keyfileRevision,
     podTemplateVariant: outcome.variant ?? mongodb.status?.podTemplateVariant,
     wasInitiated: mongodb.status?.wasInitiated ?? false,
     replicaSetId: mongodb.status?.replicaSetId,
     observedRestore: mongodb.status?.observedRestore,
+    highestTerm: outcome.facts ? highestTerm(outcome.facts) : mongodb.status?.highestTerm,
     featureCompatibilityVersion: mongodb.status?.featureCompatibilityVersion,
     readyMembers: 0,
     members: [],

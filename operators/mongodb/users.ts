@@ -1,8 +1,10 @@
 // Makes the database users match `spec.users` and their Secrets. Users that were created directly
 // in the database are left alone.
 import { createHmac } from 'node:crypto';
+import { BlockedError, needsAction } from 'ordinalset';
 import { passwordOf } from './credentials.ts';
 import type { MongoDB } from './mongodb-kind.ts';
+import { userSecretName } from './names.ts';
 import type { Context } from './observe.ts';
 import type { RunCommand } from './session.ts';
 
@@ -16,6 +18,8 @@ interface StoredUser {
     readonly ordinal?: string;
     /** A fingerprint of the keyfile. It differs in data that come from another MongoDB. */
     readonly ordinalKeyfile?: string;
+    /** The roles of the spec when they were last applied. */
+    readonly ordinalRoles?: string;
   };
 }
 
@@ -60,15 +64,18 @@ async function syncUser(
   context: Context,
 ): Promise<void> {
   const { name, database } = desired;
+  refuseSharedSecret(mongodb, name);
   const ordinalKeyfile = fingerprint(key, 'keyfile');
   const hadSecret = stored?.customData?.ordinalKeyfile === ordinalKeyfile;
   const password = await passwordOf(mongodb, { name, hadSecret }, context);
-  const customData = { ordinal: fingerprint(key, [password, desired.roles]), ordinalKeyfile };
+  const ordinal = fingerprint(key, [password, desired.roles]);
+  const customData = { ordinal, ordinalKeyfile, ordinalRoles: desired.roles.join() };
+  const hasRoles = stored?.customData?.ordinalRoles === customData.ordinalRoles;
 
   if (stored?.customData?.ordinal === customData.ordinal) {
-    // Users that an earlier version of the operator created lack the keyfile fingerprint, so add
-    // it.
-    if (!hadSecret) await runOnPrimary({ updateUser: name, customData, writeConcern }, database);
+    // Users that an earlier version of the operator created lack a part of the custom data.
+    if (!hadSecret || !hasRoles)
+      await runOnPrimary({ updateUser: name, customData, writeConcern }, database);
     return;
   }
   const roles = desired.roles.map((text) => {
@@ -76,5 +83,18 @@ async function syncUser(
     return { role, db };
   });
   const verb = stored ? 'updateUser' : 'createUser';
-  await runOnPrimary({ [verb]: name, pwd: password, roles, customData, writeConcern }, database);
+  // A new password or keyfile does not revoke the roles that were granted in the database.
+  const changes = { pwd: password, ...(!hasRoles && { roles }), customData };
+  await runOnPrimary({ [verb]: name, ...changes, writeConcern }, database);
+}
+
+/** Of `shop-app` and `shop_app`, only the first may have the Secret that is named after both. */
+function refuseSharedSecret(mongodb: MongoDB, name: string): void {
+  const secretName = userSecretName(mongodb, name);
+  const other = mongodb.spec.users.find(
+    (user) => user.name !== name && userSecretName(mongodb, user.name) === secretName,
+  );
+  if (!other || secretName.endsWith(`-user-${name}`)) return;
+  const message = `The users ${other.name} and ${name} would share Secret ${secretName}. Rename ${name}`;
+  throw new BlockedError(needsAction('InvalidSpec', message));
 }

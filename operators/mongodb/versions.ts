@@ -43,6 +43,12 @@ function wantedVersion({ spec }: MongoDB, acceptedVersion: string | undefined): 
   return versionInTag(spec.image) ?? (isChanged ? spec.version : undefined);
 }
 
+/** The FCVs that the version in the spec can open, or none if that version is unknown. */
+export function fcvsOfSpec(mongodb: MongoDB, acceptedVersion: string | undefined): string[] {
+  const version = wantedVersion(mongodb, acceptedVersion);
+  return version === undefined ? [] : supportedFcvs(version);
+}
+
 /** Says why the version in the spec cannot open data with these FCVs. */
 export function versionRefusal(
   mongodb: MongoDB,

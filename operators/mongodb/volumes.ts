@@ -8,6 +8,7 @@ import {
   partialRestoreAdvice,
 } from 'ordinalset';
 import type { PersistentVolumeClaim, Waiting } from 'ordinalset';
+import { UNSEEN_ELECTIONS_MAX } from './election-term.ts';
 import { configuredOrdinals, wasInitiated, type Facts } from './facts.ts';
 import { replicaSetIdIn, type MemberReport } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
@@ -29,7 +30,7 @@ export function claimAnnotations(mongodb: MongoDB, claim: PersistentVolumeClaim,
 
 /**
  * Drops the replica set ID from the status after a restore in place, so that it is taken from the
- * restored volumes.
+ * restored volumes, and asks for an election term that running clients accept.
  */
 export function afterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
   const observedRestore = lastRestoreOf(set);
@@ -37,7 +38,8 @@ export function afterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
     return mongodb;
   }
   const { replicaSetId: _forgotten, ...status } = mongodb.status;
-  return { ...mongodb, status: { ...status, observedRestore } };
+  const highestTerm = (status.highestTerm ?? 0) + UNSEEN_ELECTIONS_MAX;
+  return { ...mongodb, status: { ...status, observedRestore, highestTerm } };
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   kindsOption,
   logLevelOption,
   nonEmpty,
+  openshiftOption,
   versionOption,
   wholeNumber,
 } from '../options.ts';
@@ -46,6 +47,7 @@ export function controllerCommand(): Command {
       nonEmpty,
       DEFAULT_HELPER_IMAGE,
     )
+    .addOption(openshiftOption())
     .addOption(gatesOption())
     .addOption(versionOption())
     .addOption(logLevelOption())

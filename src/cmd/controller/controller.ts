@@ -21,6 +21,8 @@ import {
 export interface ControllerCommandOptions extends SetControllerSettings {
   /** Runs instead of the set controller. */
   readonly operator?: OperatorName;
+  /** For `operator`: its pods get no user or group IDs. */
+  readonly openshift?: boolean;
   /** `HOST:PORT`; absent: nothing listens. */
   readonly metricsAddress?: string;
   readonly kubeconfig?: string;
@@ -72,7 +74,10 @@ export async function controller(
 interface Bundle {
   readonly createOperator: typeof createOperator;
   readonly openCluster: typeof openCluster;
-  readonly operators: Record<OperatorName, { readonly definition: OperatorDefinition }>;
+  readonly operators: Record<
+    OperatorName,
+    { define(settings: { openshift: boolean }): OperatorDefinition }
+  >;
 }
 
 async function runDatabaseOperator(
@@ -81,7 +86,7 @@ async function runDatabaseOperator(
   logger: Logger,
 ): Promise<number> {
   const bundle = loadOperators<Bundle>();
-  const { definition } = bundle.operators[name];
+  const definition = bundle.operators[name].define({ openshift: options.openshift ?? false });
   const { metricsAddress } = options;
   const leaderElection = leaseOf(options);
   const { client, connection } = bundle.openCluster({ ...options, userAgent: definition.name });

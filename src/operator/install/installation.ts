@@ -84,7 +84,11 @@ export function controllerObjects(
 export function databaseOperatorObjects(name: OperatorName, place: Place): KubernetesObject[] {
   type Bundle = { operators: Record<OperatorName, { definition: OperatorDefinition }> };
   const { definition } = loadOperators<Bundle>().operators[name];
-  return objectsOf(definition, { ...place, args: [...runArguments(place), '--operator', name] });
+  const args = [...runArguments(place), '--operator', name];
+  return objectsOf(definition, {
+    ...place,
+    args: place.openshift ? [...args, '--openshift'] : args,
+  });
 }
 
 function objectsOf(operator: OperatorDefinition, options: ManifestOptions): KubernetesObject[] {
