@@ -13,6 +13,7 @@ import { parseOrdinals, rangeWith } from '../../../core/api/ordinal/ordinal-rang
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { Wanted } from '../restore/objects/restore-selection.ts';
+import { withOperatorCa } from '../restore/operators/own-databases.ts';
 import { isSet, memberClaimParts, variantsOf } from '../objects/set-objects.ts';
 import { withPodSpec } from '../objects/claim-users.ts';
 import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
@@ -57,7 +58,7 @@ export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
   const members = { claims, cluster: trial.cluster };
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
     ...rest,
-    object: withOwner(unpaused(confine(object, members)), trial.owner),
+    object: withOwner(unpaused(withOperatorCa(confine(object, members))), trial.owner),
     earlier: earlier && confine(earlier, members),
     skipped: skipped?.by === 'operator' ? skipped : undefined,
   }));

@@ -30,6 +30,7 @@ import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-worklo
 import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
+import { checkDatabase } from '../operators/check-own-databases.ts';
 import { manualStopAdvice, manualStopOf } from '../operators/manual-stop.ts';
 import { isExcluded } from '../../plan/excluded-claims.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -90,6 +91,7 @@ export async function planInPlace(
     throw refuse('neither its workloads nor its PVCs exist', 'omit --in-place');
   }
   const operated = await operatedSets(client, stored);
+  for (const one of operated) await checkDatabase(client, one, work);
   const added = operated.flatMap((one) => surplusMembers(one, { view, members }));
   const plan = { workloads, missing, members: [...members, ...added], operated };
   if (!isOfClaim) refuseNewerData({ ...plan, view, refuse }, backup, work);

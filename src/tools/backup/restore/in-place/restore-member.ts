@@ -7,6 +7,7 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
+import { checkMember } from '../operators/check-own-databases.ts';
 import { lackingMembers } from '../plan/claim-state.ts';
 import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
@@ -42,6 +43,8 @@ export async function planMember(
     const message = `the backup ${backup.name} has no data of ${named.namespace}/${name}`;
     throw new OrdinalError('ORD_BACKUP_WHAT', message);
   }
+  const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => stored));
+  await checkMember(cluster.client, set, { backup, claims });
   return { name, set, members };
 }
 

@@ -18,6 +18,7 @@ import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-vo
 import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
 import { confine, isAlias } from '../../verify/trial-copy.ts';
 import { selectObjects, type Choice, type Wanted } from '../objects/restore-selection.ts';
+import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 
 /** True for an object that attracts traffic from outside the cluster. */
 export const isRoute = (object: KubernetesObject) =>
@@ -32,7 +33,10 @@ export function objectsToRestore(
   choice: Choice & { readonly isolated?: boolean | undefined },
 ): Wanted[] {
   const all = selectObjects(backup, choice);
-  return choice.isolated ? isolatedObjects(all, { info: backup.info, set: choice.set }) : all;
+  const { isolated, set } = choice;
+  return (isolated ? isolatedObjects(all, { info: backup.info, set }) : all).map(
+    withDatabaseCaveat,
+  );
 }
 
 function isolatedObjects(
@@ -47,8 +51,13 @@ function isolatedObjects(
     if (wanted.skipped) return wanted;
     const { object, earlier } = wanted;
     const isOperatorObject = isCustom(object) && !isSet(object);
-    if (isOperatorObject && isDatabase(object))
-      return { ...wanted, caveat: 'its operator, and what that does for it, is not isolated' };
+    if (isOperatorObject && isDatabase(object)) {
+      const caveats = [
+        'its operator, and what that does for it, is not isolated',
+        ...operatorCaText(object),
+      ];
+      return { ...wanted, object: withOperatorCa(object), caveat: caveats.join('; ') };
+    }
     const reason = reasonToLeaveOut(object, isOperatorObject);
     if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };
     const part = info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));

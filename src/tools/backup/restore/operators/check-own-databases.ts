@@ -1,0 +1,78 @@
+// Checks, before anything is stopped, that a running MongoDB or Cassandra can use a backup's data.
+import {
+  controllerOf,
+  keyOf,
+  nameOf,
+  namespacedName,
+  namespaceOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
+import { configMaps, persistentVolumeClaims } from '../../../../core/api/resources.ts';
+import { OrdinalError } from '../../../../core/base/errors.ts';
+import type { Client } from '../../../../core/client/client.ts';
+import { listAll } from '../../../../core/client/list-all.ts';
+import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
+import type { ReadBackup } from '../../format/read-backup.ts';
+import { isMemberClaim } from '../../objects/set-objects.ts';
+import { isClaim } from '../../objects/stored-objects.ts';
+import type { OperatedSet } from '../in-place/operated-sets.ts';
+import { fcvObstacle, identitiesIn, UNKNOWN_TERM, type OwnDatabase } from './own-databases.ts';
+
+function databaseOf(set: AnySet) {
+  const owner = controllerOf(set);
+  return owner?.apiVersion.startsWith(`${DATABASES_GROUP}/`) ? owner : undefined;
+}
+
+function refuseFcv(set: AnySet, claims: readonly KubernetesObject[]): void {
+  const obstacle = fcvObstacle(set, claims);
+  if (!obstacle) return;
+  throw new OrdinalError('ORD_RESTORE_IN_PLACE', obstacle.reason, { action: obstacle.action });
+}
+
+/** For a restore of all members. */
+export async function checkDatabase(
+  client: Client,
+  { stored, live, objects }: OperatedSet,
+  { warn }: OperationContext,
+): Promise<void> {
+  const owner = databaseOf(live ?? stored);
+  if (owner?.kind !== 'MongoDB') return;
+  const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
+  if (live) refuseFcv(live, claims);
+  const path = `/apis/${owner.apiVersion}/namespaces/${namespaceOf(stored)}/mongodbs/${encodeURIComponent(owner.name)}`;
+  const reply = await client.transport.request({ method: 'GET', path }).catch(ignoring(isHidden));
+  if ((reply as OwnDatabase | undefined)?.status?.highestTerm === undefined)
+    warn(`MongoDB ${owner.name}: ${UNKNOWN_TERM}`);
+}
+
+/** For a restore of one member, whose PVCs in the backup are `claims`. */
+export async function checkMember(
+  client: Client,
+  set: AnySet,
+  { backup, claims }: { backup: ReadBackup; claims: readonly KubernetesObject[] },
+): Promise<void> {
+  const owner = databaseOf(set);
+  if (!owner) return;
+  const namespace = namespaceOf(set);
+  const ring = { metadata: { namespace, name: `${owner.name}-ring` } };
+  const isRing = (one: KubernetesObject) => one.kind === 'ConfigMap' && keyOf(one) === keyOf(ring);
+  const liveRing = await client
+    .resource(configMaps)
+    .get(namespacedName(ring))
+    .catch(ignoring(isHidden));
+  const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
+  const others = items.filter(
+    (one) => isMemberClaim(one, set) && !claims.some((claim) => nameOf(claim) === nameOf(one)),
+  );
+  const then = identitiesIn([...claims, ...backup.objects.filter(isRing)]);
+  const now = identitiesIn([...others, ...(liveRing ? [liveRing] : [])]);
+  if (then.length > 0 && now.length > 0 && !then.some((id) => now.includes(id))) {
+    const message = `the backup ${backup.name} is of an earlier ${owner.kind} ${owner.name}, so one member with its data could not join the others`;
+    const action = `to return all members to that backup, name ${owner.kind.toLowerCase()}/${owner.name} and use --in-place instead of --ordinal`;
+    throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  }
+  refuseFcv(set, claims);
+}
