@@ -54,3 +54,10 @@ test('ECK rejects another class, and Strimzi ignores a smaller volume', () => {
     /^warning: .*ignores all changes/,
   );
 });
+
+test.each(['MongoDB', 'Cassandra'])("Ordinal's own %s rejects a smaller storage", (kind) => {
+  const to = (storage: string) =>
+    change(`databases.ordinal.dev/v1alpha1 ${kind}`, { storage: '10Gi' }, { storage });
+  expect(to('5Gi')).toMatch(/^error: spec.storage changes from 10Gi to 5Gi. Ordinal's operator/);
+  expect(to('20Gi')).toBe('');
+});

@@ -1,6 +1,19 @@
 // Cassandra.
 import type { Database } from '../database.ts';
+import { REJECTS, type Operator } from '../operator.ts';
 import { STEPWISE } from '../upgrade-advice.ts';
+
+const ORDINAL: Operator = {
+  name: "Ordinal's operator",
+  kind: 'Cassandra.databases.ordinal.dev',
+  version: ['spec.version'],
+  changes: [
+    { fields: ['spec.storage'], when: 'shrinks', ...REJECTS },
+    { fields: ['spec.datacenter', 'spec.racks[]'], when: 'changes', ...REJECTS },
+  ],
+  deletesClaims: { if: { fields: ['spec.whenDeleted'], value: /^Delete$/ } },
+  endings: ['-ca', '-nodes', '-superuser'],
+};
 
 export const CASSANDRA = {
   name: 'Cassandra',
@@ -21,5 +34,6 @@ export const CASSANDRA = {
     advice: 'Run `nodetool decommission` in one member at a time, before its pod is deleted.',
   },
   shutdown: 'The server writes its memtables to disk before it stops.',
+  operators: [ORDINAL],
   otherKinds: /^(CassandraDatacenter|K8ssandraCluster)\./,
 } satisfies Database;

@@ -1,7 +1,25 @@
 // MongoDB, with Percona's build of it.
 import type { Database } from '../database.ts';
-import { claimRules, IGNORES, PERCONA_FINALIZER, type Operator } from '../operator.ts';
+import { claimRules, IGNORES, PERCONA_FINALIZER, REJECTS, type Operator } from '../operator.ts';
 import { STEPWISE } from '../upgrade-advice.ts';
+
+const ORDINAL: Operator = {
+  name: "Ordinal's operator",
+  kind: 'MongoDB.databases.ordinal.dev',
+  version: ['spec.image', 'spec.version'],
+  guardsVersion: true,
+  onDowngrade: {
+    severity: 'warning',
+    effect: 'refuses that unless the older version supports the featureCompatibilityVersion',
+    advice: 'Restore a backup from before the upgrade.',
+  },
+  changes: [
+    { fields: ['spec.storage'], when: 'shrinks', ...REJECTS },
+    { fields: ['spec.storageClassName', 'spec.clusterDomain'], when: 'changes', ...REJECTS },
+  ],
+  deletesClaims: false,
+  endings: ['-ca', '-keyfile', '-user-'],
+};
 
 const PERCONA: Operator = {
   name: "Percona's operator",
@@ -81,6 +99,6 @@ export const MONGODB: Database = {
     },
     { sign: /(can't|cannot) see a majority/i, cause: 'quorum' },
   ],
-  operators: [PERCONA],
+  operators: [ORDINAL, PERCONA],
   otherKinds: /^MongoDB(Community)?\./,
 };
