@@ -1,11 +1,15 @@
-// The program of a VerifyingClient: it writes at QUORUM through any node of the Service.
+// The program of a VerifyingClient: it writes at QUORUM. The application uses the official driver,
+// and the new clients try any node of the Service.
 import { randomInt } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
-import { connect } from 'node:tls';
+import { checkServerIdentity, connect } from 'node:tls';
+import { Client, types } from 'cassandra-driver';
 import { logIn } from '../../operators/cassandra/cql.ts';
-import { writeForever } from './write-loop.ts';
+import { writeAsApplication, writeWithNewClients } from './write-loop.ts';
 
-void writeForever(async ({ address, ca, ...login }) => {
+const insert = (id: number) => `INSERT INTO shop.rows (id) VALUES ('row-${id};')`;
+
+void writeWithNewClients(async ({ address, ca, ...login }) => {
   const nodes = await lookup(address, { all: true });
   const host = nodes[randomInt(nodes.length)]?.address;
   const stream = connect({ host, port: 9042, ca, servername: address });
@@ -13,7 +17,26 @@ void writeForever(async ({ address, ca, ...login }) => {
   stream.on('error', () => {}); // the reader gets the error
   const run = await logIn(stream, login);
   return {
-    write: (id) => run(`INSERT INTO shop.rows (id) VALUES ('row-${id};')`),
+    write: (id) => run(insert(id)),
     close: () => stream.destroy(),
   };
+});
+
+void writeAsApplication(async ({ address, ca, ...credentials }) => {
+  const client = new Client({
+    contactPoints: [address],
+    localDataCenter: 'dc1',
+    credentials,
+    queryOptions: { consistency: types.consistencies.quorum },
+    sslOptions: {
+      ca,
+      rejectUnauthorized: true,
+      checkServerIdentity: (_, certificate) => checkServerIdentity(address, certificate),
+    },
+  });
+  await client.connect().catch(async (error: unknown) => {
+    await client.shutdown();
+    throw error;
+  });
+  return { write: (id) => client.execute(insert(id)), close: () => client.shutdown() };
 });

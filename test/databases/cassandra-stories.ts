@@ -9,6 +9,7 @@ import { podNames, RACKS, replication, type Ring } from './cassandra-ring.ts';
 import { agedCertificate, servedBy, userCertificate } from './certificates.ts';
 import { gaugesIn } from './gauges.ts';
 import { SLOWLY, VerifyingClient } from './verifying-client.ts';
+import { FIRST_ID } from './write-loop.ts';
 
 export const serviceName = ({ site }: Ring) => `shop.${site.namespace}.svc.cluster.local`;
 
@@ -27,14 +28,24 @@ async function createSecured(ring: Ring, spec: object): Promise<void> {
   await ring.ready();
 }
 
+/** `expectRows` checks the story's own rows, and that the application can write. */
+async function startApplication(ring: Ring) {
+  const client = await new VerifyingClient(ring.site).start('cassandra', serviceName(ring));
+  await client.pointAt('');
+  const expectRows = async (rows: number[]) => {
+    expect((await ring.rows()).filter((id) => id < FIRST_ID).toSorted((a, b) => a - b)).toEqual(
+      rows,
+    );
+    await client.expectWriting(serviceName(ring), () => ring.rows());
+  };
+  return { client, expectRows };
+}
+
 /** Waits until all nodes show the certificate of a new CA. */
-async function followNewCa(
-  ring: Ring,
-  secretName: string,
-  client?: VerifyingClient,
-): Promise<void> {
+async function followNewCa(ring: Ring, secretName: string, client: VerifyingClient): Promise<void> {
   await ring.says(/^ChangingCA/, 'CertificatesReady');
-  await client?.refreshMounts();
+  await client.restartForNext('ca');
+  await client.refreshMounts();
   await ring.says(/^CertificatesReady/, 'CertificatesReady');
   await expectServed(ring, secretName);
 }
@@ -44,7 +55,7 @@ async function expectServed(ring: Ring, secretName: string): Promise<void> {
   for (const served of await servedIn(ring)) expect(chain).toContain(served);
 }
 
-async function changeOwnCa(ring: Ring, client?: VerifyingClient): Promise<void> {
+async function changeOwnCa(ring: Ring, client: VerifyingClient): Promise<void> {
   await ring.secrets.delete('shop-ca-key');
   await ring.change();
   await followNewCa(ring, 'shop-tls', client);
@@ -57,8 +68,10 @@ export async function recoverCassandra(ring: Ring, directory: string): Promise<v
   await createSecured(ring, { nodes: 1 });
   await ring.createTable(1);
   await insert(1);
+  const { client, expectRows } = await startApplication(ring);
   // The second node can join only if the first has really loaded the new CA.
-  await changeOwnCa(ring);
+  await changeOwnCa(ring, client);
+  await expectRows([1]);
   const ofOne = await backups.take();
   await ring.cql(`ALTER ${replication(2)}`);
   await ring.change({ nodes: 2 });
@@ -67,23 +80,28 @@ export async function recoverCassandra(ring: Ring, directory: string): Promise<v
 
   await insert(2);
   await ring.secrets.change('shop-superuser', { password: "it's new" });
+  await client.restartForNext('password');
   await ring.change({ replace: [hostIDs['shop-a-1']] });
   expect((await ring.ready()).hostIDs).not.toEqual(hostIDs);
-  expect(await ring.rows()).toHaveLength(2);
+  await expectRows([1, 2]);
   await backups.restoreInPlace(ofTwo);
   expect((await ring.ready()).hostIDs).toEqual(hostIDs);
-  expect(await ring.rows()).toEqual([1]);
+  await expectRows([1]);
 
   await insert(3);
   await ring.cql(`ALTER ${replication(1)}`);
   const replaced = await backups.restoreInPlace(ofOne);
-  expect([(await ring.ready()).nodes, await ring.rows()]).toEqual([2, [1]]);
+  expect((await ring.ready()).nodes).toBe(2);
+  await expectRows([1]);
 
   await ring.purge();
+  await client.restartForNext('ca');
+  await client.restartForNext('password');
   await ring.secrets.create('mine', userCertificate([serviceName(ring)]));
   await createSecured(ring, { nodes: 1, tls: { secretName: 'mine' } });
   await backups.restoreInPlace(replaced);
-  expect([(await ring.ready()).nodes, new Set(await ring.rows())]).toEqual([1, new Set([1, 3])]);
+  expect((await ring.ready()).nodes).toBe(1);
+  await expectRows([1, 3]);
   await expectServed(ring, 'mine');
 }
 
@@ -101,6 +119,7 @@ export async function troubleCassandra(ring: Ring, directory: string): Promise<v
   await createSecured(ring, { nodes: 1 });
   await ring.createTable(1);
   await ring.cql("INSERT INTO shop.rows (id) VALUES ('row-1;')");
+  const { expectRows } = await startApplication(ring);
   await refuseBadCertificates(ring);
 
   // Without the login the operator changes nothing, so the certificate stays expired.
@@ -115,13 +134,13 @@ export async function troubleCassandra(ring: Ring, directory: string): Promise<v
   await ring.purge();
   await ring.secrets.create('shop-superuser', login);
   await backups.restore(source);
-  expect(await ring.rows()).toEqual([1]);
+  await expectRows([1]);
 
   await ring.change({ config: { role_manager: 'Missing' } });
   await ring.says(/^NodeFails: .*Exception.*Missing/);
   await ring.change({ config: { role_manager: null } });
   await ring.ready();
-  expect(await ring.rows()).toEqual([1]);
+  await expectRows([1]);
 }
 
 async function refuseBadCertificates(ring: Ring): Promise<void> {

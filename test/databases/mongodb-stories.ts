@@ -7,12 +7,17 @@ import { until } from '../e2e/until.ts';
 import type { Database } from '../mongodb/world.ts';
 import { backupsOf } from './backups.ts';
 import { agedCertificate, secretsOf, servedBy, userCertificate } from './certificates.ts';
-import { SLOWLY, VerifyingClient, type Site } from './verifying-client.ts';
+import { GUIDE_USERS, SLOWLY, VerifyingClient, type Site } from './verifying-client.ts';
+import { FIRST_ID } from './write-loop.ts';
 
 const TLS = { caOverlapSeconds: 15 };
 
 export const memberNames = ({ namespace }: Site) => [`*.shop.${namespace}.svc.cluster.local`];
 const uidsOf = async (db: Database) => (await db.pods()).map(({ metadata }) => metadata.uid);
+
+/** The rows that a story has inserted itself. */
+const storyRows = async (db: Database) =>
+  (await db.rows()).filter((id) => id < FIRST_ID).toSorted((a, b) => a - b);
 
 export async function restartMembers(db: Database): Promise<void> {
   await db.change({
@@ -24,7 +29,7 @@ export async function restartMembers(db: Database): Promise<void> {
 /** A running replica set gets TLS, other certificates, another keyfile, and drops TLS again. */
 export async function secureRunningMongodb(db: Database, site: Site): Promise<void> {
   const { connection, namespace } = site;
-  const { uri } = await (await db.create({ members: 3 })).ready();
+  const { uri } = await (await db.create({ members: 3, users: GUIDE_USERS })).ready();
   const client = await new VerifyingClient(site).start('mongodb', uri);
   const smoothly = await client.comparedWith(() => restartMembers(db));
 
@@ -90,6 +95,7 @@ async function changeCertificates(db: Database, site: Site, client: VerifyingCli
 
   const aged = agedCertificate(await stored.read('shop-ca-key'), memberNames(site), 86_400_000);
   await expectNew(/^Reloading/, () => stored.change('shop-member-tls', aged));
+  await client.restartForNext('ca');
   await expectNew(/^ChangingCA/, () => stored.delete('shop-ca-key'));
 
   const [own, good] = [await served(), userCertificate(memberNames(site))];
@@ -99,6 +105,7 @@ async function changeCertificates(db: Database, site: Site, client: VerifyingCli
   await stored.change('shop-tls', { 'tls.crt': good['tls.crt'] });
   await says(/^InvalidCertificate: .*does not match/);
   expect(await served()).toEqual(own);
+  await client.restartForNext('ca');
   await expectNew(/^ChangingCA/, () => stored.change('shop-tls', good));
 }
 
@@ -116,38 +123,52 @@ async function purge(db: Database): Promise<void> {
   );
 }
 
+/** Returns a check of the story's rows, of all members, and of the running application. */
+async function startApplication(db: Database, site: Site) {
+  const { uri } = await db.ready();
+  const client = await new VerifyingClient(site).start('mongodb', uri);
+  return async (rows: number[], members: number) => {
+    expect(await storyRows(db)).toEqual(rows);
+    await client.expectWriting(uri, () => db.rows());
+    const haveAllRows = async () => {
+      const counts = (await db.pods()).map(({ metadata }) => db.countIn(metadata.name ?? ''));
+      const found = await Promise.all(counts);
+      return (
+        found.join() ===
+        Array(members)
+          .fill((await db.rows()).length)
+          .join()
+      );
+    };
+    await until('all members have the rows', haveAllRows, SLOWLY);
+  };
+}
+
 /** Restores in place across a recreation, a change of the size and a change of the password. */
 export async function recoverMongodb(db: Database, site: Site, directory: string): Promise<void> {
   const backups = backupsOf(site, 'mongodb/shop', directory);
   const insert = async (id: number) =>
     db.at((await db.ready()).primary, (run) => db.insert(run, id));
-  const expectRows = async (rows: number[], members: number) => {
-    expect(await db.rows()).toEqual(rows);
-    const password = await db.secret('user-admin', 'password');
-    await db.at((await db.ready()).primary, async () => {}, [password, 'admin', 'admin']);
-    const counts = async () =>
-      Promise.all((await db.pods()).map(({ metadata }) => db.countIn(metadata.name ?? '')));
-    const expected = Array(members).fill(rows.length).join();
-    await until('all members have them', async () => (await counts()).join() === expected, SLOWLY);
-  };
-  await db.create({ members: 1, tls: TLS });
+  await db.create({ members: 1, tls: TLS, users: GUIDE_USERS });
   await insert(1);
   const ofOne = await backups.take();
 
   // Another replica set with other passwords, whose added members are a majority.
   await purge(db);
-  await db.create({ members: 3, tls: TLS });
+  await db.create({ members: 3, tls: TLS, users: GUIDE_USERS });
   await insert(2);
   await insert(3);
+  const expectRows = await startApplication(db, site);
+  // An election after the backup.
+  await db.at((await db.ready()).primary, (run) => run({ replSetStepDown: 15 }));
+  await expectRows([2, 3], 3);
   const ofThree = await backups.restoreInPlace(ofOne);
   await expectRows([1], 3);
 
-  // One of three members cannot bring another identity, but the undo brings that member back.
-  const ofSet = backupsOf(site, 'oset/shop', directory);
-  const undoMember = await backups.restoreMember(ofThree, 1);
-  await db.says(/^ForeignVolume/, 'Stalled');
-  await ofSet.restoreMember(undoMember, 1);
-  await expectRows([1], 3);
+  // One of three members cannot bring another identity.
+  const before = await uidsOf(db);
+  await expect(backups.restoreMember(ofThree, 1)).rejects.toThrow('of an earlier MongoDB shop');
+  expect(await uidsOf(db)).toEqual(before);
 
   // The undo, after a scale-down and a change of the password.
   await db.change({ members: 1 });
@@ -157,6 +178,7 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   await expectRows([2, 3], 1);
 
   // Users also name the operator's set. Its replaced data does not include the MongoDB.
+  const ofSet = backupsOf(site, 'oset/shop', directory);
   const undo = await ofSet.restoreInPlace(ofOne);
   await expectRows([1], 1);
   await ofSet.restoreInPlace(undo);
@@ -174,18 +196,19 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
 }
 
 /** A snapshot starts a copy with its own passwords, and the same manifest brings the data back. */
-export async function snapshotMongodb(db: Database): Promise<void> {
-  const users = [{ name: 'app', database: 'shop', roles: ['readWrite'] }];
+export async function snapshotMongodb(db: Database, site: Site): Promise<void> {
+  const users = [...GUIDE_USERS, { name: 'shop_app', database: 'shop', roles: ['readWrite'] }];
   const insertAsApp = async (into: Database, id: number) => {
     const { primary } = await into.ready();
-    const password = await into.secret('user-app', 'password');
-    await into.at(primary, (run) => into.insert(run, id), [password, 'app', 'shop']);
+    const password = await into.secret('user-shop-app', 'password');
+    await into.at(primary, (run) => into.insert(run, id), [password, 'shop_app', 'shop']);
   };
   const spec = { members: 3, tls: {}, users };
   await insertAsApp(await db.create(spec), 1);
   await db.change({ backup: { request: 'first' } });
   await db.says(/latest snapshot is shop-first/, 'BackedUp');
   await insertAsApp(db, 2);
+  const expectRows = await startApplication(db, site);
   await db.delete();
 
   const copy = await db.beside('copy').create({ ...spec, members: 1, restoreFrom: 'shop-first' });
@@ -194,7 +217,7 @@ export async function snapshotMongodb(db: Database): Promise<void> {
   expect(await copy.rows()).toEqual([1, 3]);
 
   await insertAsApp(await db.create(spec), 4);
-  expect(await db.rows()).toEqual([1, 2, 4]);
+  await expectRows([1, 2, 4], 3);
 }
 
 /** The certificate in the backup has expired by the time of the restore. */
@@ -207,8 +230,9 @@ export async function restoreExpiredMongodb(
     backupsOf(site, 'mongodb/shop', directory),
     secretsOf(site.client, site.namespace),
   ];
-  await db.at((await (await db.create({ members: 1, tls: TLS })).ready()).primary, (run) =>
-    db.insert(run, 1),
+  await db.at(
+    (await (await db.create({ members: 1, tls: TLS, users: GUIDE_USERS })).ready()).primary,
+    (run) => db.insert(run, 1),
   );
   // Without the keyfile the operator changes nothing, so the certificate stays expired.
   await stored.delete('shop-keyfile');

@@ -1,10 +1,12 @@
-// A pod that writes to the database `shop` as an application would: with the login of a Secret,
-// and with the CA of the published ConfigMap to verify the members.
+// A pod with two writers for the database `shop`, which verify the members with the published CA.
+// One is the guide's application: it reads its login and the CA once, and keeps its client. The
+// other makes new clients all the time, so it notices a wrong certificate at once.
 import { build } from 'esbuild';
 import { configMaps, isPodReady, outputInPod, pods, type OpenCluster } from 'ordinalset';
 import { expect } from 'vitest';
 import { until } from '../e2e/until.ts';
 import { at } from '../source-files.ts';
+import { FIRST_APPLICATION_ID } from './write-loop.ts';
 
 export const SLOWLY = { seconds: 600, everyMs: 2000 };
 
@@ -13,7 +15,18 @@ export interface Site extends OpenCluster {
   readonly nodeImage: string;
 }
 
-const LOGIN_SECRETS = { mongodb: 'shop-user-admin', cassandra: 'shop-superuser' };
+/** The users of MongoDB's guide. The client needs both. */
+export const GUIDE_USERS = [
+  { name: 'admin', roles: ['root'] },
+  { name: 'app', roles: ['readWrite@shop', 'read@reports'] },
+];
+
+const LOGIN_SECRETS = {
+  mongodb: { login: 'shop-user-admin', application: 'shop-user-app' },
+  cassandra: { login: 'shop-superuser', application: 'shop-superuser' },
+};
+
+const isOfApplication = ({ id }: { id: number }) => id > FIRST_APPLICATION_ID;
 
 export class VerifyingClient {
   readonly #site: Site;
@@ -26,7 +39,7 @@ export class VerifyingClient {
   async start(database: keyof typeof LOGIN_SECRETS, address: string): Promise<this> {
     const { client, namespace, nodeImage } = this.#site;
     const entryPoints = [at(`test/databases/${database}-client.ts`)];
-    const external = ['@aws-sdk/*', 'socks'];
+    const external = ['@aws-sdk/*', 'socks', 'kerberos'];
     const { outputFiles } = await build({
       entryPoints,
       external,
@@ -43,7 +56,10 @@ export class VerifyingClient {
     const volumes = [
       { name: 'program', configMap: { name: 'client' } },
       { name: 'ca', configMap: { name: 'shop-ca', optional: true } },
-      { name: 'login', secret: { secretName: LOGIN_SECRETS[database] } },
+      ...Object.entries(LOGIN_SECRETS[database]).map(([name, secretName]) => ({
+        name,
+        secret: { secretName },
+      })),
       { name: 'tmp', emptyDir: {} },
     ];
     const container = {
@@ -76,9 +92,14 @@ export class VerifyingClient {
     return this;
   }
 
-  /** An empty address stops the writes. */
+  /** An empty address pauses the writes. Another address than before restarts the application. */
   async pointAt(address: string): Promise<void> {
-    await this.#shell('touch /tmp/acknowledged; echo "$0" >/tmp/address', address);
+    await this.#shell('touch /tmp/acknowledged /tmp/log; echo "$0" >/tmp/address', address);
+  }
+
+  /** Only for the changes at which the guides tell the user to restart clients. */
+  async restartForNext(what: 'ca' | 'password'): Promise<void> {
+    await this.#shell('echo "$0" >>/tmp/restarts', what);
   }
 
   /** Makes the kubelet update the mounted CA now, and not within a minute. */
@@ -100,23 +121,46 @@ export class VerifyingClient {
     for (const { id } of (await this.acknowledged()).slice(count)) this.#undone.add(id);
   }
 
-  /** Waits for more writes than one connection takes. */
+  /** The writes after the first `count`, without each writer's write in flight. */
+  async begunAfter(count: number): Promise<{ id: number }[]> {
+    const later = (await this.acknowledged()).slice(count);
+    const inFlight = [later.find(isOfApplication), later.find((one) => !isOfApplication(one))];
+    return later.filter((one) => !inFlight.includes(one));
+  }
+
+  /** Waits for writes of the application, and for more others than one new client makes. */
   async untilWriting(): Promise<void> {
     await this.refreshMounts();
     const { length } = await this.acknowledged();
-    await until(
-      'the client writes',
-      async () => (await this.acknowledged()).length > length + 20,
-      SLOWLY,
+    const haveBothWritten = async () => {
+      const later = await this.begunAfter(length);
+      const ofApplication = later.filter(isOfApplication).length;
+      return ofApplication > 0 && later.length - ofApplication >= 20;
+    };
+    await until('the application and new clients write', haveBothWritten, SLOWLY).catch(
+      async (cause: unknown) => {
+        throw new Error(`${String(cause)}\n${await this.#shell('tail -n 6 /tmp/log')}`, { cause });
+      },
     );
   }
 
-  /** Returns the longest time without an acknowledged write, in milliseconds. */
+  /** For a story with many restores: the writers run only now, and earlier writes do not count. */
+  async expectWriting(address: string, readRows: () => Promise<number[]>): Promise<void> {
+    await this.returnTo(0);
+    await this.pointAt(address);
+    await this.untilWriting();
+    await this.pointAt('');
+    await this.expectAllIn(readRows);
+  }
+
+  /** Returns the longest time without an acknowledged write of a new client, in milliseconds. */
   async pauseDuring(what: string, action: () => Promise<unknown>): Promise<number> {
-    const { length } = await this.acknowledged();
+    const ofNewClients = async () =>
+      (await this.acknowledged()).filter((one) => !isOfApplication(one));
+    const { length } = await ofNewClients();
     await action();
     await this.untilWriting();
-    const times = (await this.acknowledged()).slice(length - 1).map(({ atMs }) => atMs);
+    const times = (await ofNewClients()).slice(length - 1).map(({ atMs }) => atMs);
     const pauses = times.slice(1).map((atMs, index) => atMs - times[index]!);
     const pauseMs = Math.max(...pauses);
     const start = new Date(times[pauses.indexOf(pauseMs)]!).toISOString();

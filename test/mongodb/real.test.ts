@@ -17,7 +17,7 @@ import {
   restoreExpiredMongodb,
   secureRunningMongodb,
 } from '../databases/mongodb-stories.ts';
-import { VerifyingClient } from '../databases/verifying-client.ts';
+import { GUIDE_USERS, VerifyingClient } from '../databases/verifying-client.ts';
 import { checkAnswers } from './answers.ts';
 import { cases } from './cases.ts';
 import { Database, newNamespace, type Spec, type World } from './world.ts';
@@ -109,7 +109,9 @@ function inVersion(version: keyof typeof PROGRAMS): Spec {
 }
 
 async function upgrade(db: Database): Promise<void> {
-  const { uri } = await (await db.create({ ...inVersion('7.0'), tls: {} })).ready();
+  const { uri } = await (
+    await db.create({ ...inVersion('7.0'), tls: {}, users: GUIDE_USERS })
+  ).ready();
   const client = await new VerifyingClient(siteOf(db)).start('mongodb', uri);
   const smoothly = await client.comparedWith(() => restartMembers(db));
   const uids = async () => (await db.pods()).map(({ metadata }) => metadata.uid);

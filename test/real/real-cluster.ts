@@ -42,6 +42,21 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     reach: (server) => script('forward', new URL(server).port),
     cut: async (node) => void (await script('cut', node)),
     heal: async (node) => void (await script('heal', node)),
+    async signalPod({ spec, status }, signal) {
+      const id = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
+      await script(
+        'run',
+        spec?.nodeName ?? '',
+        'ctr',
+        '-n',
+        'k8s.io',
+        'tasks',
+        'kill',
+        '-s',
+        signal,
+        id,
+      );
+    },
     async installController() {
       await loadImage('controller');
       await api.apply(manifests);

@@ -1,6 +1,6 @@
 // What the scenarios need from a cluster, whether it is embedded or real.
 import { openCluster, type OpenCluster } from 'ordinalset';
-import type { PersistentVolume } from '../../src/core/api/generated/types.ts';
+import type { PersistentVolume, Pod } from '../../src/core/api/generated/types.ts';
 import { runCommand, type CommandResult } from '../e2e/kubectl.ts';
 import { ordinal } from '../e2e/server.ts';
 import type { CountedFiles } from '../ledger/data-ledger.ts';
@@ -74,6 +74,8 @@ export interface Cluster {
   offerSharedVolume(namespace: string): Promise<string>;
   /** Returns the URL at which this cluster's controller reaches an API on the loopback address. */
   reach(server: string): Promise<string>;
+  /** Signals the pod's first container from its node, so that even process 1 can be stopped. */
+  signalPod?(pod: Pod, signal: string): Promise<void>;
   /** Reads a provisioned volume from this machine, without a pod. */
   filesOf(volume: PersistentVolume): Promise<CountedFiles>;
   cut(node: string): Promise<void>;

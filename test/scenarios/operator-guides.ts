@@ -47,7 +47,9 @@ export const operatorGuideScenarios = [
   guide('mongodb', 'restores', (stage) =>
     recoverMongodb(mongodbIn(stage.namespace), siteOf(stage), stage.directory),
   ),
-  guide('mongodb', 'snapshots', (stage) => snapshotMongodb(mongodbIn(stage.namespace))),
+  guide('mongodb', 'snapshots', (stage) =>
+    snapshotMongodb(mongodbIn(stage.namespace), siteOf(stage)),
+  ),
   guide('mongodb', 'tls', (stage) =>
     secureRunningMongodb(mongodbIn(stage.namespace), siteOf(stage)),
   ),

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { readReport } from '../../../operators/mongodb/member-report.ts';
 import { mongodbs } from '../../../operators/mongodb/mongodb-kind.ts';
 import { memberNames } from '../../databases/mongodb-stories.ts';
-import { SLOWLY, VerifyingClient } from '../../databases/verifying-client.ts';
+import { GUIDE_USERS, SLOWLY, VerifyingClient } from '../../databases/verifying-client.ts';
 import { until } from '../../e2e/until.ts';
 import { ARGS, mongodbIn } from '../mongodb.ts';
 import { siteOf } from '../operator-guides.ts';
@@ -24,6 +24,7 @@ async function startMongodb(stage: Stage): Promise<OperatedDatabase> {
     members,
     storage: `${mebibytes}Mi`,
     args: argsOf('1'),
+    users: GUIDE_USERS,
     tls: { caOverlapSeconds: 15 },
   });
   const { uri: address } = await db.ready();

@@ -26,7 +26,7 @@ const FIRST_SEED = Number(process.env['TEST_SEED'] ?? 1);
 
 function drawSequence<D extends Database>(seed: number, groups: readonly Steps<D>[]) {
   const random = seededRandom(seed);
-  return Array.from({ length: STEP_COUNT }, (_, index) => {
+  return Array.from({ length: Math.max(STEP_COUNT, groups.length) }, (_, index) => {
     const steps = Object.entries(groups[index % groups.length]!);
     const [name, act] = steps[random.integer(steps.length)]!;
     return { name, act, pick: random.integer(1000), gapMs: random.integer(GAP_MS_MAX) };
