@@ -169,7 +169,9 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
   test('is restored into another name with its data and its password, but other keys', async () => {
     const place = join(folder, 'backups');
     expect(await command('backup', place, 'cassandra/shop')).toMatchObject({ code: 0 });
-    expect(await command('restore', place, '--new-name=copy')).toMatchObject({ code: 0 });
+    // The stand-ins gossip through a shared folder.
+    const restored = await command('restore', place, '--new-name=copy', '--may-reach-original');
+    expect(restored).toMatchObject({ code: 0 });
     await untilSays('Ready Maintained', 'copy');
     expect(await hostId('copy-b-0', 'copy')).toBe(await hostId('shop-b-0'));
     expect(calls()).toEqual([]);
