@@ -64,9 +64,10 @@ test('under another name its data are restored; what its spec names stays', () =
 });
 
 test('Secrets that the operator reads without owning them belong to its object', () => {
-  const spec = { users: [{ name: 'app' }], certificate: 'from-vault' };
+  const spec = { users: [{ name: 'app' }, { name: 'Shop_app' }], certificate: 'from-vault' };
   const own = [
     object('Secret', 'shop-user-app'),
+    object('Secret', 'shop-user-shop-app'),
     object('Secret', 'from-vault'),
     object('Secret', 'shop-keyfile', {}, { labels: { db: 'shop' } }),
   ];

@@ -62,7 +62,10 @@ export function operatedObjects(
 function isReadByOperator(owner: KubernetesObject, sets: readonly AnySet[]) {
   const { spec } = owner as { spec?: { users?: unknown } };
   const users = (Array.isArray(spec?.users) ? spec.users : []) as ({ name?: string } | null)[];
-  const passwords = users.map((user) => `${nameOf(owner)}-user-${user?.name}`);
+  // Our MongoDB has the password of `shop_app` in the Secret `NAME-user-shop-app`.
+  const passwords = users
+    .map((user) => `${nameOf(owner)}-user-${user?.name}`)
+    .flatMap((name) => [name, name.toLowerCase().replaceAll(/[_.]/g, '-')]);
   const selectors = sets.map((set) => set.spec?.selector?.matchLabels ?? {});
   const ownLabels = Object.keys(selectors[0] ?? {}).filter((key) =>
     selectors.every((selector) => selector[key] === nameOf(owner)),
