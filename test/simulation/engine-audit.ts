@@ -145,8 +145,8 @@ export class EngineAudit {
   }
 
   /** An answer that has arrived. */
-  reply({ method, path }: TransportRequest, reply: Json): void {
-    if (method === 'GET') return;
+  reply({ method, path, query }: TransportRequest, reply: Json): void {
+    if (method === 'GET' || query?.['dryRun'] !== undefined) return;
     const object = reply as unknown as KubernetesObject;
     const version = Number(object.metadata?.resourceVersion);
     if (/sets\/[^/]+\/status$/.test(path)) this.#note(uidOf(object), 'sets', version);

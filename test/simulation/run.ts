@@ -8,6 +8,7 @@ import { databaseWorkloads, replaceDamaged, tidyUp } from './database-workloads.
 import { faults } from './faults.ts';
 import { unfinished } from './liveness.ts';
 import { applyCorrectManifest, settle, worseThan } from './mistakes/ending.ts';
+import { protectTwin } from './mistakes/story.ts';
 import { adopt, userEdits } from './mistakes/story.ts';
 import { Operator } from './operator.ts';
 import type { PlantedBug } from './planted-bugs.ts';
@@ -95,6 +96,7 @@ function createSets(cluster: Cluster, { seed, sets }: Scenario): void {
   if (cluster.shards ?? cluster.quorum) users.createClass(OTHER_CLASS).catch(refused);
   if (cluster.quorum) users.allowLeases().catch(refused);
   for (const set of sets) users.createSet(set).catch(refused);
+  if (cluster.scenario.hasMistakes) protectTwin(cluster, sets[0]!).catch(refused);
   if (cluster.apps) createApps(cluster, seededRandom(seed)).catch(refused);
 }
 

@@ -2,7 +2,7 @@
 import { nameOf } from '../../../src/core/api/meta/object.ts';
 import type { AnySet } from '../../../src/core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../../src/core/api/resource-definition.ts';
-import { statefulSets } from '../../../src/core/api/resources.ts';
+import { podDisruptionBudgets, statefulSets } from '../../../src/core/api/resources.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import { adoptSet } from '../../../src/statefulset/controller/adopt/adopt-set.ts';
 import { pausePatch, resumePatch } from '../../../src/statefulset/rollout/plan/rollout-changes.ts';
@@ -109,4 +109,18 @@ export function randomUserSet(
   };
   const apiVersion = groupVersion(setResource({ kind: 'OrdinalSet' }));
   return { apiVersion, kind: 'OrdinalSet', metadata, spec: { ...spec, ...own } };
+}
+
+/**
+ * The user of a StatefulSet writes the PDB that `minAvailable` asks for. Without it, an eviction
+ * that costs the twin its quorum could also happen to end a stuck rollout.
+ */
+export async function protectTwin({ users }: Cluster, { kind, metadata, spec }: AnySet) {
+  if (kind !== 'StatefulSet' || spec?.minAvailable === undefined) return;
+  await users.client.resource(podDisruptionBudgets).create({
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata,
+    spec: { selector: spec.selector, minAvailable: Math.floor(spec.replicas! / 2) + 1 },
+  });
 }
