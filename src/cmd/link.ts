@@ -5,10 +5,20 @@ import type { TunnelAddress } from '../core/api/multicluster/link-tunnel.ts';
 import { errorMessage, OrdinalError } from '../core/base/errors.ts';
 import { terminalLine } from '../core/base/terminal-text.ts';
 import { removeLink } from '../cluster/multicluster/link/link-account.ts';
-import { listLinks, type ListedLink } from '../cluster/multicluster/link/list-links.ts';
-import { createLink, type LinkEnd } from '../cluster/multicluster/link/create-link.ts';
+import {
+  listLinks,
+  setsSpanning,
+  type ListedLink,
+} from '../cluster/multicluster/link/list-links.ts';
+import {
+  createLink,
+  type CreatedLink,
+  type LinkEnd,
+} from '../cluster/multicluster/link/create-link.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { ordinalCommand } from '../core/shell/printed-commands.ts';
+import { terminalConfirmation } from './confirm.ts';
+import { warn } from './until-interrupted.ts';
 import { textTable } from './text-table.ts';
 
 export interface LinkOptions {
@@ -51,12 +61,16 @@ export async function link(name: string | undefined, options: LinkOptions): Prom
   const { address, server } = options;
   const other = { ...openOther(name, options), name, address, server };
   const wanted = options.allNamespaces ? 'all' : options.servicesOnly ? [] : options.namespaces;
-  const scope = await createLink(own, other, wanted);
+  const created = await createLink(own, other, wanted);
   const links = await listLinks(own.client);
+  if (created.overlap !== undefined) warn(overlapText(created.overlap));
   if (output === 'json') return listText(links, output);
   const made = links.find((one) => one.name === name);
-  return `${madeText(own, other, made)}${grantedText(scope)}`;
+  return `${madeText([own, other], made, created)}${grantedText(created.scope)}`;
 }
+
+const overlapText = (range: string) =>
+  `warning: the pod networks overlap, because both clusters use ${range}. Members of a set cannot reach each other across this link, and get no DNS names for that; give one cluster another pod network, and link again`;
 
 function grantedText(scope: LinkScope): string {
   if (scope !== 'all' && scope.length === 0) {
@@ -89,6 +103,7 @@ function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions
 /** Removes the local end of the link even if the other cluster no longer exists. */
 async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise<string> {
   const known = (await listLinks(own.client)).find((one) => one.name === name);
+  if (known) await confirmSplit(await setsSpanning(own.client, name), name);
   const wasHere = await removeLink(own.client, name);
   const ownName = known?.ownName ?? own.name;
   try {
@@ -108,7 +123,20 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
   });
 }
 
-function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): string {
+async function confirmSplit(sets: readonly string[], name: string): Promise<void> {
+  if (sets.length === 0) return;
+  warn(
+    `warning: these OrdinalSets span the link to ${name}: ${sets.join(', ')}. Without it, their members keep running, but the sets cannot be updated or deleted. To avoid that, first take ${name} out of their spec.clusters; linking again repairs them`,
+  );
+  if ((await terminalConfirmation()?.('Remove the link anyway?')) === false)
+    throw new OrdinalError('ORD_LINK', 'the removal was declined, and changed nothing');
+}
+
+function madeText(
+  [own, other]: readonly [LinkEnd, LinkEnd],
+  made: ListedLink | undefined,
+  { isKubernetes }: CreatedLink,
+): string {
   const linked = `${own.name} and ${other.name} are linked`;
   if (made && made.state !== 'accounts') {
     if (made.message !== undefined) return `${linked}, ${made.message}\n`;
@@ -124,7 +152,9 @@ function madeText(own: LinkEnd, other: LinkEnd, made: ListedLink | undefined): s
   });
   const lines = [
     `${linked}: each has a ServiceAccount in the other cluster`,
-    'you must connect their networks yourself, with a flat network or the Multi-Cluster Services API',
+    isKubernetes
+      ? 'you must provide routes between their pod networks, such as VPC peering; this command has not tested them'
+      : 'you must connect their networks yourself, with a flat network or the Multi-Cluster Services API',
     ...warnings,
   ];
   return `${lines.join('\n')}\n`;

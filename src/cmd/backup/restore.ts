@@ -20,7 +20,7 @@ import { printJson, printUntrusted as print, type OutputOption } from '../print-
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CopyIsolation } from '../../tools/backup/restore/isolated/isolate-copy.ts';
-import { terminalConfirmation } from './confirm.ts';
+import { terminalConfirmation } from '../confirm.ts';
 
 export interface RestoreCommandOptions
   extends

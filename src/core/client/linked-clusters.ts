@@ -22,7 +22,7 @@ export type ConnectLink = (link: Link) => LinkTransport;
 /** `connection` is for `execInPod`, if the link supports that. */
 type LinkTransport = Transport & { readonly connection?: HttpConnection };
 
-export interface LinkedCluster {
+export interface LinkedCluster extends Pick<Link, 'peerPods'> {
   readonly name: string;
   /** What that cluster calls this one. */
   readonly ownName: string;
@@ -81,7 +81,9 @@ export function followLinks(
     get(name) {
       const { client, open } = followed.get(name) ?? follow(name);
       const connection = open?.transport.connection;
-      return open && { name, ownName: open.link.ownName, client, connection };
+      if (!open) return undefined;
+      const { ownName, peerPods } = open.link;
+      return { name, ownName, peerPods, client, connection };
     },
     subscribe(listener) {
       listeners.add(listener);

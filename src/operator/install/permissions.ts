@@ -6,6 +6,7 @@ import { limitRanges, newEvents, resourceQuotas } from '../../core/api/other-res
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   controllerRevisions,
+  endpointSlices,
   leases,
   nodes,
   persistentVolumeClaims,
@@ -52,6 +53,8 @@ export const PERMISSIONS = {
     // For fencing: to revoke the lease of a lost member, and to check that a guard can hold one.
     may(leases, 'get', 'update'),
     may(subjectAccessReviews, 'create'),
+    // For the DNS names of members in other clusters.
+    may(endpointSlices, 'list', 'create', 'update', 'delete'),
   ],
 };
 

@@ -63,7 +63,7 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
   const runInPod = runOver(present(context.connection, 'the connection to the API server'));
   const options = {
     ...controllerOptions(settings),
-    loadDivided: overLinks(links),
+    loadDivided: overLinks(links, { writesNames: true }),
     expectedDefinition: ordinalSetDefinition(),
   };
   const kind = ordinalSetKind(gatesOf(settings), runInPod);

@@ -109,6 +109,8 @@ export interface MemberView {
   readonly hasPod: boolean;
   readonly role: string | undefined;
   readonly revision: RevisionMark | undefined;
+  /** For a set that spans several clusters. */
+  readonly cluster: string | undefined;
   readonly node: string | undefined;
   readonly address: string | undefined;
   readonly restarts: number;

@@ -22,12 +22,12 @@ import { warningsOfRelease } from './plan/deleted-claims.ts';
 import { emptiedVolumeFault } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
 import { runningSet } from './plan/engine-view.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
-import { notesOnDivided } from './plan/kinds/explain-divided.ts';
+import { notesOnDivided, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
 import { immutableChanges } from './plan/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { refusalOfUnserved } from '../../core/api/unserved-kind.ts';
-import { readFacts } from './read-facts.ts';
+import { readFacts, readRoles } from './read-facts.ts';
 import { placeManifest, tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep } from './written.ts';
@@ -98,6 +98,7 @@ export async function forecast(
         foresee,
         applied: options.appliedOf?.(manifest),
         given: options.given,
+        manifests,
       };
       const { sets = [], ...alone } = await forecastOne(manifest, target);
       const own = afterEarlier(alone, forecasts);
@@ -149,11 +150,12 @@ interface Target {
   readonly foresee: ForecastOptions['foresee'];
   readonly applied: KubernetesObject | undefined;
   readonly given: ForecastOptions['given'];
+  readonly manifests: readonly KubernetesObject[];
 }
 
 async function forecastOne(
   manifest: KubernetesObject,
-  { client, kind, namespace, clock, write, foresee, applied, given }: Target,
+  { client, kind, namespace, clock, write, foresee, applied, given, manifests }: Target,
 ): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
   const nowMs = clock.now();
   const { placed, path } = placeManifest(manifest, kind, namespace);
@@ -205,16 +207,21 @@ async function forecastOne(
   const wantedSet = kindOfSet.read(wanted);
   const faults = refusal === undefined ? kindOfSet.faultsOf(wantedSet) : [];
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
-  if ([live, wantedSet].some((set) => set && isDivided(set))) {
-    return { ...known, notes: notesOnDivided(live, wantedSet) };
-  }
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
-  const taken = live ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
+  const spansClusters = [live, wantedSet].some((set) => set && isDivided(set));
+  const taken = live || spansClusters ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
   const running = live && kindOfSet.read(runningSet(live, facts));
   const claim = (name: string) => facts.claims?.find((one) => nameOf(one) === name);
   const emptied = running?.kind === 'OrdinalSet' && emptiedVolumeFault(running, wantedSet, claim);
   if (emptied) return { ...known, change: 'refused', refusal: emptied };
+  if (spansClusters) {
+    const roles = [...manifests, ...(await readRoles(client, { namespace }))];
+    return {
+      ...known,
+      notes: [...notesOnDivided(live, wantedSet), ...notesOnElection(wantedSet, roles)],
+    };
+  }
   const foretold = forecastSet({ live: running, wanted: wantedSet, given }, facts);
   return { ...known, ...writeForecast(foretold, write) };
 }

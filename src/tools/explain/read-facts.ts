@@ -6,7 +6,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { resourceQuotas } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
@@ -17,6 +17,8 @@ import {
   persistentVolumes,
   podDisruptionBudgets,
   pods,
+  roleBindings,
+  roles,
   services,
   storageClasses,
 } from '../../core/api/resources.ts';
@@ -98,6 +100,18 @@ export async function unlessForbidden<T>(
   }
 }
 
+/** Roles only add a warning, and few users may list them, so a refusal is not reported. */
+export async function readRoles(
+  client: Client,
+  selection: { namespace?: string },
+): Promise<KubernetesObject[]> {
+  const lists = await Promise.all([
+    listAll(client.resource(roles), selection).catch(ignoring(isForbidden)),
+    listAll(client.resource(roleBindings), selection).catch(ignoring(isForbidden)),
+  ]);
+  return lists.flatMap((list): KubernetesObject[] => list?.items ?? []);
+}
+
 /** More nodes than this are read as a list. */
 const SINGLE_READS_MAX = 10;
 
@@ -162,6 +176,7 @@ export function factsOf(namespace: string, facts: Facts): Facts {
     quotas: own(facts.quotas),
     budgets: own(facts.budgets),
     services: own(facts.services),
+    roles: own(facts.roles),
     deployments: own(facts.deployments),
     daemonSets: own(facts.daemonSets),
     jobs: own(facts.jobs),

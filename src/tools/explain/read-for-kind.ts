@@ -9,7 +9,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { readKeyPair, type UnfitSecret } from '../../core/api/networking/tls-secret.ts';
-import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
+import { isDivided, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import * as others from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
@@ -28,7 +28,7 @@ import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
 import { isFull } from './plan/explain-full-volume.ts';
 import type { Facts } from './plan/facts.ts';
-import { readFacts, readServer, unlessForbidden } from './read-facts.ts';
+import { readFacts, readRoles, readServer, unlessForbidden } from './read-facts.ts';
 import { readFills } from './read-fills.ts';
 
 export interface Question {
@@ -87,6 +87,7 @@ export async function readForKind(question: Question): Promise<Read> {
   const fills = readFills(client, asked.length > 0 ? asked : base.facts.pods);
   const more = await allOf({
     fills,
+    roles: ordinal.some(isDivided) ? readRoles(client, selection) : undefined,
     storageClasses: base.facts.storageClasses ?? fills.then((all) => readClasses(client, all)),
     releasedVolumes: readReleased(question, base.facts),
     nodes:

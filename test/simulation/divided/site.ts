@@ -123,7 +123,14 @@ export class Site {
         get: (name) => {
           const other = name === this.name ? undefined : sites.get(name);
           const ownName = this.name;
-          return other && { name, ownName, client: createClient(this.#wayTo(other, process)) };
+          return (
+            other && {
+              name,
+              ownName,
+              peerPods: 'addressable',
+              client: createClient(this.#wayTo(other, process)),
+            }
+          );
         },
         subscribe: () => () => {},
       };
@@ -132,7 +139,8 @@ export class Site {
         { ...tools, logger, informers },
         {
           ...DEFAULT_OPTIONS,
-          loadDivided: (engine) => Promise.resolve(createDividedSets(engine, { links, runIn })),
+          loadDivided: (engine) =>
+            Promise.resolve(createDividedSets(engine, { links, runIn, writesNames: true })),
         },
         ordinalSetKind(VERSION, this.#runIn(this, process)),
       );

@@ -156,6 +156,12 @@ export class Sites {
     }));
   }
 
+  /** As `kubectl annotate`, where null removes the annotation. */
+  async annotate(name: string, annotations: Record<string, string | null>): Promise<void> {
+    const api = this.at(name).users.client.resource(ordinalSets);
+    await this.during(api.patch(SET, { type: 'merge', body: { metadata: { annotations } } }));
+  }
+
   /** As a drain does; true: granted. */
   async evict(site: Site, name: string): Promise<boolean> {
     const pod = { namespace: SET.namespace, name };

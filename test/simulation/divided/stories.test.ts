@@ -9,15 +9,18 @@ import {
 } from '../../../src/core/api/ordinal/any-set.ts';
 import {
   configMaps,
+  endpointSlices,
   events,
   persistentVolumeClaims,
   pods,
   secrets,
+  services,
 } from '../../../src/core/api/resources.ts';
 import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
 import { explainSet } from '../../../src/tools/explain/plan/explain-set.ts';
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
-import { notesOnDivided } from '../../../src/tools/explain/plan/kinds/explain-divided.ts';
+import { notesOnDivided } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
+import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-state.ts';
 import { SET } from './site.ts';
 import { reasonOf, Sites, type SitesOptions, templateOf } from './sites.ts';
 
@@ -141,7 +144,7 @@ test('OS-703, OS-711: a lost cluster is seen, keeps its members and holds the ro
   expect(reasonsIn('a')).toContain('ClusterLost');
   const told = explainSet(readIn('b'), buildFacts({ pods: sites.at('b').pods }));
   expect(told.members.map(({ state }) => state)).toEqual(['not ready', 'ready']);
-  expect(told.waits[0]?.opens[0]?.commands[0]?.args.join()).toContain('/spec/clusters/0/fenced');
+  expect(told.waits[0]?.opens[0]?.commands[0]?.args.join()).toContain('apps.ordinal.dev/fenced=a');
   await sites.during(clientOf('a').resource(pods).delete({ namespace, name: 'db-0' }));
   await until(
     () =>
@@ -334,4 +337,142 @@ test('OS-712: what pods need is brought and kept up to date, but for what a clus
   await sites.during(clientOf('a').resource(configMaps).update(config('two')));
   await until(valueInB, 'two');
   expect(history.objects(secrets).get(`${namespace}/settings`)?.data).toEqual(secret('of b').data);
+});
+
+const FENCED = 'apps.ordinal.dev/fenced';
+const whyIn = (name: string) => explainSet(readIn(name), buildFacts({ pods: sites.at(name).pods }));
+const imagesOf = () =>
+  sites.all.flatMap((site) => site.pods).map(({ spec }) => spec?.containers[0]?.image);
+
+test('OS-704: a fence by annotation survives an apply, and why names the old volume', async () => {
+  await startSet();
+  sites.switchOff('b');
+  await sites.annotate('a', { [FENCED]: 'b' });
+  const allInA = ['a/db-0', 'a/db-1', 'a/db-2'];
+  await untilRunning(allInA);
+  sites.at('b').switchOn();
+  await until(() => sites.at('b').pods, []);
+  await sites.edit('a', () => ({ clusters: CLUSTERS }));
+  await sites.pass(15_000);
+  expect(sites.running).toEqual(allInA);
+  const advice = /db-2 would return to earlier PVCs in b.*delete pvc data-db-2 -n \S+ --context b/;
+  expect(whyIn('a').notes?.join()).toMatch(advice);
+  const lifted = { ...readIn('a'), metadata: SET };
+  expect(notesOnDivided(readIn('a'), lifted).join()).toMatch(advice);
+  await sites.annotate('a', { [FENCED]: null });
+  await untilRunning(AS_ASKED);
+  await untilSaid('b', 'Ready', 'Ready');
+  sites.switchOff('b');
+  await untilSaid('a', 'ClustersReady', 'ClusterLost');
+  expect(whyIn('a').notes?.join()).toContain(
+    'After a fence, db-2 would return to earlier PVCs in a',
+  );
+});
+
+test('OS-713: a change in a copy fails its rollout, until the home has a change too', async () => {
+  await startSet();
+  const phases = new Set<string>();
+  await sites.edit('b', () => ({ template: templateOf('app:2') }));
+  await sites.pass(15_000, () => !phases.add(rolloutState(readIn('b')).phase));
+  expect(phases).not.toContain('Complete');
+  expect(rolloutState(readIn('b')).message).toContain('make it in the home cluster a');
+  expect([reasonsIn('b').includes('ChangedOutsideHome'), imagesOf()]).toEqual([
+    true,
+    ['app:1', 'app:1', 'app:1'],
+  ]);
+  await sites.edit('a', () => ({ template: templateOf('app:2') }));
+  await until(imagesOf, ['app:2', 'app:2', 'app:2']);
+  await untilSaid('b', 'Ready', 'Ready');
+});
+
+test.for([
+  ['reports its unfinished change', 'a', 'ChangedOutsideHome'],
+  ['follows the changes of the new home', 'b', 'Ready'],
+] as const)('OS-713: a former home that returns %s', async ([, changed, reason]) => {
+  await startSet();
+  sites.switchOff('a');
+  await sites.annotate('b', { [FENCED]: 'a' });
+  await untilRunning(['b/db-0', 'b/db-1', 'b/db-2']);
+  await sites.edit(changed, () => ({ template: templateOf('app:2') }));
+  sites.at('a').switchOn();
+  await until(() => sites.at('a').pods, []);
+  await sites.pass(20_000);
+  await untilSaid('a', 'Ready', reason);
+  await sites.annotate('a', { 'apps.ordinal.dev/change-discarded': null });
+  await untilSaid('a', 'Ready', 'Ready');
+  expect(sites.running).toEqual(['b/db-0', 'b/db-1', 'b/db-2']);
+});
+
+test('OS-714: the names of remote members follow their pods, outlast a silence and end with a fence', async () => {
+  await start();
+  const spec = { clusterIP: 'None', selector: { app: 'db' } };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: SET, spec };
+  await sites.during(clientOf('a').resource(services).create(service));
+  await sites.apply('a', { ...SPEC, serviceName: 'db' });
+  await untilSaid('b', 'Ready', 'Ready');
+  const namesIn = (name: string) =>
+    [...sites.at(name).history.objects(endpointSlices).values()]
+      .filter((slice) => nameOf(slice).startsWith('db.'))
+      .flatMap(({ endpoints = [] }) =>
+        endpoints.map(({ hostname, addresses }) => `${hostname} ${addresses.join()}`),
+      );
+  const setAddress = (site: string, name: string, ip: string) => {
+    const body = { status: { podIP: ip, podIPs: [{ ip }] } };
+    return sites.during(
+      clientOf(site)
+        .resource(pods)
+        .patch({ namespace, name, subresource: 'status' }, { type: 'merge', body }),
+    );
+  };
+  await setAddress('a', 'db-0', '10.1.0.1');
+  await setAddress('b', 'db-2', '10.2.0.1');
+  await until(
+    () => [namesIn('a'), namesIn('b').slice(0, 1)],
+    [['db-2 10.2.0.1'], ['db-0 10.1.0.1']],
+  );
+  await setAddress('b', 'db-2', '10.2.0.2');
+  await until(() => namesIn('a'), ['db-2 10.2.0.2']);
+  sites.switchOff('b');
+  await sites.pass(40_000);
+  expect(namesIn('a')).toEqual(['db-2 10.2.0.2']);
+  await sites.annotate('a', { [FENCED]: 'b' });
+  await until(() => namesIn('a'), []);
+});
+
+test('OS-338: a set with a lasting leader in each cluster is not ready in either', async () => {
+  const labels = { role: 'primary' };
+  await startSet({ leader: { selector: { matchLabels: labels } } });
+  const label = (site: string, name: string, role: string) =>
+    sites.during(
+      clientOf(site)
+        .resource(pods)
+        .patch({ namespace, name }, { type: 'merge', body: { metadata: { labels: { role } } } }),
+    );
+  await label('a', 'db-0', 'primary');
+  await label('b', 'db-2', 'primary');
+  await sites.pass(5000);
+  expect(reasonOf(sites.at('a').set, 'Ready')).toBe('Ready');
+  for (const name of ['a', 'b']) await untilSaid(name, 'Ready', 'SeveralLeaders');
+  expect(whyIn('a').waits[0]?.message).toContain('db-0, db-2');
+  await label('b', 'db-2', 'replica');
+  await untilSaid('b', 'Ready', 'Ready');
+});
+
+test('OS-109: a stalled set replaces a remote member as it was, and obeys a fence', async () => {
+  await startSet();
+  const containers = [{ name: 'main', image: 'app:2', env: [{ name: 'A', valueFrom: {} }] }];
+  await sites.edit('a', () => ({ template: { ...templateOf(''), spec: { containers } } }));
+  await untilSaid('b', 'Stalled', 'InvalidSpec');
+  const before = uids();
+  await sites.during(clientOf('b').resource(pods).delete({ namespace, name: 'db-2' }));
+  await until(() => uids().filter((uid) => !before.includes(uid)).length, 1);
+  await untilRunning(AS_ASKED);
+  sites.switchOff('a');
+  await sites.say('b', 'a', true);
+  await untilRunning(['b/db-0', 'b/db-1', 'b/db-2']);
+  expect(sites.at('b').pods.map(({ spec }) => spec?.containers[0]?.image)).toEqual([
+    'app:1',
+    'app:1',
+    'app:1',
+  ]);
 });

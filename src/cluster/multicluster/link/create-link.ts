@@ -4,7 +4,7 @@
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { isLoopback } from '../../../core/api/meta/ip-address.ts';
 import { isJsonObject, keyOf, splitKey, uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isForbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import {
   clusterIdOf,
   LINK_NAMESPACE,
@@ -24,12 +24,13 @@ import type {
 import { serviceExports } from '../../../core/api/multicluster/service-resources.ts';
 import { LINK_NUMBER_MAX } from '../../../core/api/multicluster/stand-ins.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
-import { namespaces, secrets } from '../../../core/api/resources.ts';
+import { namespaces, nodes, pods, secrets } from '../../../core/api/resources.ts';
 import { issuePeer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { checkScope, grantAccount, grantedScope, untilSecret } from './link-account.ts';
+import { podRanges, sharedRange } from './plan/pod-networks.ts';
 
 export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
   readonly name: string;
@@ -47,6 +48,7 @@ export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
 
 interface Seen extends LinkEnd {
   readonly uid: string;
+  readonly isEmbedded: boolean;
   readonly hasTunnels: boolean;
   readonly links: readonly Link[];
 }
@@ -55,18 +57,26 @@ interface Half extends Seen {
   readonly link: Link;
 }
 
+export interface CreatedLink {
+  readonly scope: LinkScope;
+  /** True between two Kubernetes clusters, whose controllers give DNS names to remote members. */
+  readonly isKubernetes: boolean;
+  /** A range or an address that the pods of both clusters use. */
+  readonly overlap: string | undefined;
+}
+
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 const UP_MS_MAX = 20_000;
 
 /**
- * Resolves with the scope when a tunnel is up. Without `wanted`, an existing link keeps its scope.
+ * Resolves when a tunnel is up. Without `wanted`, an existing link keeps its scope.
  * Throws OrdinalError `ORD_LINK`, and the errors of the APIs.
  */
 export async function createLink(
   ownEnd: LinkEnd,
   otherEnd: LinkEnd,
   wanted?: LinkScope,
-): Promise<LinkScope> {
+): Promise<CreatedLink> {
   const [own, other] = await Promise.all([lookAt(ownEnd), lookAt(otherEnd)]);
   const hasTunnel = own.hasTunnels && other.hasTunnels;
   assertLinkable(own, other, hasTunnel);
@@ -76,12 +86,27 @@ export async function createLink(
     (await grantedScope(own.client, other.name)) ??
     (await grantedScope(other.client, own.name)) ??
     'all';
-  const [here, there] = await Promise.all([linkOf(own, other, scope), linkOf(other, own, scope)]);
+  const isKubernetes = !own.isEmbedded && !other.isEmbedded;
+  const overlap = isKubernetes
+    ? sharedRange(await rangesOf(own), await rangesOf(other))
+    : undefined;
+  const ofKubernetes = overlap === undefined ? 'addressable' : 'overlapping';
+  const terms = { scope, peerPods: isKubernetes ? ofKubernetes : 'private' };
+  const [here, there] = await Promise.all([linkOf(own, other, terms), linkOf(other, own, terms)]);
   const place = !own.address && !other.address ? { address: LOOPBACK } : {};
   if (hasTunnel) {
     await joinByTunnel({ ...own, ...place, link: here }, { ...other, ...place, link: there });
   } else await Promise.all([keep(own, here), keep(other, there)]);
-  return scope;
+  return { scope, isKubernetes, overlap };
+}
+
+/** One page of each list is enough, because clusters assign their ranges from the start. */
+async function rangesOf({ client }: LinkEnd): Promise<string[]> {
+  const [someNodes, somePods] = await Promise.all([
+    client.resource(nodes).list({ limit: 200 }).catch(ignoring(isForbidden)),
+    client.resource(pods).list({ limit: 200 }).catch(ignoring(isForbidden)),
+  ]);
+  return podRanges(someNodes?.items ?? [], somePods?.items ?? []);
 }
 
 /**
@@ -128,9 +153,10 @@ async function lookAt(end: LinkEnd): Promise<Seen> {
     client.resource(secrets).list(LINK_SECRETS),
   ]);
   const gitVersion = isJsonObject(version) ? version['gitVersion'] : undefined;
-  const isOurs = typeof gitVersion === 'string' && gitVersion.endsWith('+ordinal');
+  const isEmbedded = typeof gitVersion === 'string' && gitVersion.endsWith('+ordinal');
   const links = items.flatMap((secret) => readLink(secret) ?? []);
-  return { ...end, uid: uidOf(system), hasTunnels: isOurs && shares !== undefined, links };
+  const hasTunnels = isEmbedded && shares !== undefined;
+  return { ...end, uid: uidOf(system), isEmbedded, hasTunnels, links };
 }
 
 function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
@@ -168,7 +194,11 @@ function assertLinkable(own: Seen, other: Seen, hasTunnel: boolean): void {
 }
 
 /** The link as `end` stores it, without a tunnel. */
-async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
+async function linkOf(
+  end: Seen,
+  peer: Seen,
+  { scope, peerPods }: { scope: LinkScope; peerPods: string },
+): Promise<Link> {
   const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
   const { connection, server = connection.server } = peer;
   // Use the cluster's own CA if the user's context skips verification, or if the link uses a
@@ -182,7 +212,7 @@ async function linkOf(end: Seen, peer: Seen, scope: LinkScope): Promise<Link> {
     ...(ca && { ca }),
     ...(tlsServerName && { tlsServerName }),
   };
-  return { name: peer.name, ownName: end.name, api };
+  return { name: peer.name, ownName: end.name, api, peerPods };
 }
 
 function tunnelOf(end: Seen, peer: Seen, authority: ReturnType<typeof makeAuthority>): LinkTunnel {

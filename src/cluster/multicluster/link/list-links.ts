@@ -1,4 +1,8 @@
 // The links of a cluster with their states, and without their keys.
+import { keyOf } from '../../../core/api/meta/object.ts';
+import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import { listAll } from '../../../core/client/list-all.ts';
 import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
 import { tunnelStateOf, type TunnelAddress } from '../../../core/api/multicluster/link-tunnel.ts';
 import type { LinkedPods } from '../../../core/api/multicluster/stand-ins.ts';
@@ -37,4 +41,15 @@ export async function listLinks(client: Client): Promise<ListedLink[]> {
 function at(address: TunnelAddress | undefined, port = address?.port): string | undefined {
   if (!address || !port) return undefined;
   return address.host.includes(':') ? `[${address.host}]:${port}` : `${address.host}:${port}`;
+}
+
+/** The OrdinalSets that need the link to a cluster, as `namespace/name`. */
+export async function setsSpanning(client: Client, name: string): Promise<string[]> {
+  const list = await listAll(client.resource(ordinalSets), {}).catch(ignoring(isHidden));
+  const spanning = list?.items.filter(({ spec, status }) =>
+    [...(spec?.clusters ?? []), ...(status?.division?.clusters ?? [])].some(
+      ({ context }) => context === name,
+    ),
+  );
+  return spanning?.map(keyOf) ?? [];
 }

@@ -55,6 +55,11 @@ export interface Link {
   readonly api: LinkedApi;
   /** Set between two embedded clusters. API requests then use the tunnel too. */
   readonly tunnel?: LinkTunnel;
+  /**
+   * Whether this cluster may use the addresses of the other one's pods: `addressable`,
+   * `overlapping`, or `private` if either is an embedded cluster. Earlier releases omit it.
+   */
+  readonly peerPods?: string | undefined;
 }
 
 /**
@@ -84,7 +89,7 @@ export function clusterIdOf(name: string): string {
 /** The name of the Secret, ServiceAccount and roles for the link to this cluster. */
 export const linkObjectName = (name: string): string => `ordinal-link-${clusterIdOf(name)}`;
 
-export function linkSecret({ name, ownName, api, tunnel }: Link): Secret {
+export function linkSecret({ name, ownName, api, tunnel, peerPods }: Link): Secret {
   const texts = {
     name,
     'own-name': ownName,
@@ -92,6 +97,7 @@ export function linkSecret({ name, ownName, api, tunnel }: Link): Secret {
     token: api.token,
     'ca.crt': api.ca,
     'tls-server-name': api.tlsServerName,
+    'peer-pods': peerPods,
     tunnel: tunnel && JSON.stringify(tunnel),
   };
   const data = Object.entries(texts).flatMap(([key, text]) =>
@@ -119,5 +125,6 @@ export function readLink({ metadata, data = {} }: Secret): Link | undefined {
   const [ca, tlsServerName] = [text('ca.crt'), text('tls-server-name')];
   const api = { server, token, ...(ca && { ca }), ...(tlsServerName && { tlsServerName }) };
   const tunnel = parseTunnel(text('tunnel') ?? '');
-  return { name, ownName, api, ...(tunnel && { tunnel }) };
+  const peerPods = text('peer-pods');
+  return { name, ownName, api, ...(tunnel && { tunnel }), ...(peerPods && { peerPods }) };
 }

@@ -240,7 +240,7 @@ const division = object(
         context: clusterName,
         ordinals: required(text('The ordinals that may run only there, such as 0-2,4.')),
         fencedBy: optional<'Spec' | 'Hook'>({ type: 'string' })(
-          'Spec or Hook, if the cluster is fenced.',
+          'Spec if a user has fenced the cluster, or Hook.',
         ),
       }),
       { description: 'The ordinals of each cluster.' },
@@ -258,6 +258,7 @@ const clusterReport = object({
   ),
   ready: text('The members that are ready there, such as 0-2,4.'),
   updated: text('The members that are ready and up to date.'),
+  oldVolumes: text('The members that run in another cluster, and have left PVCs in this one.'),
   message: text('Why the cluster is unreachable, or what blocks a member there.'),
 });
 
@@ -305,6 +306,8 @@ export const ownStatus = {
       lostTime: text(
         'When the leader was lost. It is absent while a pod has the labels of the leader.',
       ),
+      rivals: text('The ready pods that have the labels of the leader, if there are several.'),
+      rivalsTime: text('Since when there have been several.'),
       departing: array(
         object({
           name: required(text('The name of the pod.')),

@@ -23,6 +23,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { isReleased, unaccounted } from '../plan/divided/division.ts';
 import { straysIn } from '../plan/divided/plan-members.ts';
+import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
 import { membersIn } from '../plan/divided/observation.ts';
 import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
@@ -41,15 +42,6 @@ export async function setFinalizer(
   const metadata = { ...set.metadata, finalizers };
   await engine.client.resource(ordinalSets).update({ ...set, metadata });
   return true;
-}
-
-/**
- * The spec for the set's copies. It always has `clusters`, because otherwise a copy that has no
- * status yet would run all members.
- */
-export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
-  const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
-  return spec && { ...spec, clusters };
 }
 
 /** A bad edit does not reach the copies, so that a copy can take over. Fences do reach them. */
@@ -103,11 +95,13 @@ async function writeCopy(
     : specOfCopies(own, division);
   if (!copy) {
     const { apiVersion, kind } = own;
-    copy = await api.create({ apiVersion, kind, metadata: splitKey(keyOf(own)), spec });
+    const empty = { apiVersion, kind, metadata: splitKey(keyOf(own)) };
+    copy = await api.create(updatedCopy(empty, { ...own, spec }));
   } else if (!isDivided(copy)) {
     throw new Error(`it already has another OrdinalSet ${nameOf(own)}, without spec.clusters`);
-  } else if (!jsonEqual(copy.spec, spec)) {
-    copy = await api.update({ ...copy, spec });
+  } else {
+    const wanted = updatedCopy(copy, { ...own, spec });
+    if (!jsonEqual(copy, wanted)) copy = await api.update(wanted);
     if (!jsonEqual(copy.spec, spec))
       throw new Error('it altered the spec; check whether it runs an older version of Ordinal');
   }

@@ -69,6 +69,7 @@ async function syncKey(key: string, engine: DividedEngine, memories: Map<string,
     if (!cached || !isDivided(cached)) return undefined;
     memories.set(key, (memory = new SetMemory(cached, engine)));
   }
+  memory.justMarked.clear();
   const observation = await look(key, cached, { engine, memory });
   if (!observation) return { requeueAfterMs: PAUSE_MAX_MS };
   const version = versionOf(observation.seen);

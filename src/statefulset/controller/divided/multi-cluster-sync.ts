@@ -1,7 +1,14 @@
 // The context of one sync of a multi-cluster set, and the write of its local status.
-import { findCondition } from '../../../core/api/meta/conditions.ts';
+import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
-import { type AnySet, type AnySetStatus, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import {
+  type AnySet,
+  type AnySetCondition,
+  type AnySetStatus,
+  ordinalSets,
+} from '../../../core/api/ordinal/any-set.ts';
+import { formatTime } from '../../../core/base/pure/time.ts';
+import { NAMES_MISSING } from '../plan/divided/member-names.ts';
 import { CLUSTERS_READY, withReport } from '../plan/divided/report.ts';
 import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/observation.ts';
 import { withReadiness } from '../plan/rollout/conditions.ts';
@@ -24,12 +31,13 @@ export const storedSet = ({ seen, self, set }: ClusterObservation): AnySet =>
  * status records which cluster makes the decisions. `troubles` has the errors by cluster.
  */
 export async function reportStatus(
-  { observation, engine, memory }: MultiClusterSync,
+  sync: MultiClusterSync,
   given: AnySetStatus | undefined,
   troubles?: ReadonlyMap<string, string>,
 ): Promise<void> {
+  const { observation, engine, memory } = sync;
   const { set, self } = observation;
-  const reported = withReport({ replicas: 0, ...given }, observation, troubles);
+  const reported = withReport(withOwnNames({ replicas: 0, ...given }, sync), observation, troubles);
   const status = withReadiness(set, reported, {
     nowMs: observation.nowMs,
     failure: memory.failure,
@@ -46,4 +54,21 @@ export async function reportStatus(
   const { reason = '', message = '' } = now ?? {};
   if (reason === before?.reason || reason === 'NoHome') return;
   engine.recorder.event(set, now?.status === 'True' ? 'Normal' : 'Warning', { reason, message });
+}
+
+/** A copy mirrors the conditions of the home, but each cluster has its own DNS. */
+function withOwnNames(
+  status: AnySetStatus,
+  { observation, memory }: MultiClusterSync,
+): AnySetStatus {
+  const before = (observation.set.status?.conditions ?? []).filter(
+    ({ type }) => type === NAMES_MISSING,
+  );
+  const { obstacle } = memory.names ?? {};
+  const missing = obstacle && { type: NAMES_MISSING, status: 'True', ...obstacle };
+  const own = missing
+    ? setCondition<AnySetCondition>(before, missing, formatTime(observation.nowMs))
+    : [];
+  const others = (status.conditions ?? []).filter(({ type }) => type !== NAMES_MISSING);
+  return { ...status, conditions: [...others, ...(memory.names ? own : before)] };
 }

@@ -2,11 +2,11 @@
 import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
 import type { LoadDivided } from './when-needed.ts';
 
-export function overLinks(links: LinkedClusters): LoadDivided {
+export function overLinks(links: LinkedClusters, { writesNames = false } = {}): LoadDivided {
   return async (engine) => {
     const { createDividedSets } = await import('./divided-sets.ts');
     const { runOver } = await import('../../../core/workload/run-hook.ts');
     const runIn = ({ connection }: LinkedCluster) => connection && runOver(connection);
-    return createDividedSets(engine, { links, runIn });
+    return createDividedSets(engine, { links, runIn, writesNames });
   };
 }

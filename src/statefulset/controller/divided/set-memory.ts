@@ -27,6 +27,8 @@ export interface Reach {
   readonly links: LinkedClusters;
   /** How commands are run in the pods of another cluster. */
   readonly runIn: (cluster: LinkedCluster) => RunInPod | undefined;
+  /** False in the embedded cluster, whose DNS finds the other members by itself. */
+  readonly writesNames?: boolean;
 }
 
 export interface DividedEngine extends Engine, Reach {
@@ -40,13 +42,23 @@ export class SetMemory {
   readonly uid: string;
   /** A client that routes pod and PVC requests by the last sync's ordinal assignment. */
   readonly members: Client;
-  readonly hooks: HookRunner;
+  readonly #hooks: HookRunner;
+  /** The UIDs of the pods on which a hook has left its mark since this sync began to read. */
+  readonly justMarked = new Set<string>();
   readonly volumes: VolumeWatcher;
   readonly endingPods = new EndingPods();
   readonly lastLeaders = new LastLeaders();
   readonly fencedByHook = new Set<string>();
   /** By cluster: when the pods' dependencies were last copied, and for which state of the set. */
   readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
+  /** When the names of remote members were last written, for which state, and what prevented it. */
+  names:
+    | {
+        readonly state: string;
+        readonly atMs: number;
+        readonly obstacle: { readonly reason: string; readonly message: string } | undefined;
+      }
+    | undefined;
   /** The last division that all clusters were seen to have. */
   agreed: Division | undefined;
   /** The error of the previous syncs, if they keep failing. */
@@ -78,7 +90,8 @@ export class SetMemory {
     const runInPod: RunInPod = async (pod, hook, signal) =>
       await this.#runIn(this.#holderOf(ordinalOf(pod)).context)(pod, hook, signal);
     const beside = { ...engine, client: this.members, runInPod };
-    this.hooks = new HookRunner({ ...beside, onMarked: () => {} });
+    const onMarked = (_set: AnySet, pod: Pod) => void this.justMarked.add(uidOf(pod));
+    this.#hooks = new HookRunner({ ...beside, onMarked });
     const get = ({ name }: { name: string }) => this.claims.find((one) => nameOf(one) === name);
     this.volumes = new VolumeWatcher({ ...beside, claims: { get }, onGrown: () => {} });
   }
@@ -90,6 +103,13 @@ export class SetMemory {
       this.fencedByHook.delete(context);
     }
   }
+
+  /** Skips a call that was planned without the mark of a hook that has just ended. */
+  readonly hooks: Pick<HookRunner, 'run'> = {
+    run: async (set, pod, call) => {
+      if (!this.justMarked.has(uidOf(pod))) await this.#hooks.run(set, pod, call);
+    },
+  };
 
   clientOf(context: string): Client {
     const { client, peers } = this.#engine;
@@ -113,7 +133,7 @@ export class SetMemory {
 
   stop(): void {
     this.#abort.abort();
-    this.hooks.stop();
+    this.#hooks.stop();
     this.volumes.stop();
   }
 

@@ -1,6 +1,6 @@
 // One sync of a multi-cluster set in any of its clusters. The home cluster decides. A copy reports
 // status, and takes over if the home cluster is fenced.
-import { setCondition } from '../../../core/api/meta/conditions.ts';
+import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { pendingCondition } from '../../../core/api/meta/kstatus.ts';
 import { isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import { isStallReason, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
@@ -22,11 +22,25 @@ import { acceptSpec, type Members } from '../acceptance/accept-spec.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
 import { awaitedOrdinals, awaitsRestore } from '../plan/divided/awaited-members.ts';
 import { isFenced, movedOrdinals, nextDivision } from '../plan/divided/division.ts';
-import { CLUSTERS_READY, linkFaults, readyMembers } from '../plan/divided/report.ts';
+import { isMarkedFenced } from '../plan/divided/fence-marks.ts';
+import { NAMES_MISSING } from '../plan/divided/member-names.ts';
+import {
+  CHANGED_OUTSIDE_HOME,
+  demotedCopy,
+  specOfCopies,
+  withOutsideChange,
+} from '../plan/divided/outside-changes.ts';
+import {
+  CLUSTERS_READY,
+  HOME_LACKS_SET,
+  linkFaults,
+  readyMembers,
+} from '../plan/divided/report.ts';
 import { type Role, roleOf } from '../plan/divided/role.ts';
-import { entryOf, isGated, membersIn } from '../plan/divided/observation.ts';
+import { isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../plan/identity.ts';
-import { deleteCopies, keepCopies, removeStrays, setFinalizer, specOfCopies } from './copies.ts';
+import { deleteCopies, keepCopies, removeStrays, setFinalizer } from './copies.ts';
+import { keepNames } from './keep-names.ts';
 import { runMembers, withoutGate } from './run-members.ts';
 import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
@@ -39,6 +53,7 @@ export async function syncDivided(sync: MultiClusterSync): Promise<void> {
     return void (await setFinalizer(sync, false));
   }
   if (role.type === 'learn') return await learn(sync, role);
+  if (role.type === 'home' || role.type === 'copy') await keepNames(sync, role.division);
   if (role.type === 'copy') return await follow(sync, role.division);
   const { set: accepted, stall } = await acceptSpec(set, membersOf(sync), engine);
   if (stall && (!accepted || !set.status?.division)) return await refuse(sync, stall);
@@ -70,13 +85,13 @@ async function decide(sync: MultiClusterSync, division: Division): Promise<void>
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
   const isFencedByPeer = [...seen.values()].some(
-    ({ set: copy }) => copy?.status?.division?.home === self && entryOf(copy, self)?.fenced,
+    ({ set: copy }) => copy?.status?.division?.home === self && isMarkedFenced(copy, self),
   );
   if (isFencedByPeer) {
     // Another cluster's copy marks this cluster as fenced. If the mark was set here, propagate it
     // to the copies. If it was set directly on a copy, leave the copies alone. Either way, a copy
     // then takes over.
-    const isFencedLocally = entryOf(set, self)?.fenced === true;
+    const isFencedLocally = isMarkedFenced(set, self);
     const troubles = isFencedLocally ? await keepCopies(sync, division) : new Map<string, string>();
     troubles.set(
       self,
@@ -145,7 +160,7 @@ async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
   }
   const { cluster: _own, clusters: _all, division: _last, ...rest } = observation.set.status ?? {};
   const conditions = observation.set.status?.conditions?.filter(
-    ({ type }) => type !== CLUSTERS_READY,
+    ({ type }) => type !== CLUSTERS_READY && type !== NAMES_MISSING,
   );
   const status = { replicas: 0, ...rest, conditions };
   await engine.client.resource(ordinalSets).updateStatus({ ...storedSet(observation), status });
@@ -161,7 +176,8 @@ async function learn(
   const source = observation.seen.get(from)?.set;
   memory.agreed = undefined;
   let own = storedSet(observation);
-  if (withSpec && source) own = await api.update({ ...own, spec: specOfCopies(source, division) });
+  if (withSpec && source)
+    own = await api.update(demotedCopy(own, { ...source, spec: specOfCopies(source, division) }));
   const known = own.status?.division ? own.status : source?.status;
   const status = {
     replicas: 0,
@@ -191,10 +207,16 @@ async function follow(sync: MultiClusterSync, division: Division): Promise<void>
   const { observedGeneration } = isCurrent
     ? { observedGeneration: set.metadata.generation }
     : (set.status ?? {});
-  const lacks =
-    home && !home.set ? [[division.home, 'the home cluster has no such set'] as const] : [];
+  const lacks = home && !home.set ? [[division.home, HOME_LACKS_SET] as const] : [];
   const status = { replicas: 0, ...told, ...acceptedByOther(told), observedGeneration, division };
-  await reportStatus(sync, status, new Map(lacks));
+  const judged = withOutsideChange(status, observation, division);
+  await reportStatus(sync, judged, new Map(lacks));
+  const [before, now] = [set.status, judged].map((one) =>
+    findCondition(one?.conditions, 'Progressing'),
+  );
+  const { reason, message = '' } = now ?? {};
+  if (reason === CHANGED_OUTSIDE_HOME && before?.reason !== reason)
+    sync.engine.recorder.event(set, 'Warning', { reason, message });
 }
 
 /** Each cluster counts its own generations, so the record of another one matches none of ours. */

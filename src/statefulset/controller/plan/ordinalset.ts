@@ -5,6 +5,7 @@ import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { releaseOverdue } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
+import { rivalsLastingMs } from './leader/leader-record.ts';
 import {
   planReleasedClaims,
   recalledOrdinals,
@@ -86,12 +87,14 @@ export function withOrdinalSetSteps(
     verification,
     waits: wanted.waits,
   });
+  const rivalsMs = rivalsLastingMs(snapshot.leader) ?? 0;
   const dueAtMs = earliest(
     nextLookMs(snapshot, stages) ?? progress.dueAtMs,
     wanted.dueAtMs,
     creation.dueAtMs,
     quorumMs,
     drainMs,
+    rivalsMs > snapshot.nowMs ? rivalsMs : undefined,
     growth.dueAtMs,
     nextHealthChangeMs(
       found.downMembers || snapshot.set.spec?.hooks?.leave ? snapshot.pods : [],

@@ -8,7 +8,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import type { Command } from '../../explain/plan/command.ts';
@@ -46,8 +46,8 @@ export interface Diagnosis {
 
 export function diagnose(workload: Workload): Diagnosis {
   const { set, pods, facts } = workload;
-  const ready = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod)).length;
-  if (!set) return diagnoseOther(workload, ready);
+  const local = pods.filter((pod) => isRunningReady(pod) && !isTerminating(pod)).length;
+  if (!set) return diagnoseOther(workload, local);
   const { summary, waits, members } = explainSet(set, facts);
   const findings = worstFirst([
     ...waits.map((reason) => ({ who: '', reason })),
@@ -56,6 +56,11 @@ export function diagnose(workload: Workload): Diagnosis {
     ),
   ]);
   const wanted = desiredOrdinals(set).count;
+  const ready = isDivided(set)
+    ? members
+        .filter(({ state }) => state === 'ready')
+        .reduce((sum, { ordinals }) => sum + ordinals.last - ordinals.first + 1, 0)
+    : local;
   const tone = toneOf(findings, { ready, wanted });
   return { tone, summary, ready, wanted, findings, reports: members };
 }

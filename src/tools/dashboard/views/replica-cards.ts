@@ -5,11 +5,12 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
+import { holdersOf } from '../../../statefulset/controller/plan/divided/division.ts';
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { explainPod, stateOf } from '../../explain/plan/explain-pod.ts';
-import type { Reason } from '../../explain/plan/reason.ts';
+import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Tone } from '../protocol.ts';
 import { needsUser, type Diagnosis } from './diagnosis.ts';
@@ -22,6 +23,8 @@ export interface ReplicaCard {
   readonly reasons: readonly Reason[];
   readonly tone: Tone;
   readonly state: string;
+  /** For a set that spans several clusters. */
+  readonly cluster?: string | undefined;
 }
 
 /** A range of removed ordinals can be huge, so only its first few get a card. */
@@ -39,10 +42,11 @@ export function replicaCardsOf(
   const places = desiredOrdinals(set);
   const pods = new Map(workload.pods.map((pod) => [ordinalOf(pod), pod]));
   const claims = new Map(workload.claims.map((claim) => [nameOf(claim), claim]));
-  const reasons = new Map<number, readonly Reason[]>();
-  for (const { ordinals, waits } of reports) {
-    for (let at = ordinals.first; at <= ordinals.last; at++) reasons.set(at, waits);
+  const reasons = new Map<number, MemberReport>();
+  for (const report of reports) {
+    for (let at = report.ordinals.first; at <= report.ordinals.last; at++) reasons.set(at, report);
   }
+  const { division, cluster: here } = set.status ?? {};
   const kept = [...claims.keys()].flatMap((name) => {
     const { ordinal } = parsePodName(name);
     return claimNames(set, ordinal).includes(name) ? [ordinal] : [];
@@ -58,9 +62,14 @@ export function replicaCardsOf(
       const pod = pods.get(ordinal);
       const names = new Set([...claimNames(set, ordinal), ...(pod ? claimsOfPod(pod) : [])]);
       const own = [...names].flatMap((name) => claims.get(name) ?? []);
-      const waits = reasons.get(ordinal) ?? [];
-      const box = { name: podNameOf(set, ordinal), ordinal, pod, claims: own, reasons: waits };
-      if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(pod, waits) };
+      const { waits = [], state } = reasons.get(ordinal) ?? {};
+      const cluster = division && holdersOf(division).get(ordinal);
+      const name = podNameOf(set, ordinal);
+      const box = { name, ordinal, pod, cluster, claims: own, reasons: waits };
+      // A local PVC of a member in another cluster is an old one.
+      if (state && !pod && cluster !== undefined && cluster !== here)
+        return { ...box, claims: [], ...lookOf(state, waits) };
+      if (places.indexOf(ordinal) >= 0) return { ...box, ...lookOf(stateOf(pod), waits) };
       if (pod) return { ...box, tone: waits.some(needsUser) ? 'bad' : 'wait', state: 'leaving' };
       if (places.isMember(ordinal)) return { ...box, tone: 'rest', state: 'offline' };
       return { ...box, tone: 'rest', state: own.length > 0 ? 'scaled down' : 'removed' };
@@ -78,17 +87,16 @@ export function cardOfPod(pod: Pod, { claims, facts }: Workload): ReplicaCard {
     pod,
     reasons,
     claims: claims.filter((claim) => names.includes(nameOf(claim))),
-    ...(isDone ? { tone: 'rest', state: 'done' } : lookOf(pod, reasons)),
+    ...(isDone ? { tone: 'rest', state: 'done' } : lookOf(stateOf(pod), reasons)),
   };
 }
 
 const WORDS = { missing: 'waiting' } as const;
 
 function lookOf(
-  pod: Pod | undefined,
+  state: MemberReport['state'],
   reasons: readonly Reason[],
 ): Pick<ReplicaCard, 'tone' | 'state'> {
-  const state = stateOf(pod);
   // A ready member that waits for its turn in an update is healthy.
   if (state === 'ready' && !reasons.some(needsUser)) return { tone: 'ok', state };
   if (reasons.some(needsUser)) return { tone: 'bad', state };

@@ -1,7 +1,7 @@
 // The page of one workload: what it waits for, and one page of its members.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
 import { breakagesOf } from '../../../core/api/ordinal/breakage.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
@@ -78,7 +78,7 @@ export const podsInOrder = (pods: readonly Pod[]): Pod[] =>
   pods.toSorted((left, right) => byName(nameOf(left), nameOf(right)));
 
 function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }: ViewTools) {
-  const { name, ordinal, tone, state, pod, claims, reasons } = box;
+  const { name, ordinal, tone, state, pod, cluster, claims, reasons } = box;
   const { containers = [], initContainers = [], nodeName } = pod?.spec ?? {};
   const node = facts.nodes?.find((one) => nameOf(one) === nodeName);
   const parts = [...(pod ? [pod] : []), ...(node ? [node] : []), ...claims];
@@ -89,6 +89,7 @@ function memberView(box: ReplicaCard, { set, facts }: Workload, { usage, write }
     state,
     hasPod: pod !== undefined,
     role: pod && roleOf(pod, set),
+    cluster,
     node: nodeName,
     address: pod?.status?.podIP,
     restarts: sum((pod?.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
@@ -123,7 +124,7 @@ export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | 
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
-  if (isDone || isInvalid || size > FORESEEN_MEMBERS_MAX) return undefined;
+  if (isDone || isInvalid || isDivided(set) || size > FORESEEN_MEMBERS_MAX) return undefined;
   const holdsUp = (pod: Pod) =>
     revisionOf(pod) === updateRevisionOf(set) &&
     pod.status?.phase === 'Running' &&
@@ -142,7 +143,8 @@ const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
   updateRevisionOf(set) !== '' && pods.some((pod) => revisionOf(pod) !== updateRevisionOf(set));
 
 function turnsOf(set: AnySet, workload: Workload): (box: ReplicaCard) => string | undefined {
-  if (!isUpdating(set, workload.pods)) return () => undefined;
+  // The order of an update depends on pods in other clusters.
+  if (isDivided(set) || !isUpdating(set, workload.pods)) return () => undefined;
   const steps = rolloutAhead(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
   return ({ name, pod, tone, state }) => {

@@ -20,6 +20,7 @@ import {
   nameCollisionsOf,
   sharedClaims,
 } from '../../../statefulset/controller/plan/volumes/same-claims.ts';
+import { severalLeaders } from '../../../statefulset/controller/plan/rollout/conditions.ts';
 import { podObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from './command.ts';
 import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
@@ -50,7 +51,24 @@ import { explainReplacement, isStuck } from './replacement.ts';
 
 /** Explains what each member of a set waits for. The function is pure. */
 export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
-  return withHelmRemedies(set, explainMembers(set, facts));
+  return withHelmRemedies(set, withRivals(set, facts, explainMembers(set, facts)));
+}
+
+function withRivals(
+  { status = { replicas: 0 } }: AnySet,
+  { nowMs }: Facts,
+  explained: ExplainedSet,
+): ExplainedSet {
+  const rivals = severalLeaders(status, nowMs);
+  if (!rivals) return explained;
+  const reason = makeReason(rivals.reason, {
+    message: rivals.message,
+    since: status.leader?.rivalsTime,
+    opens:
+      'stop the clients, and ask the database which member has the data to keep; if only one member leads, correct spec.leader.selector',
+  });
+  const severity = explained.severity === 'down' ? 'down' : 'degraded';
+  return { ...explained, severity, waits: [reason, ...explained.waits], isSettled: false };
 }
 
 type ExplainedSet = Explained & { readonly isSettled: boolean };

@@ -46,6 +46,8 @@ export interface Facts {
   readonly ingresses?: readonly Ingress[] | undefined;
   readonly networkPolicies?: readonly NetworkPolicy[] | undefined;
   readonly autoscalers?: readonly HorizontalPodAutoscaler[] | undefined;
+  /** The Roles and RoleBindings, if a set spans several clusters. */
+  readonly roles?: readonly KubernetesObject[] | undefined;
   /** All nodes if a pod is unscheduled or DaemonSets exist. Otherwise at least the pods' nodes. */
   readonly nodes?: readonly Node[] | undefined;
   /** Pods of all namespaces, for computing the nodes' free resources. */

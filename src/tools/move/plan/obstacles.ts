@@ -1,5 +1,6 @@
 // Finds the obstacles to a move, before anything is changed.
-import type { PersistentVolumeClaim, Pod, Role } from '../../../core/api/generated/types.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
+import { mayElect } from '../../../core/workload/plan/api-election.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -219,20 +220,6 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
         'use --at-once, or --one-by-one if they do not elect that way',
       ],
   ];
-}
-
-/**
- * Whether a Role's permissions suggest leader election. Permissions for Leases are ignored for a
- * set with fencing, which needs them anyway.
- */
-function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
-  const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];
-  const rules = object.kind === 'Role' ? ((object as Role).rules ?? []) : [];
-  return rules.some(
-    ({ resources = [], verbs }) =>
-      resources.some((resource) => locks.includes(resource)) &&
-      verbs.some((verb) => ['*', 'update', 'patch'].includes(verb)),
-  );
 }
 
 /** Warnings that do not prevent the move. */

@@ -13,6 +13,7 @@ import {
 import { memoized } from '../cache/memoize.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { startedMembersOf } from '../membership/started-members.ts';
+import { isMarkedFenced } from './fence-marks.ts';
 import {
   contextsOf,
   entryOf,
@@ -56,7 +57,7 @@ export function destinationOf(set: AnySet, division: Division, ordinal: number):
     rangeWith(parseOrdinals(ordinals), ordinal),
   )?.context;
   if (asked === undefined) return division.home;
-  if (!isFenced(division, asked) && !entryOf(set, asked)?.fenced) return asked;
+  if (!isFenced(division, asked) && !isMarkedFenced(set, asked)) return asked;
   const holder = holdersOf(division).get(ordinal);
   const stays = holder !== undefined && !isFenced(division, holder) && entryOf(set, holder);
   return stays ? holder : division.home;
@@ -66,7 +67,7 @@ export function destinationOf(set: AnySet, division: Division, ordinal: number):
 export function unaccounted({ set, seen }: ClusterObservation, division: Division): string[] {
   return contextsOf(set, division).filter((context) => {
     if (seen.has(context) || isFenced(division, context)) return false;
-    return entryOf(set, context)?.fenced !== true;
+    return !isMarkedFenced(set, context);
   });
 }
 
@@ -85,8 +86,14 @@ function withFence({ context, ordinals }: ClusterShare, fencedBy: ClusterShare['
 }
 
 function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy }: ClusterShare) {
-  if (entryOf(set, context)?.fenced) return 'Spec';
+  if (isMarkedFenced(set, context)) return 'Spec';
   return fencedBy ?? (fencedByHook.has(context) ? 'Hook' : undefined);
+}
+
+/** True if the set lets a fenced cluster have members again. */
+export function liftsFence(set: AnySet, { context, fencedBy }: ClusterShare): boolean {
+  const entry = entryOf(set, context);
+  return !isMarkedFenced(set, context) && (fencedBy !== 'Hook' || !entry || entry.fenced === false);
 }
 
 /**
@@ -96,12 +103,10 @@ function fenceOf({ set, fencedByHook }: ClusterObservation, { context, fencedBy 
 function withFencesLifted(observation: ClusterObservation, division: Division): Division {
   const { set, seen } = observation;
   const clusters = contextsOf(set, division).map((context) => {
-    const entry = entryOf(set, context);
     const share = shareOf(division, context) ?? { context, ordinals: '' };
-    if (entry?.fenced) return withFence(share, 'Spec');
-    const isAllowed = share.fencedBy !== 'Hook' || !entry || entry.fenced === false;
+    if (isMarkedFenced(set, context)) return withFence(share, 'Spec');
     const isEmpty = seen.has(context) && membersIn(observation, context).length === 0;
-    return isAllowed && isEmpty ? withFence(share, undefined) : share;
+    return liftsFence(set, share) && isEmpty ? withFence(share, undefined) : share;
   });
   return { ...division, clusters };
 }

@@ -1,27 +1,37 @@
 // Reports a set's clusters in its status (OS-711), as the local cluster sees them.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition, setCondition } from '../../../../core/api/meta/conditions.ts';
-import { nameOf } from '../../../../core/api/meta/object.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import {
   type AnySetCondition,
   type AnySetStatus,
   type ClusterReport,
   isDivided,
 } from '../../../../core/api/ordinal/any-set.ts';
-import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import {
+  formatOrdinals,
+  parseOrdinals,
+  rangeWith,
+} from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import { claimNames } from '../claims.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedIn } from './awaited-members.ts';
+import { holdersOf } from './division.ts';
+import { isMarkedFenced } from './fence-marks.ts';
 import { contextsOf, entryOf, membersIn, shareOf, type ClusterObservation } from './observation.ts';
 
 export const CLUSTERS_READY = 'ClustersReady';
+
+/** What a copy reports about a home cluster that was rebuilt, or whose set was removed by force. */
+export const HOME_LACKS_SET = 'the home cluster has no such set';
 
 /** The link problems that block an otherwise valid set. */
 export function linkFaults({ self, set, seen, silent }: ClusterObservation): string[] {
   if (self === '') return ['spec.clusters: there is no link to any of them: see ordinal link'];
   const division = set.status?.division;
-  const faults = (set.spec?.clusters ?? []).flatMap(({ context, fenced }, at) => {
+  const faults = (set.spec?.clusters ?? []).flatMap(({ context }, at) => {
     const path = `spec.clusters[${at}].context`;
     const other = seen.get(context)?.set;
     if (other && !isDivided(other)) {
@@ -31,7 +41,7 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
       ];
     }
     const isUnknown = silent.get(context)?.cause === 'NotLinked' && !shareOf(division, context);
-    if (!isUnknown || fenced || context === self) return [];
+    if (!isUnknown || isMarkedFenced(set, context) || context === self) return [];
     return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
   });
   if (faults.length > 0 || !set.spec?.clusters || entryOf(set, self)) return faults;
@@ -54,9 +64,11 @@ export function withReport(
   troubles: ReadonlyMap<string, string> = new Map(),
 ): AnySetStatus {
   const { self, set, nowMs } = observation;
-  const clusters = contextsOf(set, status.division).map((context) =>
-    reportOf(observation, { context, status, trouble: troubles.get(context) }),
-  );
+  const clusters = contextsOf(set, status.division).map((context) => {
+    const report = reportOf(observation, { context, status, trouble: troubles.get(context) });
+    const oldVolumes = oldVolumesIn(observation, status, context);
+    return { ...report, ...(oldVolumes && { oldVolumes }) };
+  });
   const before = findCondition(set.status?.conditions, CLUSTERS_READY);
   const condition = { type: CLUSTERS_READY, ...verdictOf(clusters, status, troubles) };
   const told = setCondition<AnySetCondition>(before && [before], condition, formatTime(nowMs));
@@ -92,6 +104,27 @@ function reportOf(
     members.map(hindranceOf).find(Boolean);
   const counts = { ready: text(ready), updated: text(updated) };
   return { context, state: 'Answers', ...counts, ...(message && { message }) };
+}
+
+/** The members that have left PVCs in a cluster. It is remembered while that is unreachable. */
+function oldVolumesIn(
+  { set, seen }: ClusterObservation,
+  { division }: AnySetStatus,
+  context: string,
+) {
+  if (!division) return undefined;
+  const names = seen
+    .get(context)
+    ?.claims.filter((claim) => !isTerminating(claim))
+    .map(nameOf);
+  const last = set.status?.clusters?.find((one) => one.context === context);
+  const before = set.status?.division && holdersOf(set.status.division);
+  const hasVolume = (ordinal: number) =>
+    names
+      ? claimNames(set, ordinal).some((name) => names.includes(name))
+      : before?.get(ordinal) === context || rangeWith(parseOrdinals(last?.oldVolumes), ordinal);
+  const elsewhere = [...holdersOf(division)].filter(([, holder]) => holder !== context);
+  return formatOrdinals(elsewhere.map(([ordinal]) => ordinal).filter(hasVolume));
 }
 
 function strangerIn(observation: ClusterObservation, context: string): string | undefined {

@@ -3,6 +3,7 @@
 import type { Division } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { compareHomes, holdersOf, isFenced, isNewer, unaccounted } from './division.ts';
+import { isMarkedFenced } from './fence-marks.ts';
 import { entryOf, type ClusterObservation } from './observation.ts';
 
 export type Role =
@@ -48,7 +49,7 @@ function firstRole(observation: ClusterObservation): Role {
   const { self, set, seen, nowMs } = observation;
   const division = { home: self, epoch: 1, since: formatTime(nowMs), serial: 0, clusters: [] };
   const first = set.spec?.clusters?.find(
-    ({ context, fenced }) => !fenced && seen.get(context)?.set,
+    ({ context }) => !isMarkedFenced(set, context) && seen.get(context)?.set,
   );
   if (first?.context !== self || unaccounted(observation, division).length > 0)
     return { type: 'wait' };
@@ -61,7 +62,7 @@ function firstRole(observation: ClusterObservation): Role {
  */
 function takenOver(observation: ClusterObservation, division: Division): Division | undefined {
   const { self, set, fencedByHook, nowMs } = observation;
-  const isOff = (context: string) => entryOf(set, context)?.fenced || fencedByHook.has(context);
+  const isOff = (context: string) => isMarkedFenced(set, context) || fencedByHook.has(context);
   if (!isOff(division.home) || isOff(self) || !entryOf(set, self)) return undefined;
   const clusters = division.clusters.map(({ fencedBy, ...share }) => {
     const by = fencedByHook.has(share.context) ? 'Hook' : fencedBy;

@@ -16,6 +16,8 @@ import type {
 import { ordinalsIn, parseOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
+import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
+import { rivalsLastingMs } from '../leader/leader-record.ts';
 import { podNameOf } from '../identity.ts';
 import { OTHER_BUDGET, type BudgetReport } from '../membership/other-budgets.ts';
 import { desiredOrdinals, isRemoved, listedOrdinals } from '../ordinals.ts';
@@ -34,6 +36,7 @@ const STALLED = [
   'UpdateUndone',
   'VerifyFailed',
   'FeatureGateDisabled',
+  CHANGED_OUTSIDE_HOME,
 ];
 
 const NAMED_FIELDS_MAX = 10;
@@ -61,7 +64,7 @@ export function withReadiness(
   const now = formatTime(nowMs);
   let summary: readonly AnySetCondition[] = stored.filter(({ type }) => SUMMARY.includes(type));
   if (isOurs) {
-    const obstacle = obstacleOf(set, status, failure);
+    const obstacle = obstacleOf(set, status, { nowMs, failure });
     const ready = obstacle ? { status: 'False', ...obstacle } : READY;
     const isStalled = STALLED.includes(ready.reason);
     summary = withKstatus(setCondition(summary, { type: 'Ready', ...ready }, now), {
@@ -88,6 +91,12 @@ export function withReadiness(
   return { ...status, conditions: [...others, ...summary] };
 }
 
+export function severalLeaders({ leader }: Partial<AnySetStatus>, nowMs: number) {
+  if (nowMs < (rivalsLastingMs(leader) ?? Infinity)) return undefined;
+  const message = `the set has several leaders, ${leader?.rivals}, which may accept different writes`;
+  return { reason: 'SeveralLeaders', message };
+}
+
 const SEE_WHY = '`ordinal why` names the pod that the set is waiting for';
 
 const READY = { status: 'True', reason: 'Ready', message: 'all members are available' };
@@ -96,11 +105,13 @@ const READY = { status: 'True', reason: 'Ready', message: 'all members are avail
  * Why the set is not ready. The messages contain no counts, because every change of a message
  * causes an immediate status write.
  */
-function obstacleOf(set: AnySet, status: AnySetStatus, failure: string | undefined) {
+function obstacleOf(set: AnySet, status: AnySetStatus, { nowMs, failure }: Circumstances) {
   const { reason = '', message } = findCondition(status.conditions, 'Progressing') ?? {};
   if (isTerminating(set)) return { reason: 'Terminating', message: 'the set is being deleted' };
   if (STALLED.includes(reason)) return { reason, message };
   if (failure !== undefined) return { reason: SYNC_FAILED, message: failure };
+  const rivals = severalLeaders(status, nowMs);
+  if (rivals) return rivals;
   // `Held` has no message when the set has reached what its partition, pause or strategy asks for.
   const isSettled = ['', 'Complete', 'Held', 'RecreateComplete'].includes(reason) && !message;
   // The message of `Updating` changes with each pod, so only `Progressing` has it.

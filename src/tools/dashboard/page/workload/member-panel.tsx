@@ -8,7 +8,7 @@ import { linkTo, refOf, wordsOf } from '../place.ts';
 
 export function MemberPanel({ view, member }: { view: WorkloadView; member: MemberView }) {
   const { namespace } = view;
-  const { name, hasPod, claims, node, waits } = member;
+  const { name, hasPod, cluster, claims, node, waits } = member;
   const breaker = (target: Ref, how: string, verb: string) => (
     <BreakButton {...{ target, how, verb, member }} />
   );
@@ -16,7 +16,13 @@ export function MemberPanel({ view, member }: { view: WorkloadView; member: Memb
   const isNodeBroken = member.broken.some(({ kind }) => kind === 'Node');
   return (
     <section class="card stack" aria-label={`Member ${name}`}>
-      {!hasPod && claims.length === 0 && <p>{name} has neither a pod nor a volume.</p>}
+      {!hasPod && claims.length === 0 && (
+        <p>
+          {cluster
+            ? `${name} belongs to the cluster ${cluster}, and has no pod here.`
+            : `${name} has neither a pod nor a volume.`}
+        </p>
+      )}
       {hasPod && (
         <div class="tools part" role="group" aria-label={name}>
           <b>{name}</b>

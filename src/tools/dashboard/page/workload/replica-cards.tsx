@@ -69,6 +69,7 @@ function ReplicaCard(props: { member: MemberView; isChosen: boolean } & Pick<Pro
       'revision',
       revision && <span class={`rev ${revision.isNew ? 'new' : 'old'}`}>{revision.label}</span>,
     ],
+    ['cluster', member.cluster],
     ['node', node],
     ['address', address],
     ['restarts', restarts > 0 && restarts],

@@ -1,30 +1,36 @@
 // Explains a multi-cluster set from one cluster: local members from their pods, and the others from
-// the status. Also has the notes for changes to such a set.
+// the status.
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
-import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { holdersOf } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
-  destinationOf,
-  holdersOf,
-} from '../../../../statefulset/controller/plan/divided/division.ts';
+  annotatedFences,
+  FENCED,
+} from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
+import {
+  CHANGE_DISCARDED,
+  CHANGED_OUTSIDE_HOME,
+} from '../../../../statefulset/controller/plan/divided/outside-changes.ts';
+import { HOME_LACKS_SET } from '../../../../statefulset/controller/plan/divided/report.ts';
 import { isGated } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { ordinalOf, podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
-import { kubectl } from '../command.ts';
+import { kubectl, MANIFEST } from '../command.ts';
 import { membersOf } from '../engine-view.ts';
 import { explainPod, stateOf } from '../explain-pod.ts';
 import type { Facts } from '../facts.ts';
 import { mergeMembers } from '../merge-members.ts';
 import {
   type Explained,
-  listed,
   makeReason,
   type MemberReport,
   type Reason,
   severityOf,
 } from '../reason.ts';
+import { notesOnClusters, notesOnElection } from './divided-notes.ts';
 
 export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettled: boolean } {
   const { division, cluster } = set.status ?? {};
@@ -42,8 +48,12 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
     const waits = isGated(pod) && !isTerminating(pod) ? [forHome(set)] : explainPod(pod, facts);
     return { ...known, state: stateOf(pod), waits };
   });
-  const waits = ofWhole(set);
-  const all = [...waits, ...reports.flatMap((report) => report.waits)];
+  const ofMembers = reports.flatMap((report) => report.waits);
+  const waits = ofWhole(
+    set,
+    ofMembers.some(({ byItself }) => !byItself),
+  );
+  const all = [...waits, ...ofMembers];
   const ready = reports.filter(({ state }) => state === 'ready').length;
   const shares = (division?.clusters ?? []).map(
     ({ context, ordinals: held, fencedBy }) =>
@@ -58,7 +68,11 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
     waits,
     members: mergeMembers(reports),
     ...(division && {
-      notes: [`${shares.join(', ')}; ${division.home} is the home cluster${edits}.`],
+      notes: [
+        `${shares.join(', ')}; ${division.home} is the home cluster${edits}.`,
+        ...notesOnClusters(set),
+        ...notesOnElection(set, facts.roles),
+      ],
     }),
     isSettled: all.length === 0,
   };
@@ -94,8 +108,8 @@ function forHome(set: AnySet): Reason {
   });
 }
 
-function ofWhole(set: AnySet): Reason[] {
-  const { conditions, clusters = [] } = set.status ?? {};
+function ofWhole(set: AnySet, isMemberStuck: boolean): Reason[] {
+  const { conditions, clusters = [], division } = set.status ?? {};
   const progress = findCondition(conditions, 'Progressing');
   const whole = findCondition(conditions, 'ClustersReady');
   const since = whole?.lastTransitionTime;
@@ -103,8 +117,9 @@ function ofWhole(set: AnySet): Reason[] {
   const waits = lost.map((report) => explainLost(set, report, since));
   if (lost.length === 0 && whole?.status !== 'True' && progress?.reason !== 'InvalidSpec') {
     const { reason = 'NoHome', message = 'no controller has reconciled it yet' } = whole ?? {};
-    const opens =
-      'check that each of its clusters has a link, the namespace and a running controller';
+    const opens = message.endsWith(HOME_LACKS_SET)
+      ? `apply the manifest in ${division?.home} again, which then continues with the running members: kubectl apply -f ${MANIFEST} -n ${namespaceOf(set)} --context ${shellWord(division?.home ?? '')}`
+      : 'check that each of its clusters has a link, the namespace and a running controller';
     waits.push(makeReason(reason, { message, since, opens }));
   }
   if (isTerminating(set)) {
@@ -114,8 +129,15 @@ function ofWhole(set: AnySet): Reason[] {
   }
   if (!progress || progress.reason === 'Complete') return waits;
   const { reason = '', message, status } = progress;
+  if (reason === CHANGED_OUTSIDE_HOME) {
+    const opens = `apply the change in ${division?.home}, or, if it is not wanted, dismiss this report:`;
+    const commands = [kubectl('annotate', set, `${CHANGE_DISCARDED}-`)];
+    return [...waits, makeReason(reason, { message: message ?? '', opens, commands })];
+  }
   const updated = `${set.status?.updatedAvailableReplicas ?? 0} of ${desiredOrdinals(set).count}`;
   const byItself = status === 'True' && reason !== 'Held';
+  // Waiting does not help then, and the member's own reason says what does.
+  if (byItself && isMemberStuck) return waits;
   const told = makeReason(reason, {
     message: message ?? `${updated} members are up to date and available`,
     opens: byItself
@@ -130,57 +152,15 @@ function explainLost(set: AnySet, report: ClusterReport, since: string | undefin
   const { context, message } = report;
   const { division, cluster } = set.status ?? {};
   const isHome = context === division?.home;
-  const at = set.spec?.clusters?.findIndex((one) => one.context === context) ?? -1;
-  const patch = [
-    { op: 'test', path: `/spec/clusters/${at}/context`, value: context },
-    { op: 'add', path: `/spec/clusters/${at}/fenced`, value: true },
-  ];
-  const isHere = at >= 0 && (isHome || cluster === division?.home);
+  const isHere = !division || isHome || cluster === division?.home;
+  const fence = `${FENCED}=${[...new Set([...annotatedFences(set), context])].join()}`;
   const word = 'Only after you have made sure that no member is running there, mark it as fenced';
   return makeReason(isHome ? 'HomeLost' : 'ClusterLost', {
     message: `${context}${isHome ? ', the home cluster,' : ''} is unreachable: ${message}`,
     since,
     opens:
       'wait for the cluster to return. ' +
-      `${word}${isHere ? ':' : ` in the home cluster: { context: ${context}, fenced: true }`}`,
-    commands: isHere ? [kubectl('patch', set, '--type=json', '-p', JSON.stringify(patch))] : [],
+      `${word}${isHere ? ':' : ` in the home cluster ${division?.home}, with the annotation ${fence}`}`,
+    commands: isHere ? [kubectl('annotate', set, '--overwrite', fence)] : [],
   });
-}
-
-/**
- * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
- * because it cannot see the pods of other clusters.
- */
-export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string[] {
-  const { division, cluster } = live?.status ?? {};
-  const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
-  if (!live) return notes;
-  if (division && division.home !== cluster) {
-    const isTaken = wanted.spec?.clusters?.some(
-      (one) => one.context === division.home && one.fenced,
-    );
-    if (!isTaken)
-      return [`This is a copy: the home cluster ${division.home} will revert the change.`];
-    return [
-      ...notes,
-      `This cluster takes over from ${division.home}, where no member may be running.`,
-    ];
-  }
-  if (!division) {
-    return [
-      ...notes,
-      'Members whose ordinals are assigned to other clusters start there without their data.',
-    ];
-  }
-  const moves = new Map<string, string[]>();
-  for (const ordinal of ordinalsOf(wanted)) {
-    const [from, to] = [holdersOf(division).get(ordinal), destinationOf(wanted, division, ordinal)];
-    if (from === undefined || from === to) continue;
-    const way = `from ${from} to ${to}`;
-    moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);
-  }
-  const told = [...moves].map(
-    ([way, names]) => `${listed(names)}: ${way}, without the data; the old PVCs are retained.`,
-  );
-  return [...notes, ...told];
 }

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 
 /** Undefined without a terminal, so that scripts and Jobs are never asked. */
-export function terminalConfirmation(signal: AbortSignal) {
+export function terminalConfirmation(signal?: AbortSignal) {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return undefined;
   return async (question: string): Promise<boolean> => {
     process.stderr.write(`${question} [y/N] `);

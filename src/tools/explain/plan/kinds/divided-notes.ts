@@ -1,0 +1,125 @@
+// The notes of `plan` and `why` about a multi-cluster set.
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { type KubernetesObject, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
+import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
+import { shellWord } from '../../../../core/base/pure/shell-words.ts';
+import { electingRole } from '../../../../core/workload/plan/api-election.ts';
+import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
+import {
+  destinationOf,
+  holdersOf,
+  isFenced,
+  liftsFence,
+} from '../../../../statefulset/controller/plan/divided/division.ts';
+import {
+  annotatedFences,
+  FENCED,
+  isMarkedFenced,
+} from '../../../../statefulset/controller/plan/divided/fence-marks.ts';
+import { NAMES_MISSING } from '../../../../statefulset/controller/plan/divided/member-names.ts';
+import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
+import { podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { wordsFor } from '../command.ts';
+import { listed } from '../reason.ts';
+
+/**
+ * The notes that `ordinal plan` prints for a multi-cluster set. It cannot forecast such a set,
+ * because it cannot see the pods of other clusters.
+ */
+export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string[] {
+  const { division, cluster } = live?.status ?? {};
+  const notes = ['The set spans several clusters, so its steps and times cannot be forecast.'];
+  if (!live) return notes;
+  if (division && division.home !== cluster) {
+    if (!isMarkedFenced(wanted, division.home))
+      return [`This is a copy: the home cluster ${division.home} will revert the change.`];
+    return [
+      ...notes,
+      `This cluster takes over from ${division.home}, where no member may be running.`,
+    ];
+  }
+  if (!division) {
+    return [
+      ...notes,
+      'Members whose ordinals are assigned to other clusters start there without their data.',
+    ];
+  }
+  const clusters = division.clusters.map(({ fencedBy, ...share }) =>
+    liftsFence(wanted, { ...share, fencedBy }) ? share : { ...share, fencedBy },
+  );
+  const targetOf = (ordinal: number) => destinationOf(wanted, { ...division, clusters }, ordinal);
+  const moves = new Map<string, string[]>();
+  for (const ordinal of ordinalsOf(wanted)) {
+    const [from, to] = [holdersOf(division).get(ordinal), targetOf(ordinal)];
+    if (from === undefined || from === to) continue;
+    const way = `from ${from} to ${to}`;
+    moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);
+  }
+  const told = [...moves].map(
+    ([way, names]) => `${listed(names)}: ${way}, without the data; the old PVCs are retained.`,
+  );
+  return [...notes, ...told, ...notesOnOldVolumes({ ...wanted, status: live.status }, targetOf)];
+}
+
+export function notesOnElection(set: AnySet, roles: readonly KubernetesObject[] = []): string[] {
+  const role = (set.spec?.clusters?.length ?? 0) > 1 && electingRole(set, roles);
+  if (!role) return [];
+  return [
+    `Warning: the members may elect their leader through the Kubernetes API (Role ${nameOf(role)}), as Patroni does. Each cluster would then get its own leader, so keep such a set in one cluster.`,
+  ];
+}
+
+/** Names the members that would find earlier PVCs in the cluster that `targetOf` gives. */
+function notesOnOldVolumes(
+  set: AnySet,
+  targetOf: (ordinal: number) => string | undefined,
+  when = '',
+): string[] {
+  return (set.status?.clusters ?? []).flatMap(({ context, oldVolumes }) => {
+    const ordinals = ordinalsOf(set).filter(
+      (ordinal) => targetOf(ordinal) === context && rangeWith(parseOrdinals(oldVolumes), ordinal),
+    );
+    const claims = ordinals.flatMap((ordinal) => claimNames(set, ordinal));
+    if (claims.length === 0) return [];
+    const pods = listed(ordinals.map((ordinal) => podNameOf(set, ordinal)));
+    const words = ['delete', 'pvc', ...claims, '-n', namespaceOf(set), '--context', context];
+    return `${when}${pods} would return to earlier PVCs in ${context}, whose data is older than the present data. To start with empty volumes instead, first run: kubectl ${words.map(shellWord).join(' ')}`;
+  });
+}
+
+/** What would happen if a fence were set or lifted, and what keeps members from finding each other. */
+export function notesOnClusters(set: AnySet): string[] {
+  const { division, cluster, clusters = [], conditions } = set.status ?? {};
+  if (!division) return [];
+  const askedOf = (ordinal: number) =>
+    set.spec?.clusters?.find(({ ordinals }) => rangeWith(parseOrdinals(ordinals), ordinal))
+      ?.context;
+  const returnOf = (ordinal: number) =>
+    isFenced(division, askedOf(ordinal) ?? '') ? askedOf(ordinal) : undefined;
+  const lost = clusters.filter(({ state }) => state === 'Lost').map(({ context }) => context);
+  const home = lost.includes(division.home) ? cluster : division.home;
+  const failoverOf = (ordinal: number) =>
+    lost.includes(holdersOf(division).get(ordinal) ?? '') ? home : undefined;
+  const annotated = annotatedFences(set);
+  const unknown = annotated.filter((name) => !contextsOf(set, division).includes(name));
+  const back = clusters.filter(
+    ({ context, state, message }) =>
+      state === 'Fenced' && message !== undefined && annotated.includes(context),
+  );
+  return [
+    ...unknown.map(
+      (name) => `The annotation ${FENCED} names ${name}, which is not a cluster of this set.`,
+    ),
+    ...notesOnOldVolumes(set, failoverOf, 'After a fence, '),
+    ...notesOnOldVolumes(set, returnOf, 'When the fence is lifted, '),
+    ...back.map(({ context }) => {
+      const others = annotated.filter((name) => name !== context).join();
+      const change = others ? ['--overwrite', `${FENCED}=${others}`] : [`${FENCED}-`];
+      const words = ['annotate', ...wordsFor(set), '--context', division.home, ...change];
+      return `${context} is reachable again. To lift its fence, run: kubectl ${words.map(shellWord).join(' ')}`;
+    }),
+    ...[findCondition(conditions, NAMES_MISSING)?.message ?? []].flat(),
+  ];
+}
