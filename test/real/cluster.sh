@@ -3,7 +3,8 @@
 # nodes with a kubelet, containerd and kube-proxy. It needs root.
 # With cgroup v2, only one node without a control plane has been tried.
 #
-#   cluster.sh up DIR [--nodes N] [--without-snapshots]   start a cluster (2 nodes) and print its KUBECONFIG
+#   cluster.sh up DIR [--nodes N] [--without-snapshots] [--other-networks]
+#                                         start a cluster (2 nodes) and print its KUBECONFIG
 #   cluster.sh down DIR                   stop the cluster and remove DIR
 #   cluster.sh image DIR NAME...          build test images and load them on every node (see images.sh)
 #   cluster.sh load DIR ARCHIVE           load an OCI or Docker image archive on every node
@@ -11,6 +12,7 @@
 #   cluster.sh heal DIR NODE              connect it again
 #   cluster.sh stop-kubelet DIR NODE      stop a node's kubelet; its containers keep running
 #   cluster.sh start-kubelet DIR NODE     start the kubelet again
+#   cluster.sh power-off DIR NODE         stop a node's kubelet and kill its containers; start-kubelet ends that
 #   cluster.sh stop-apiserver DIR         kill the API server; everything else keeps running
 #   cluster.sh start-apiserver DIR        start the API server again
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
@@ -18,6 +20,7 @@
 #   cluster.sh argo-cd DIR                start Argo CD (see ../argo-cd.sh); its repositories must be below DIR
 #   cluster.sh addon-drivers DIR          start the CSI drivers that refuse a second mount, or a read-only one
 #   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
+#   cluster.sh peer DIR OTHER             route between the networks of DIR and of OTHER, which has --other-networks
 #
 # DIR must not exist yet and must not be below /run or /var. The logs are in DIR/log.
 #
@@ -115,11 +118,12 @@ find_programs() {
 }
 
 up() {
-  local count=2 snapshots=true n port
+  local count=2 snapshots=true has_other_networks=false n port
   while [ $# -gt 0 ]; do
     case $1 in
       --nodes) count=${2:-}; shift ;;
       --without-snapshots) snapshots=false ;;
+      --other-networks) has_other_networks=true ;;
       *) fail "unknown option $1" ;;
     esac
     shift
@@ -131,6 +135,7 @@ up() {
   mkdir -p "$dir"/{log,pid,nodes,disks,volumes}
   chmod 700 "$dir"
   touch "$dir"/{is-real-cluster,cgroups}
+  if $has_other_networks; then touch "$dir/has-other-networks" && choose_networks 1; fi
   trap 'tail -n 5 "$dir"/log/* | cut -c1-250 >&2; down' EXIT
   ln -s "$(realpath "$K8S_BIN")" "$dir/bin"
   for n in $(seq "$count"); do mkdir "$dir/nodes/node-$n"; done
@@ -182,6 +187,33 @@ forward() { # PORT
   echo "https://10.96.0.1:$1"
 }
 
+# A cable joins the two control planes, which act as the routers. Nothing of it is in this machine's network.
+peer() { # OTHER
+  local other
+  other=$(realpath "$1")
+  [ "$number" = 0 ] && [ -e "$other/has-other-networks" ] || fail 'only the second cluster must have --other-networks'
+  ip link add peer netns "$(init_of control)" type veth peer name peer netns "$(dir=$other init_of control)"
+  route_to_peer
+  (dir=$other && choose_networks 1 && route_to_peer)
+}
+
+route_to_peer() {
+  local node range theirs=$((1 - number))
+  run control sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward' # of its network namespace only
+  run control ip addr add "172.30.9.$((number + 1))/24" dev peer
+  run control ip link set peer up
+  for range in "172.30.$theirs.0/24" "10.$((244 + theirs)).0.0/16"; do
+    run control ip route replace "$range" via "172.30.9.$((theirs + 1))"
+    for node in $(nodes); do run "$node" ip route replace "$range" via "$net.1"; done
+  done
+}
+
+power-off() { # NODE
+  local task
+  run "$1" "$here/node.sh" stop-kubelet "$dir" "$1"
+  for task in $(run "$1" ctr -n k8s.io tasks list -q); do run "$1" ctr -n k8s.io tasks kill -s KILL "$task" 2>/dev/null || true; done
+}
+
 argo-cd() {
   local log=$dir/log/argo-cd.log
   [ -e "$log" ] || run control env KUBECONFIG="$dir/admin.conf" setsid --fork "$here/../argo-cd.sh" "$dir/argo-cd" >"$log" 2>&1 </dev/null
@@ -216,10 +248,10 @@ down() {
 
 [ "$verb" = up ] || [ -e "$dir/is-real-cluster" ] || fail "there is no cluster in $dir"
 case $verb in
-  cut | heal | stop-kubelet | start-kubelet) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
+  cut | heal | stop-kubelet | start-kubelet | power-off) [ -n "${1:-}" ] && [ -d "$dir/nodes/$1" ] || fail "$verb needs one of: $(nodes | xargs)" ;;
 esac
 case $verb in
-  up | down | load | image | run | forward | argo-cd | addon-drivers | stop-apiserver) "$verb" "$@" ;;
+  up | down | load | image | run | forward | peer | power-off | argo-cd | addon-drivers | stop-apiserver) "$verb" "$@" ;;
   volumes) echo "/proc/$(init_of control)/root$dir/volumes" ;;
   cut) run control ip link set "$1" nomaster ;;
   heal) run control ip link set "$1" master lan ;;

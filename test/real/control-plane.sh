@@ -60,6 +60,6 @@ for node in $(nodes); do
   retry test -e "$dir/nodes/$node/unshared"
   ip link add "$node" type veth peer name eth0 netns "$(init_of "$node")"
   ip link set "$node" master lan up
-  ip route add "10.244.$n.0/24" via "$net.1$n"
+  ip route add "$pods.$n.0/24" via "$net.1$n"
 done
 exec sleep infinity

@@ -77,11 +77,11 @@ set_up_network() {
   ip addr add "$net.1$n/24" dev eth0
   ip link set eth0 up
   ip route add 10.96.0.0/16 dev eth0
-  for other in $(nodes); do [ "$other" = "$node" ] || ip route add "10.244.${other#node-}.0/24" via "$net.1${other#node-}"; done
+  for other in $(nodes); do [ "$other" = "$node" ] || ip route add "$pods.${other#node-}.0/24" via "$net.1${other#node-}"; done
   echo 1 >/proc/sys/net/ipv4/ip_forward # of this network namespace only
   cat >"$home/cni/10-pods.conflist" <<JSON
-{ "cniVersion": "1.0.0", "name": "pods", "plugins": [{ "type": "ptp", "ipam": { "type": "host-local", "subnet": "10.244.$n.0/24",
-  "routes": [{ "dst": "10.244.0.0/16" }, { "dst": "10.96.0.0/16" }, { "dst": "$net.0/24" }] } }] }
+{ "cniVersion": "1.0.0", "name": "pods", "plugins": [{ "type": "ptp", "ipam": { "type": "host-local", "subnet": "$pods.$n.0/24",
+  "routes": [{ "dst": "10.244.0.0/15" }, { "dst": "10.96.0.0/16" }, { "dst": "172.30.0.0/23" }] } }] }
 JSON
 }
 
@@ -130,7 +130,7 @@ boot() {
   write_configuration
   daemon "$node-containerd" containerd --config "$home/containerd.toml"
   # Without the last option, kube-proxy would resize the machine's conntrack table.
-  daemon "$node-proxy" kube-proxy --kubeconfig "$dir/kube-proxy.conf" --cluster-cidr 10.244.0.0/16 --oom-score-adj 0 \
+  daemon "$node-proxy" kube-proxy --kubeconfig "$dir/kube-proxy.conf" --cluster-cidr $pods.0.0/16 --oom-score-adj 0 \
     --conntrack-max-per-core 0
   daemon "$node-csi" node "$dir/csi-node-plugin.mjs" "$dir" "$node"
   retry ctr version

@@ -74,6 +74,13 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     startArgoCd: () => script('argo-cd').then(() => directory),
     startAddonDrivers: async () => void (await script('addon-drivers')),
     startSecond: () => startSmallCluster(`${directory}-second`),
+    async startPeered() {
+      const second = await startSmallCluster(`${directory}-second`, '--other-networks');
+      await script('peer', `${directory}-second`);
+      const servers = ['https://172.30.0.1:6443', 'https://172.30.1.1:6443'] as const;
+      const there = scriptFor(`${directory}-second`);
+      return { ...second, servers, script: async (...words) => void (await there(...words)) };
+    },
     controllerLog: () =>
       api.kubectl(['logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name', '--tail=300']),
     stop: () => Promise.resolve(),
@@ -86,9 +93,9 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
   return cluster;
 }
 
-async function startSmallCluster(directory: string): Promise<Cluster> {
+async function startSmallCluster(directory: string, ...options: string[]): Promise<Cluster> {
   const script = scriptFor(directory);
-  await script('up', '--nodes', '1');
+  await script('up', '--nodes', '1', ...options);
   return {
     ...(await openRealCluster(directory, 1)),
     stop: async () => void (await script('down')),

@@ -1,8 +1,10 @@
 # What the scripts of the real cluster share. They set `dir`, the cluster's directory, before they source this file.
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 cache=${ORDINAL_TEST_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/ordinal-tests}
-# The control plane has the address .1. Node N has .1N, and its pods have 10.244.N.0/24.
-net=172.30.0
+# The control plane has the address $net.1. Node N has $net.1N, and its pods have $pods.N.0/24.
+# A cluster with --other-networks has the number 1, and all others have 0.
+choose_networks() { number=$1 net=172.30.$1 pods=10.$((244 + $1)); }
+if [ -e "$dir/has-other-networks" ]; then choose_networks 1; else choose_networks 0; fi
 export PATH=${dir:+$dir/bin:}$PATH:/usr/sbin:/sbin
 
 fail() {

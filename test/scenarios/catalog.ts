@@ -25,6 +25,7 @@ import { postgresqlScenario } from './postgresql.ts';
 import { NAMED_PROFILES, PROFILES } from './profiles.ts';
 import { recoveryScenarios } from './recoveries.ts';
 import { refusedChownScenarios } from './refused-chown.ts';
+import { dividedEtcdScenario } from './divided-etcd.ts';
 import { rehearsalScenario } from './rehearsal.ts';
 import { retainedCopiesScenario } from './retained-copies.ts';
 import { scaleDownDeletesScenarios } from './scale-down-deletes.ts';
@@ -56,6 +57,7 @@ const written: readonly Scenario[] = [
   ...verificationScenarios,
   rehearsalScenario,
   ...twoClusterScenarios,
+  dividedEtcdScenario,
   ...volumeScenarios,
   ...hookScenarios,
   ...memberScenarios,

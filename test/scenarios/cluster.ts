@@ -91,8 +91,17 @@ export interface Cluster {
   startAddonDrivers?(): Promise<void>;
   /** Starts another real cluster, which has one node. */
   startSecond?(): Promise<Cluster>;
+  /** Like `startSecond`, but with other networks, which are routed to this cluster's. */
+  startPeered?(): Promise<PeeredCluster>;
   controllerLog(): Promise<string>;
   stop(): Promise<void>;
+}
+
+export interface PeeredCluster extends Cluster {
+  /** The API servers of the first cluster and of this one, as pods reach them. */
+  readonly servers: readonly [string, string];
+  /** Runs a command of test/real/cluster.sh for this cluster. */
+  script(verb: string, ...args: string[]): Promise<void>;
 }
 
 /** Runs `action` once for each key, and gives later callers the same result. */
