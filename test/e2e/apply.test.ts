@@ -137,6 +137,21 @@ test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
   expect(await replicas()).toBe(2);
 });
 
+test('a volume at another mount path needs --allow-data-loss', async () => {
+  const set = (path: string) =>
+    workload(
+      'StatefulSet',
+      'moved',
+      'volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]',
+    ).replace('image: none', `$&, volumeMounts: [{name: data, mountPath: ${path}}]`);
+  const claim = `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data-moved-0}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`;
+  await apply(`${claim}\n---\n${set('/data')}`);
+  expect((await apply(set('/other'))).stderr).toContain('[ORD_APPLY_DATA_LOSS]');
+});
+
 test('--wait prints the answer of why and fails if the rollout does not finish', async () => {
   const result = await apply(workload('StatefulSet', 'late', ''), '--wait', '--timeout', '1s');
   expect(result).toMatchObject({

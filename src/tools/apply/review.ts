@@ -101,7 +101,10 @@ async function lintRemarks(cluster: OpenCluster, manifests: readonly KubernetesO
     const result = await lintApply(manifests, { cluster, accepted: [] });
     const findings = withoutSecrets(result.findings, result.change);
     const others = findings.filter(
-      (one) => !isLoss(one) && one.severity === 'error' && one.accepted === undefined,
+      (one) =>
+        !isLoss(one) &&
+        (one.severity === 'error' || OF_LOSS.has(one.rule)) &&
+        one.accepted === undefined,
     );
     return {
       losses: findings.filter(isLoss).map(remarkOf),

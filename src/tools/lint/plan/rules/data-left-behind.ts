@@ -84,6 +84,7 @@ function movedOnDisk(found: Case, kept: Disk): Problem | undefined {
     object: found.next.object,
     message: `${move.what}. It ${move.isCertain ? 'will' : 'may'} start without the data in ${listText(found.disk.claims)}.`,
     steps: [{ how: pathAdvice(move) }],
+    losesData: true,
     scenarios: ['upgrade'],
   };
 }
