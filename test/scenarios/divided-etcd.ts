@@ -50,26 +50,29 @@ function bothContexts(directory: string, clusters: Record<'a' | 'b', Cluster>): 
   return new Api(path);
 }
 
-/** Goes by this machine's processes, and not by what either API server knows. */
-function watchForTwins() {
-  const [seen, twins] = [new Set<string>(), new Set<string>()];
+/** The members that run, by this machine's processes and not by what either API server knows. */
+function runningMembers(): string[] {
   const memberOf = (pid: string) => {
     try {
-      return (
-        /^etcd\0--name\0(etcd-\d)\0/.exec(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.[1] ?? []
-      );
+      const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+      return command[0] === 'etcd' && command[2]?.startsWith('etcd-') ? command[2] : [];
     } catch {
       return []; // The process has ended.
     }
   };
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap(memberOf)
+    .toSorted();
+}
+
+function watchForTwins() {
+  const twins: string[] = [];
   const timer = setInterval(() => {
-    const members = readdirSync('/proc')
-      .filter((name) => /^\d+$/.test(name))
-      .flatMap(memberOf);
-    for (const [at, name] of members.entries())
-      (members.indexOf(name) < at ? twins : seen).add(name);
+    const twin = runningMembers().find((name, at, all) => all.indexOf(name) < at);
+    if (twin) twins.push(`${twin} at ${new Date().toISOString()}`);
   }, 200);
-  return { seen, twins, stop: () => clearInterval(timer) };
+  return { twins, stop: () => clearInterval(timer) };
 }
 
 async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
@@ -119,6 +122,7 @@ async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
   expect(await address()).toContain('etcdserver');
 
   await second.script('power-off', 'node-1');
+  await a.until('etcd-2 has ended', () => runningMembers().join() === 'etcd-0,etcd-1');
   await followAdvice(/kubectl annotate .*fenced=b.*/);
   await expectWhole(a);
   expect(await a.kubectl('get', 'endpointslices', '-o=jsonpath={..addresses}')).not.toContain(
@@ -183,7 +187,7 @@ export const dividedEtcdScenario: Scenario = {
         namespace.name,
       ]);
       await story(stage, there, user);
-      expect([processes.seen.size, [...processes.twins]]).toEqual([3, []]);
+      expect(processes.twins).toEqual([]);
     } catch (error) {
       process.stderr.write(`${await there.describe()}\n`);
       throw error;
