@@ -53,7 +53,9 @@ export const mistakeScenarios: readonly Scenario[] = [
       await cluster.restartController?.();
       await losePod(db, 0);
       await db.expectData([0, 1]);
-      expect(await namespace.ordinal('why', db.word)).toContain('accept-empty-volumes=data');
+      expect(await namespace.ordinal('why', db.word)).toContain(
+        'accept-empty-volumes=data:datadir',
+      );
 
       const copy = db.copyIn(await otherNamespace());
       await namespace.ordinal('backup', directory, db.word, ...TIMEOUT);
@@ -69,7 +71,7 @@ export const mistakeScenarios: readonly Scenario[] = [
       await copy.expectData([0, 1]);
       await copy.apply({ ...RENAMED, spec: { replicas: 2 } });
       await copy.progress('InvalidSpec');
-      const [annotation = ''] = /\S+=data/.exec(stallOf(copy)) ?? [];
+      const [annotation = ''] = /\S+=data:\w+/.exec(stallOf(copy)) ?? [];
       await copy.namespace.kubectl('annotate', copy.word, annotation);
       await copy.progress('Complete');
       await copy.shell(0, 'test ! -e /data/files');

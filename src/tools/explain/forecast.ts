@@ -19,8 +19,13 @@ import { changedFields, type FieldChange } from '../../core/api/meta/changed-fie
 import { notesOnNewBudget } from './forecast-budget.ts';
 import { wordsFor } from './plan/command.ts';
 import { warningsOfRelease } from './plan/deleted-claims.ts';
-import { emptiedVolumeFault } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
-import { runningSet } from './plan/engine-view.ts';
+import { checkReplacement } from '../../statefulset/controller/acceptance/check-replacement.ts';
+import type { Facts } from './plan/facts.ts';
+import {
+  emptiedVolumeFault,
+  replacementsToCheck,
+} from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
+import { membersOf, runningSet } from './plan/engine-view.ts';
 import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
 import { notesOnDivided, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
@@ -222,8 +227,21 @@ async function forecastOne(
       notes: [...notesOnDivided(live, wantedSet), ...notesOnElection(wantedSet, roles)],
     };
   }
+  const stall =
+    running?.kind === 'OrdinalSet' && (await refusedPods(client, [running, wantedSet], facts));
+  if (stall) return { ...known, notes: [`The set would stall: ${stall}`] };
   const foretold = forecastSet({ live: running, wanted: wantedSet, given }, facts);
   return { ...known, ...writeForecast(foretold, write) };
+}
+
+/** OS-607: the dry run with which the controller would check the new pods. */
+async function refusedPods(client: Client, [before, set]: readonly [AnySet, AnySet], facts: Facts) {
+  const edited = { set, pods: membersOf(before, facts.pods), options: facts.options };
+  for (const replacement of replacementsToCheck(before, edited)) {
+    const stall = await checkReplacement(client, replacement, { cluster: '' });
+    if (stall?.reason === 'UpdateRefused') return stall.message;
+  }
+  return undefined;
 }
 
 /**

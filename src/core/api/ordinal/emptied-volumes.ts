@@ -4,7 +4,10 @@ import { nameOf } from '../meta/object.ts';
 import { ORDINAL_GROUP, type AnySet } from './any-set.ts';
 import { memberClaims, memberTemplate } from './overrides.ts';
 
-/** On a set: the claim templates, separated by commas, whose data its members may leave behind. */
+/**
+ * On a set: the accepted changes as `OLD:NEW`, separated by commas. Each names the new volume too,
+ * because the annotation outlasts the edit that it was meant for.
+ */
 const ACCEPT_EMPTY = `${ORDINAL_GROUP}/accept-empty-volumes`;
 
 export interface EmptiedVolume {
@@ -63,10 +66,10 @@ export function emptiedVolumes(before: AnySet, after: AnySet, ordinal: number): 
   const renamed = keepsNone ? added.find(({ name }) => next.isClaim(name)) : undefined;
   return data.flatMap((mount) => {
     const isKept = next.isClaim(mount.name) && next.mounts.some((one) => isSame(one, mount));
-    if (isKept || accepted.includes(mount.name)) return [];
+    if (isKept) return [];
     const isAbove = ({ path }: Mount) => asFolder(mount.path).startsWith(asFolder(path));
     const inPlace = added.find((one) => isAbove(one) || one.name === mount.name) ?? renamed;
-    if (!inPlace) return [];
+    if (!inPlace || accepted.includes(`${mount.name}:${inPlace.name}`)) return [];
     const { name: to } = inPlace;
     return { from: mount.name, path: mount.path, to, isClaim: next.isClaim(to) };
   });
@@ -76,6 +79,7 @@ export function emptiedVolumes(before: AnySet, after: AnySet, ordinal: number): 
 export function emptiedMessage(volumes: readonly EmptiedVolume[]): string {
   const distinct = [...new Map(volumes.toReversed().map((one) => [one.from, one])).values()];
   const names = distinct.map(({ from }) => from).toSorted();
+  const pairs = [...new Set(volumes.map(({ from, to }) => `${from}:${to}`))].toSorted();
   const changes = distinct.map(
     ({ from, path, to }) =>
       `the empty volume "${to}" would take the place of the data that claim template "${from}" has at ${path}`,
@@ -83,6 +87,6 @@ export function emptiedMessage(volumes: readonly EmptiedVolume[]): string {
   return (
     `spec.volumeClaimTemplates: ${changes.join(', and ')}. ` +
     `To keep the data, keep the claim template "${names.join('" and "')}" under that name, and mount it there. ` +
-    `To start the members on empty volumes, give the set the annotation ${ACCEPT_EMPTY}=${names.join(',')}; the old PVCs are then kept`
+    `To start the members on empty volumes, give the set the annotation ${ACCEPT_EMPTY}=${pairs.join(',')}; the old PVCs are then kept`
   );
 }

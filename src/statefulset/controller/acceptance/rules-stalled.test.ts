@@ -188,10 +188,19 @@ describe('OS-110: an edit that changes the volumes', () => {
     const before = uids();
     await edit(change);
     expect(uids()).toEqual(before);
-    const [, key = '', value = ''] = /annotation (\S+)=(\w+)/.exec(stalled()?.message ?? '') ?? [];
+    const [, key = '', value = ''] =
+      /annotation (\S+)=([\w:,]+)/.exec(stalled()?.message ?? '') ?? [];
     await kit.change(({ metadata }) => void (metadata.annotations = { [key]: value }));
     expect([stalled()?.status, progress()?.reason]).toEqual(['False', 'Updating']);
     expect(uids()).not.toContain(before[1]);
+  });
+
+  it('is stalled although the annotation of an earlier edit names the same claim template', async () => {
+    await start();
+    const annotations = { 'apps.ordinal.dev/accept-empty-volumes': 'data:scratch' };
+    await kit.change(({ metadata }) => void (metadata.annotations = annotations));
+    await edit(storage({ datadir: '/data' }));
+    expect(stalled()?.message).toContain('=data:datadir');
   });
 
   it('adds a volume, removes it with a warning, and returns to its PVCs without a stall', async () => {

@@ -54,7 +54,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   const stored = await client.resource(old).get({ namespace, name });
   const { set, warning: stalled } = await withAcceptedSpec(stored, client);
   refuseOwned(set);
-  if (wanted === statefulSets) refuseWhatIsLost(set);
+  if (wanted === statefulSets) refuseWhatIsLost(set, stalled !== undefined);
   // Rewrite the revisions first, because the garbage collector will patch them. If the user lacks
   // the permission, the controller rewrites them instead.
   await rewriteRevisions(set, client).catch(ignoring(isForbidden));
@@ -198,7 +198,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 }
 
 /** OS-503: refuses to convert a set that uses fields which a StatefulSet lacks. */
-function refuseWhatIsLost(set: AnySet): void {
+function refuseWhatIsLost(set: AnySet, isStalled: boolean): void {
   // Even after `spec.clusters` was removed, members may still be running in other clusters.
   const divided = isDivided(set) ? ['spec.clusters'] : [];
   const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
@@ -207,7 +207,7 @@ function refuseWhatIsLost(set: AnySet): void {
     'ORD_ADOPT',
     `a StatefulSet does not support all fields that ${nameOf(set)} uses`,
     {
-      action: `remove ${fields.join(', ')} first`,
+      action: `${isStalled ? 'its last edit is stalled, so correct that as `ordinal why` says, and ' : ''}remove ${fields.join(', ')} first`,
     },
   );
 }

@@ -31,6 +31,33 @@ const label = (name: string, role: string | null) =>
 const scaleTo = (replicas: number) => (set: AnySet) =>
   void (set.spec && (set.spec.replicas = replicas));
 
+it('OS-338: a set is not ready once it has had two leaders for ten seconds', async () => {
+  const ready = () => kit.set().status?.conditions?.find(({ type }) => type === 'Ready')?.reason;
+  await kit.create({ leader, podManagementPolicy: 'Parallel' });
+  await kit.ready('web-0', 'web-1', 'web-2');
+  await label('web-0', 'primary');
+  await label('web-2', 'primary');
+  await kit.pass(8000);
+  expect(ready()).toBe('Ready');
+  await kit.pass(3000);
+  expect(ready()).toBe('SeveralLeaders');
+  await label('web-0', null);
+  expect(ready()).toBe('Ready');
+});
+
+it('OS-305: an update is not undone because the leader fails to hand over', async () => {
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } };
+  await kit.create({ leader, hooks, replicas: 2, updateStrategy, progressDeadlineSeconds: 5 });
+  await kit.ready('web-0', 'web-1');
+  await label('web-0', 'primary');
+  await kit.change(({ spec }) => void (spec!.template.spec!.containers[0]!.image = 'next'));
+  await kit.ready('web-1');
+  calls[0]!.end({ exitCode: 1, output: 'no candidate' });
+  await kit.pass(20_000);
+  expect(kit.set().status?.failedRevision).toBeUndefined();
+  expect(kit.pod('web-1').spec?.containers[0]?.image).toBe('next');
+});
+
 describe('OS-326: after a restart', () => {
   it('a scale-down still waits for the election', async () => {
     await kit.create({ leader, podManagementPolicy: 'Parallel' });
