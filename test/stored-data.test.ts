@@ -17,7 +17,7 @@ const open = (name: string, goesWithOwner = false, labels = { db: 'shop' }) =>
 const stored = async (name: string) =>
   (await client.resource(secrets).get({ namespace: 'default', name })).metadata;
 
-test('texts are written when they differ, and never over what somebody wrote meanwhile', async () => {
+test('stored data is written only if it differs, and never over a concurrent write', async () => {
   await (await open('one')).write({ password: 'größe' });
   const [first, second, before] = [await open('one'), await open('one'), await stored('one')];
   expect(await first.write(first.data)).toEqual({ password: 'größe' });
@@ -26,7 +26,7 @@ test('texts are written when they differ, and never over what somebody wrote mea
   await expect(second.write({ password: 'b' })).rejects.toSatisfy(isConflict);
 });
 
-test('it has an owner only while it must be deleted with it, and recognizes foreign data', async () => {
+test('stored data has an owner only if it must be deleted with it, and foreign data is recognized', async () => {
   await (await open('two', true)).write({});
   expect((await stored('two')).ownerReferences).toMatchObject([{ uid: 'u', controller: true }]);
   await (await open('two')).write({});

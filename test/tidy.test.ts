@@ -155,7 +155,7 @@ test('files are named in kebab-case, for a concept', () => {
   expect(badly.map(({ path }) => path)).toEqual([]);
 });
 
-test('every file says first what it is for', () => {
+test('every file begins with a comment that says what it is for', () => {
   const silent = files.filter(
     ({ path, lines }) =>
       !path.endsWith('.test.ts') &&
@@ -173,7 +173,7 @@ test('every file is a program, a test or needed by one', () => {
   expect(files.map(({ path }) => path).filter((path) => !alive.has(path))).toEqual([]);
 });
 
-test('what only tests use is named so', () => {
+test('source files that only tests use are named as tests or fixtures', () => {
   const product = reachableFrom(files.filter(({ path }) => entryPoints.includes(path)));
   const unused = files.filter(
     ({ path, isTest }) =>
@@ -182,7 +182,7 @@ test('what only tests use is named so', () => {
   expect(unused.map(({ path }) => path)).toEqual([]);
 });
 
-test('what is exported is imported by somebody', () => {
+test('every export is imported somewhere, and every exported function by more than tests', () => {
   /** It has the names of another module, which it replaces. */
   const actor = 'src/cluster/storage/testing/model-files.ts';
   const taken = new Map<string, Set<string>>();

@@ -61,6 +61,6 @@ test.each([
   [{ resources: { limits: { memory: '1.2.3Gi' } } }, 'is not a quantity'],
   [{ resources: { limits: { memory: '256Mi' } } }, 'at least 512Mi'],
   [{ repairSchedule: 'weekly' }, 'repairSchedule: '],
-])('the operator refuses %j', async (given, words) => {
+])('the operator refuses the spec %j, and names the field', async (given, words) => {
   expect(specError(await shop(given))).toContain(words);
 });

@@ -112,14 +112,14 @@ test('an idle ring starts no JVM', () => {
   });
 });
 
-describe('growing', () => {
-  test('nodes come one at a time, round the racks, and not during an update', () => {
+describe('scaling up', () => {
+  test('adds one node at a time, to each rack in turn, and none during an update', () => {
     expect(Object.keys(planned({ spec: { nodes: 9 } }).ledger.members)).toEqual(FOUR);
     const { says, ledger } = planned({ spec: { nodes: 9 }, progress: 'Updating' });
     expect([says, Object.keys(ledger.members)]).toEqual(['Updating: shop-a: so so', THREE]);
   });
 
-  test('a new node is not its own seed, and waits until all are up', () => {
+  test('a new node starts with the others as seeds, and only when all of them are up', () => {
     const joining = { ...NEWCOMER, ...empty('a-1') };
     expect(planned(joining).actions).toEqual([['start', 'a-1', seeds(...THREE)]]);
     const held = planned({ ...joining, ring: { 'a-1': undefined, 'b-0': 'DN' } });
@@ -129,14 +129,14 @@ describe('growing', () => {
     });
   });
 
-  test('the others clean up when it has joined, and the size waits for one that does', () => {
+  test('the other nodes run cleanup after a node has joined, and further scaling waits for it', () => {
     expect(planned(NEWCOMER).chores).toEqual(THREE.map((node) => `${node} cleanup`));
     const ledger = { chores: [{ id: '1', node: 'b-0', command: 'cleanup' }] };
     const { says } = planned({ spec: { nodes: 4 }, ledger, reports: task('b-0', '1 running') });
     expect(says).toMatch(/^CleaningUp: .* shop-b-0/);
   });
 
-  test('one that finds no room says so, and just goes when it is no longer wanted', () => {
+  test('an unschedulable new node is reported, and is removed at once by a scale-down', () => {
     const conditions = [{ type: 'PodScheduled', status: 'False', message: 'Insufficient memory' }];
     const pending = { ...NEWCOMER, pods: { 'a-1': { conditions } }, reports: { 'a-1': undefined } };
     expect(planned(pending).says).toBe("NodeFails: shop-a-1 can't start: Insufficient memory");
@@ -146,14 +146,14 @@ describe('growing', () => {
   });
 });
 
-describe('shrinking', () => {
+describe('scaling down', () => {
   const leaving = { nodes: FOUR, spec: { nodes: 3 }, ledger: { leaving: 'a-1' } };
   const DECOMMISSION = [
     ['forget-streamed-ranges', 'a-1'],
     ['task', 'a-1', 'leave', 'decommission', '--force'],
   ];
 
-  test('is noted before it begins', () => {
+  test('records the leaving node in the ledger before it starts the decommission', () => {
     expect(planned({ ...leaving, ledger: {} })).toMatchObject({
       actions: [],
       ledger: leaving.ledger,
@@ -161,7 +161,7 @@ describe('shrinking', () => {
     expect(planned(leaving).actions).toEqual(DECOMMISSION);
   });
 
-  test('does not begin where the others could not hold the copies, or the data', () => {
+  test('does not begin if too few nodes or too little disk space would remain', () => {
     const few = planned({ spec: { nodes: 2 } });
     expect(few.says).toMatch(
       /^TooFewNodes: shop-c-0 cannot leave: keyspace shop has replication factor 3/,
@@ -180,7 +180,7 @@ describe('shrinking', () => {
     expect(planned({ ledger, claims: { 'a-1': {} } }).actions).toEqual([['delete-claim', 'a-1']]);
   });
 
-  test('does not hang after a failure, or on a node that has left and can start no more', () => {
+  test('retries a failed decommission, and finishes if the node has left but cannot start', () => {
     const failed = planned({ ...leaving, reports: task('a-1', 'leave failed Stream failed') });
     expect(failed).toMatchObject({
       actions: DECOMMISSION,
@@ -190,7 +190,7 @@ describe('shrinking', () => {
     expect(planned({ ...leaving, ...dead }).ledger.gone).toBe('a-1');
   });
 
-  test('taken back half-way, the node restarts and stays with its data', () => {
+  test('a node whose decommission is reverted half-way restarts and keeps its data', () => {
     const back = { ...leaving, spec: { nodes: 4 } };
     const running = planned({ ...back, reports: task('a-1', 'leave running') });
     expect(running.actions).toEqual([['restart-pod', 'a-1']]);
@@ -203,7 +203,7 @@ describe('shrinking', () => {
     expect(chores[0]).toBe('a-1 repair --full');
   });
 
-  test('taken back too late, it comes as a new node when its old volume is gone', () => {
+  test('a node that is wanted again after it has left joins as a new one once its PVC is gone', () => {
     const { ledger } = planned({ ...leaving, spec: { nodes: 4 }, ring: { 'a-1': undefined } });
     const wanted = { spec: { nodes: 4 } };
     expect(planned({ ...wanted, ledger, claims: { 'a-1': {} } }).ledger).toEqual(ledger);
@@ -214,13 +214,13 @@ describe('shrinking', () => {
   });
 });
 
-describe('replacing', () => {
+describe('replacing a node', () => {
   test('a pod that is deleted by hand comes back with its data, and nothing is done', () => {
     const gone = planned({ pods: { 'a-0': undefined }, reports: { 'a-0': undefined } });
     expect(gone).toMatchObject({ actions: [], says: 'NodeDown: shop-a-0 is not ready' });
   });
 
-  test('an empty node takes the last address of its host ID, also while another is down', () => {
+  test("a node with an empty volume replaces its host ID's last address, also while another is down", () => {
     const lost = { ...empty('a-0'), pods: { 'a-0': {}, 'b-0': {} }, ring: { 'a-0': 'DN' } };
     expect(planned(lost).actions).toEqual([['start', 'a-0', seeds('c-0'), '10.0.97.0']]);
     expect(planned(empty('a-0'))).toMatchObject({
@@ -229,7 +229,7 @@ describe('replacing', () => {
     });
   });
 
-  test('its successor is repaired', () => {
+  test('a node that has replaced a lost one gets a full repair', () => {
     const { ledger, chores } = planned({ members: { 'a-0': { hostId: 'old', isEmpty: true } } });
     expect([ledger.members['a-0'], chores]).toEqual([
       { hostId: idOf('a-0') },
@@ -237,12 +237,12 @@ describe('replacing', () => {
     ]);
   });
 
-  test('the only node is never started empty', () => {
+  test('a single node that has lost its data is not started, and DataLost is reported', () => {
     const alone = planned({ nodes: ['a-0'], ...empty('a-0') });
     expect(alone).toMatchObject({ actions: [], wait: { reason: 'DataLost', needsHelp: true } });
   });
 
-  test('`replace` gives up a volume once, and not one that is needed', () => {
+  test('`replace` deletes the PVC of the named node once, and not one that is still needed', () => {
     const spec = { replace: [idOf('a-0')] };
     const { ledger } = planned({ spec, pods: { 'a-0': {} } });
     expect(planned({ spec, ledger }).actions).toEqual([['delete-claim', 'a-0']]);
@@ -304,7 +304,7 @@ describe('volumes with foreign data', () => {
   });
 });
 
-describe('chores', () => {
+describe('maintenance tasks', () => {
   test('snapshots are taken at once on all nodes that are up, and cleared', () => {
     const given = { spec: { snapshots: ['new'] }, pods: { 'c-0': {} } };
     const { ledger, chores } = planned({ ...given, ledger: { snapshots: ['old'] } });

@@ -54,7 +54,7 @@ test('a forecast has the FCVs that the operator records for restores', () => {
   expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
 });
 
-test('the order of keys in a template restarts nobody', () => {
+test('the order of keys in spec.template does not change the generated set', () => {
   const textOf = (template: object) =>
     JSON.stringify(buildSet(shop({ template }), { ordinals: [0], variant: LATEST_VARIANT }));
   expect(textOf({ spec: {}, metadata: {} })).toBe(textOf({ metadata: {}, spec: {} }));

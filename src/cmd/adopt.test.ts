@@ -8,7 +8,7 @@ const set = (metadata: object) => ({
   metadata: { name: 'web', ...metadata },
 });
 
-it('says what the chart needs, with the release if it is known', () => {
+it('adopt warns how to change the Helm chart, and names the release if it is known', () => {
   const annotations = { 'meta.helm.sh/release-name': 'shop' };
   expect(helmWarning(set({ annotations }), 'StatefulSet')).toMatch(
     /^Helm release shop still describes a StatefulSet.*v1alpha1 and kind: OrdinalSet.*--post-renderer ordinal.*resource-policy=keep/,

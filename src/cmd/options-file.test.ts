@@ -44,7 +44,7 @@ test.each([
   ['check: { nodes: 5 }', ['--nodes', '6'], { nodes: 6 }],
   ['chart: a/b\ncheck: { filename: /db }', [], { filename: ['/db'] }],
   ['values: https://example.com/v.yaml', [], { values: ['https://example.com/v.yaml'] }],
-])('the file %j with the flags %j', (yaml, flags, expected) => {
+])('the options file %j is merged with the flags %j', (yaml, flags, expected) => {
   expect(read(yaml, flags).options).toEqual(expected);
 });
 

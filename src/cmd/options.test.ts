@@ -17,7 +17,7 @@ test.each([
     upCommand,
     { featureGates: { A: true, B: false } },
   ],
-])('lists add up, and replace the default: %s', (words, create, expected) => {
+])('repeated list options add up and replace the default: %s', (words, create, expected) => {
   const command = create();
   command.parseOptions(words.split(' '));
   expect(command.opts()).toMatchObject(expected);

@@ -6,4 +6,6 @@ test.each([
   ['images', 'ordinal image ls'],
   ['get', 'kubectl get'],
   ['upp', undefined], // commander knows that
-])('%s: %s', (typed, meant) => expect(meantBy(typed)).toBe(meant));
+])('for the unknown command %s, the suggestion is %s', (typed, meant) =>
+  expect(meantBy(typed)).toBe(meant),
+);

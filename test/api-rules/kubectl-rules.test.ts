@@ -56,7 +56,7 @@ describeWithKubectl('kubectl', () => {
     expect((await server.run(['get', 'configmap', 'held'])).code).toBe(1);
   });
 
-  test('API-906: delete --wait=false does not', async () => {
+  test('API-906: delete --wait=false also deletes the object', async () => {
     await server.apply({ ...configMap('quick') });
     await server.kubectl('delete', 'configmap', 'quick', '--wait=false');
     expect((await server.run(['get', 'configmap', 'quick'])).code).toBe(1);
@@ -73,7 +73,7 @@ describeWithKubectl('kubectl', () => {
     expect(await names()).toEqual(['configmap/not-applied', 'configmap/two']);
   });
 
-  test('API-1301: what client-side apply notes down is stored as it came', async () => {
+  test('API-1301: the annotation last-applied-configuration is stored exactly as it was sent', async () => {
     await server.apply(configMap('noted', { a: '1' }));
     const path = '{.metadata.annotations.kubectl\\.kubernetes\\.io/last-applied-configuration}';
     const noted = await server.field('configmap noted', path);

@@ -212,7 +212,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     );
   });
 
-  test('it grows, though the server is killed, and cleans up', async () => {
+  test('scaling up and its cleanup finish although the server is killed', async () => {
     await change({ nodes: 4 });
     await untilLogs('shop-a-1', 'JOINING');
     await killServer();
@@ -221,20 +221,23 @@ describe.skipIf(refusal)('real Cassandra', () => {
     await expectRows(singles, 'single.rows');
   });
 
-  test.skipIf(isShort)('a decommission is taken back half-way', async () => {
-    const [before, claim] = [await read(), await uidOf('pvc data-shop-a-1')];
-    await exec('shop-a-1', ['nodetool', 'setstreamthroughput', '1']);
-    await change({ nodes: 3 });
-    await untilLogs('shop-a-1', 'streaming data to other nodes');
-    await change({ nodes: 4 });
-    const after = await untilSays(AT_REST);
-    await expectRing(after, 4);
-    expect(after.status?.hostIDs).toEqual(before.status?.hostIDs);
-    expect(await uidOf('pvc data-shop-a-1')).toBe(claim);
-    await expectRows(singles, 'single.rows');
-  });
+  test.skipIf(isShort)(
+    'a decommission that is reverted half-way keeps the node and its data',
+    async () => {
+      const [before, claim] = [await read(), await uidOf('pvc data-shop-a-1')];
+      await exec('shop-a-1', ['nodetool', 'setstreamthroughput', '1']);
+      await change({ nodes: 3 });
+      await untilLogs('shop-a-1', 'streaming data to other nodes');
+      await change({ nodes: 4 });
+      const after = await untilSays(AT_REST);
+      await expectRing(after, 4);
+      expect(after.status?.hostIDs).toEqual(before.status?.hostIDs);
+      expect(await uidOf('pvc data-shop-a-1')).toBe(claim);
+      await expectRows(singles, 'single.rows');
+    },
+  );
 
-  test('it shrinks, though the server is killed, but not below the copies', async () => {
+  test('scaling down finishes although the server is killed, and stops at the replication factor', async () => {
     await change({ nodes: 3 });
     await untilLogs('shop-a-1', 'LEAVING');
     await killServer();

@@ -10,17 +10,20 @@ import { cassandraImage, noCassandra } from './cassandra-image.ts';
 const server = new TestServer();
 afterAll(() => server.dispose());
 
-test.skipIf(noPods ?? noCassandra())('restores in place bring back its identity', async () => {
-  await server.start();
-  const home = server.environment['HOME'] ?? '';
-  const env = { ...server.environment, XDG_DATA_HOME: join(home, 'data') };
-  const load = ['image', 'load', await cassandraImage('5.0.9'), '--data-dir', server.dataDir];
-  expect(await ordinal(load, { env, timeoutMs: 600_000 })).toMatchObject({ code: 0 });
-  await server.kubectl(
-    'label',
-    'namespace/default',
-    'pod-security.kubernetes.io/enforce=restricted',
-  );
-  const cluster = openCluster({ kubeconfig: server.ready.kubeconfig });
-  await recoverCassandra(new Ring({ ...cluster, nodeImage: 'host' }), join(home, 'backups'));
-});
+test.skipIf(noPods ?? noCassandra())(
+  'a restore in place brings back the identity of the ring',
+  async () => {
+    await server.start();
+    const home = server.environment['HOME'] ?? '';
+    const env = { ...server.environment, XDG_DATA_HOME: join(home, 'data') };
+    const load = ['image', 'load', await cassandraImage('5.0.9'), '--data-dir', server.dataDir];
+    expect(await ordinal(load, { env, timeoutMs: 600_000 })).toMatchObject({ code: 0 });
+    await server.kubectl(
+      'label',
+      'namespace/default',
+      'pod-security.kubernetes.io/enforce=restricted',
+    );
+    const cluster = openCluster({ kubeconfig: server.ready.kubeconfig });
+    await recoverCassandra(new Ring({ ...cluster, nodeImage: 'host' }), join(home, 'backups'));
+  },
+);

@@ -87,7 +87,7 @@ afterAll(async () => {
   await extension.stop();
 });
 
-it('is available as soon as its Service is there and it answers', async () => {
+it('an APIService becomes available as soon as its Service exists and answers', async () => {
   const { client } = plane;
   await client.resource(apiServices).create(registration());
   await expect.poll(reason, WAIT).toBe('ServiceNotFound');
@@ -101,7 +101,7 @@ it('is available as soon as its Service is there and it answers', async () => {
 });
 
 describe('requests for its group version', () => {
-  it('reach it with the name of the caller, and without what the caller proves it with', async () => {
+  it("reach the aggregated server with the caller's name, but without the caller's credentials", async () => {
     const headers = { 'x-remote-user': 'somebody', 'x-remote-extra-scopes': 'all' };
     const { code, body } = await call(THINGS, { headers });
     expect([code, JSON.parse(body)]).toMatchObject([200, { kind: 'ThingList', items: [] }]);
@@ -128,7 +128,7 @@ describe('requests for its group version', () => {
     expect((await call(`${THINGS}/large`, { method: 'DELETE' })).code).toBe(200);
   });
 
-  it('stream: a watch tells what happens when it happens', async () => {
+  it('are streamed, so that a watch delivers each event at once', async () => {
     const watch = await new Promise<IncomingMessage>((resolve) =>
       open(`${THINGS}?watch=true`).once('response', resolve),
     );
@@ -143,7 +143,7 @@ describe('requests for its group version', () => {
     watch.destroy();
   });
 
-  it('may leave HTTP; a token among the protocols stays here', async () => {
+  it('can be upgraded, and a bearer token among the protocols is not forwarded', async () => {
     const token = 'base64url.bearer.authorization.k8s.io.c2VjcmV0';
     const headers = {
       connection: 'Upgrade',
@@ -162,7 +162,7 @@ describe('requests for its group version', () => {
     expect(extension.asked.at(-1)?.['sec-websocket-protocol']).toBe('echo');
   });
 
-  it('are not sent elsewhere by it', async () => {
+  it('fail with 502 if the aggregated server redirects them', async () => {
     const why = 'the backend attempted to redirect this request, which is not permitted';
     expect(await call(`${ROOT}/elsewhere`)).toEqual({ code: 502, body: why });
   });
@@ -226,7 +226,7 @@ describe('its objects', () => {
   });
 });
 
-describe('a server that can not be asked', () => {
+describe('an unavailable aggregated server', () => {
   const change = (spec: object) =>
     plane.client.resource(apiServices).patch({ name: NAME }, { type: 'merge', body: { spec } });
 
@@ -247,7 +247,7 @@ describe('a server that can not be asked', () => {
     expect((await call(THINGS)).code).toBe(200);
   });
 
-  it('is stale in discovery, and keeps namespaces: it may have something of them', async () => {
+  it('is Stale in discovery, and blocks the deletion of namespaces', async () => {
     await plane.client.resource(services).delete({ namespace: 'default', name: 'ext' });
     await expect.poll(reason, WAIT).toBe('ServiceNotFound');
     const { body } = await call('/apis', { headers: { accept: AGGREGATED } });

@@ -8,7 +8,7 @@ import { simulatePods } from './simulated-pods.ts';
 const cluster = useCluster({ controllers: '*' });
 simulatePods(cluster);
 
-it('brings its target within its bounds, and leaves it alone without metrics', async () => {
+it('an autoscaler brings its target within its bounds, and leaves it alone without metrics', async () => {
   const namespace = await cluster.namespace('scaler');
   const name = { namespace, name: 'web' };
   const labels = { app: 'web' };

@@ -35,7 +35,7 @@ const cluster = useCluster({});
 const to = mkdtempSync(join(tmpdir(), 'ordinal-program-'));
 afterAll(() => rmSync(to, { recursive: true }));
 
-test('a program keeps what is there, and makes it again', async () => {
+test('backup() and restore() of the library bring back a deleted object', async () => {
   const namespace = await cluster.namespace('kept');
   const name = { namespace, name: 'settings' };
   await cluster.create(configMaps, { metadata: name, data: { colour: 'blue' } });

@@ -92,7 +92,7 @@ describe('a client certificate', () => {
     });
   });
 
-  it('API-709: of the administrators is not to be had', async () => {
+  it('API-709: is refused for the group system:masters', async () => {
     const { request } = signingRequest({ commonName: 'x', organizations: ['system:masters'] });
     const refused = await ask('masters', { request }).catch((error: unknown) => error);
     expect((refused as StatusError).code).toBe(403);

@@ -8,7 +8,7 @@ import { simulatePods } from './simulated-pods.ts';
 const cluster = useCluster({ controllers: '*' });
 simulatePods(cluster, () => 'succeeded');
 
-it('makes up for a missed start, and tells of its success', async () => {
+it('a CronJob starts a missed run, and records its success', async () => {
   const namespace = await cluster.namespace('cron');
   const name = { namespace, name: 'tick' };
   const api = cluster.client.resource(cronJobs);

@@ -8,7 +8,7 @@ import { simulatePods } from './simulated-pods.ts';
 const cluster = useCluster();
 simulatePods(cluster);
 
-it('follows nodes that come and go, and rolls out a new template', async () => {
+it('a DaemonSet follows added and removed nodes, and rolls out a new template', async () => {
   await cluster.node('north');
   await cluster.node('south');
   const namespace = await cluster.namespace('daemon');

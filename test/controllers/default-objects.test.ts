@@ -20,7 +20,7 @@ function sent(object: KubernetesObject): KubernetesObject {
   return { ...rest, metadata: { name, namespace, labels, annotations } };
 }
 
-test('default objects are as a request makes them', async () => {
+test('the default objects equal those that API requests would create', async () => {
   const api = await createTestApi();
   await api.call('DELETE /api/v1/namespaces/default/serviceaccounts/default');
   const store = createMemoryStore();

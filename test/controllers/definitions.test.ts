@@ -33,7 +33,7 @@ async function makeOlder(definition: CustomResourceDefinition, fieldManager: str
 }
 
 test.each(all.map((definition) => [nameOf(definition), definition] as const))(
-  'that of %s is brought up to date, once',
+  'the built-in CRD %s is updated once from an older version',
   async (_name, definition) => {
     const read = await makeOlder(definition, OUR_AGENT);
     await updateDefinition(cluster.client, definition);
@@ -46,7 +46,7 @@ test.each(all.map((definition) => [nameOf(definition), definition] as const))(
 );
 
 test.each(['httproutes', 'serviceimports'])(
-  'that of %s can be applied over, server-side, also after an update',
+  'the built-in CRD %s can be overwritten by server-side apply, also after an update',
   async (plural) => {
     const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
     if (!definition) throw new Error('there is one');
@@ -64,7 +64,7 @@ test.each(['httproutes', 'serviceimports'])(
   },
 );
 
-test('one that somebody else has changed or installed stays as it is', async () => {
+test('a built-in CRD that somebody else has changed or installed is not updated', async () => {
   const [definition] = all;
   if (!definition) throw new Error('there are definitions');
   const read = await makeOlder(definition, 'kubectl-edit');

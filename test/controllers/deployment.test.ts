@@ -43,7 +43,7 @@ async function progress(namespace: string) {
   return [status?.updatedReplicas, status?.availableReplicas, progressing?.reason];
 }
 
-it('runs pods, replaces them by those of a new template, and goes back', async () => {
+it('a Deployment runs pods, rolls out a new template, and rolls back', async () => {
   const namespace = await createDeployment();
   await cluster.eventually(() => progress(namespace), [2, 2, 'NewReplicaSetAvailable']);
   await change(namespace, { template: templateOf('two') });
@@ -57,7 +57,7 @@ it('runs pods, replaces them by those of a new template, and goes back', async (
   expect(events).toMatch(/^ScalingReplicaSet: Scaled up replica set web-[a-z0-9]+ from 0 to 2/);
 });
 
-it('makes up for pods that go, and takes orphans that it selects', async () => {
+it('a ReplicaSet replaces deleted pods, and adopts matching orphans', async () => {
   const namespace = await cluster.namespace('replicas');
   const orphan = await cluster.create(pods, {
     ...podOf(namespace, 'orphan'),
@@ -80,7 +80,7 @@ it('makes up for pods that go, and takes orphans that it selects', async () => {
   );
 });
 
-it('says why it can not make pods', async () => {
+it('a Deployment reports why it cannot create pods', async () => {
   const spec = {
     ...templateOf('one').spec,
     containers: [{ name: 'c', image: 'one' }],

@@ -69,7 +69,7 @@ it('SS-967: a change of the budget is followed', async () => {
   expect(generation).toBe(2);
 });
 
-it('SS-967: a pod without controller counts for nothing, one with a strange controller closes', async () => {
+it('SS-967: a pod without a controller is not counted, and an unknown controller blocks all evictions', async () => {
   const namespace = await cluster.namespace('unmanaged');
   await createBudget(namespace, { minAvailable: '50%' });
   const metadata = { namespace, name: 'p', labels: { app: 'web' } };

@@ -138,7 +138,7 @@ describe('slices', () => {
     await cluster.eventually(() => endpointsOf(namespace), ['10.0.1.1 - true/false/false']);
   });
 
-  it('SS-902: a pod that has ended or that is not selected any more leaves', async () => {
+  it('SS-902: a pod that has finished or is no longer selected is removed from the slice', async () => {
     const namespace = await cluster.namespace('leave');
     await makeService(namespace);
     await startPod(namespace, 'a', { ip: '10.0.2.1', ready: true });

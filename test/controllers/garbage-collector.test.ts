@@ -55,7 +55,7 @@ describe('background', () => {
     await cluster.gone(secrets, { namespace, name: 'c' });
   });
 
-  it('SS-607: of two owners the last one takes the dependent along', async () => {
+  it('SS-607: a dependent with two owners is deleted with the last of them', async () => {
     const namespace = await cluster.namespace('two');
     const a = await create(namespace, 'a');
     const b = await create(namespace, 'b');
@@ -69,7 +69,7 @@ describe('background', () => {
     await cluster.gone(configMaps, { namespace, name: 'c' });
   });
 
-  it('SS-607: an owner of another uid is none; one of an unknown kind might be until it is known', async () => {
+  it('SS-607: an owner with another uid counts as absent, and one of an unknown kind as present', async () => {
     const namespace = await cluster.namespace('uid');
     const a = await create(namespace, 'a');
     await create(namespace, 'b', { ownerReferences: [ownedBy(a, { uid: NOBODY })] });

@@ -42,7 +42,7 @@ const podsOf = async (namespace: string): Promise<Pod[]> =>
 
 const COMPLETE = ['SuccessCriteriaMet CompletionsReached', 'Complete CompletionsReached'];
 
-it('runs as many pods as are to succeed, and lets them go', async () => {
+it('a Job runs as many pods as it needs completions, and removes their finalizers', async () => {
   const namespace = await createJob('ok', { completions: 3, parallelism: 2 });
   await cluster.eventually(() => conditions(namespace), COMPLETE);
   const job = await jobOf(namespace);
@@ -57,7 +57,7 @@ it('runs as many pods as are to succeed, and lets them go', async () => {
   await cluster.eventually(lastEvent, 'Completed: Job completed');
 });
 
-it('gives pods their index, and counts indexes that fail', async () => {
+it('an Indexed Job gives each pod its index, and reports failed indexes', async () => {
   const spec = {
     completions: 4,
     parallelism: 4,
@@ -73,7 +73,7 @@ it('gives pods their index, and counts indexes that fail', async () => {
   expect(first).toMatch(/^work-0-[a-z0-9]{5}$/);
 });
 
-it('fails beyond its limit, and ends what still runs', async () => {
+it('a Job fails beyond its backoffLimit, and deletes the pods that still run', async () => {
   const namespace = await createJob('fail', { backoffLimit: 0 });
   const failed = ['FailureTarget BackoffLimitExceeded', 'Failed BackoffLimitExceeded'];
   await cluster.eventually(() => conditions(namespace), failed);
@@ -81,7 +81,7 @@ it('fails beyond its limit, and ends what still runs', async () => {
   await cluster.eventually(async () => (await cluster.eventsOf(namespace, 'work')).at(-1), message);
 });
 
-it('stands still while it is suspended, and is stopped by its deadline', async () => {
+it('a Job runs no pods while it is suspended, and fails at its deadline', async () => {
   const namespace = await createJob('run', { suspend: true });
   const change = (spec: object) =>
     cluster.client
@@ -100,7 +100,7 @@ it('stands still while it is suspended, and is stopped by its deadline', async (
   await cluster.eventually(() => podsOf(namespace), []);
 });
 
-it('goes with its pods some time after its end', async () => {
+it('a finished Job is deleted with its pods after its TTL', async () => {
   const namespace = await createJob('ok', { ttlSecondsAfterFinished: 0 });
   await cluster.gone(jobs, { namespace, name: 'work' });
   await cluster.eventually(() => podsOf(namespace), []);

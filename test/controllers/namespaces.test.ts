@@ -91,7 +91,7 @@ describe('the end of a namespace', () => {
     expect(await cluster.get(statefulSets, { namespace, name: 'web' })).toBeUndefined();
   });
 
-  it('SS-612: content with a finalizer holds it, and its conditions say so', async () => {
+  it('SS-612: an object with a finalizer blocks it, and its conditions report that', async () => {
     const name = await cluster.namespace('stay');
     const metadata = { name: 'x', namespace: name, finalizers: ['example.com/stay'] };
     await cluster.create(configMaps, { metadata });

@@ -58,10 +58,10 @@ const caches = defineCustomKind({
 });
 type Cache = ObjectOf<typeof caches>;
 
-describe('a kind that is written once', () => {
+describe('a kind from defineKind', () => {
   const spec = { storage: '1Gi' };
 
-  test('has a type in which defaults are there', () => {
+  test('has a TypeScript type in which defaulted fields are not optional', () => {
     expectTypeOf<Cache['spec']['replicas']>().toEqualTypeOf<number>();
     expectTypeOf<Cache['spec']['mode']>().toEqualTypeOf<'Memory' | 'Disk'>();
     expectTypeOf<Cache['spec']['secret']>().toEqualTypeOf<string | undefined>();
@@ -200,7 +200,7 @@ describe('a controller', () => {
     ]);
   });
 
-  test('fails its test when it needs more, also if it hides that, and tells what is idle', async () => {
+  test('fails its test if it uses an undeclared permission, and reports unused ones', async () => {
     const greedy = operatorWith({
       uses: [may(pods, 'list', 'delete')],
       async reconcile({ metadata: { namespace = '' } }, { client, connection, writeStatus }) {
@@ -219,7 +219,7 @@ describe('a controller', () => {
     );
   });
 
-  test('of your own that may not read does not start', async () => {
+  test('that is written by hand does not start without permission to read what it watches', async () => {
     const blind = defineOperator({
       name: 'blind',
       controllers: [
@@ -237,7 +237,7 @@ describe('a controller', () => {
     await expect(start(blind)).rejects.toThrow(/lacks RBAC permissions: may\(secrets, '/);
   });
 
-  test('that fails is quoted by waitFor, with what its sets wait for', async () => {
+  test('that fails has its error quoted by waitFor, with the waits of its sets', async () => {
     const labels = { app: 'a' };
     const template = { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'a' }] } };
     const failing = operatorWith({
@@ -255,7 +255,7 @@ describe('a controller', () => {
 });
 
 describe('metrics and health', () => {
-  test('have the names of controller-runtime, and the lease the name of the host', async () => {
+  test("use the metric names of controller-runtime, and the Lease has the host's name", async () => {
     let calls = 0;
     const shaky = operatorWith({
       async reconcile(_, { writeStatus }) {
@@ -403,7 +403,7 @@ describe('webhooks', () => {
     await Promise.all(calls);
   });
 
-  test('are on loopback for who is refused a line', async () => {
+  test('fall back to loopback if the operator may not open a tunnel', async () => {
     const { server, ca } = plane.connection;
     expect(await runWith({ over: { server, ca: ca! } })).toMatch(/^https:\/\/127\.0\.0\.1:/);
     await expect(ask()).rejects.toThrow('request: no');

@@ -99,7 +99,7 @@ test('an object stays until its finalizers are done, one after the other', async
   expect(calls.filter((call) => call !== 'one')).toEqual([both, 'two']);
 });
 
-test('each change of an object is one call', async () => {
+test('the reconciler is called once for each change of an object', async () => {
   const namespace = await cluster.namespace('once');
   const seen: string[] = [];
   const controller = controllerFor(configMaps, {
@@ -164,7 +164,7 @@ test('an operator of one namespace leaves others alone', async () => {
   expect(await writerOf(other)()).toBeUndefined();
 });
 
-test('of two with a lease one works, and the other takes over', async () => {
+test('of two operators with leader election one reconciles, and the other takes over', async () => {
   const namespace = await cluster.namespace('lease');
   const options = { namespace, leaderElection: { namespace } };
   const first = await start('one', options);
@@ -178,7 +178,7 @@ test('of two with a lease one works, and the other takes over', async () => {
   await cluster.eventually(writerOf(namespace), 'two');
 });
 
-test('who has lost the lease ends, with an error', async () => {
+test('an operator that loses its Lease stops with ORD_LEADERSHIP_LOST', async () => {
   const namespace = await cluster.namespace('lost');
   const options = { name: 'loser', client: cluster.client, controllers: [] };
   const operator = createOperator({ ...options, leaderElection: { namespace } });

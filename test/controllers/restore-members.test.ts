@@ -91,10 +91,13 @@ test.for<[string, Pod | undefined, Pod[], string]>([
   ['had no pod and started', undefined, [running], 'pod db-0 has run on it'],
   ['started again in between', running, [running, memberPod('b', RAN)], 'has run on it'],
   ['was replaced unobserved', pending, [memberPod('b')], 'may have run on it'],
-])('the new PVC of a member that %s', async ([, first, stopped, expected]) => {
-  expect(await verdict({ first, stopped }, 'volume')).toContain(expected);
-  expect(await verdict({ first, stopped })).toBe('unused');
-});
+])(
+  'a restore judges whether the new PVC is unused for a member that %s',
+  async ([, first, stopped, expected]) => {
+    expect(await verdict({ first, stopped }, 'volume')).toContain(expected);
+    expect(await verdict({ first, stopped })).toBe('unused');
+  },
+);
 
 test('a new PVC that another pod uses is not deleted', async () => {
   const namespace = await cluster.namespace('shared');

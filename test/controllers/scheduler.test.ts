@@ -40,7 +40,7 @@ describe('the scheduler', () => {
     ]);
   });
 
-  it('places a pod when another one makes room', async () => {
+  it('schedules a pending pod when another one frees resources', async () => {
     const namespace = await cluster.namespace('room');
     const spec = { nodeSelector: { room: '1' } };
     await cluster.create(pods, podOf(namespace, 'a', { cpu: '3', spec }));
@@ -204,7 +204,7 @@ describe('the scheduler', () => {
     await cluster.eventually(count, [110, 110, 10]);
   });
 
-  it('lets a pod of high priority take the place of a lower one, and nobody else', async () => {
+  it('preempts a pod of lower priority for one of high priority, and no other pod', async () => {
     const namespace = await cluster.namespace('preempt');
     await cluster.create(priorityClasses, { metadata: { name: 'high' }, value: 1000 });
     await cluster.node('full', { room: 'full' });

@@ -132,7 +132,7 @@ describe('claims', () => {
     expect(mounts.filter(({ name }) => name === 'data')).toEqual([]);
   });
 
-  it('SS-277: what becomes of the volume is for its reclaim policy to say', async () => {
+  it('SS-277: the reclaim policy decides what happens to the volume', async () => {
     const { namespace } = await runningPair('reclaim');
     const name = { namespace, name: 'data-web-1' };
     const { ownerReferences } = (await cluster.get(persistentVolumeClaims, name))?.metadata ?? {};
@@ -172,7 +172,7 @@ describe('retention on scale-down', () => {
     expect(owners(await claim(namespace, 0))).toEqual([]);
   });
 
-  it('SS-255: a pod lost in range does not cost its claim', async () => {
+  it('SS-255: a lost pod within the replica range keeps its PVC', async () => {
     const { namespace, uid, end } = await runningPair('lost', {
       whenScaled: 'Delete',
       whenDeleted: 'Delete',
@@ -197,7 +197,7 @@ describe('retention on scale-down', () => {
 });
 
 describe('deletion', () => {
-  it('SS-601, SS-602: the set goes at once, the pods without order', async () => {
+  it('SS-601, SS-602: the set is deleted at once, and its pods in no particular order', async () => {
     const { namespace, podNames } = await runningPair('background');
     await hold(namespace, 'web-1', ['example.com/hold']);
     await removeSet(namespace);
@@ -309,7 +309,7 @@ describe('deletion', () => {
     await cluster.eventually(podNames, '');
   });
 
-  it('SS-607: a reference with the uid of the set and another name means nobody', async () => {
+  it("SS-607: an owner reference with the set's uid but another name counts as absent", async () => {
     const { namespace, set } = await runningPair('misnamed');
     const { uid = '' } = (await set()).metadata;
     const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', uid };
@@ -352,7 +352,7 @@ describe('deletion', () => {
     await cluster.eventually(async () => (await podApi.list({ namespace })).items.length, 0);
   });
 
-  it('SS-609: a pod made again under the name is not hit', async () => {
+  it('SS-609: a recreated pod of the same name is not deleted', async () => {
     const { namespace, uid, podNames } = await runningPair('again');
     await removeSet(namespace, 'Orphan');
     await cluster.gone(statefulSets, { namespace, name: 'web' });
@@ -394,7 +394,7 @@ describe('names', () => {
     await cluster.eventually(revision, name.length + 11);
   };
 
-  it('SS-122: of 52 characters work; with 53 the pod is refused for its revision label', async () => {
+  it('SS-122: a set name of 52 characters works, and with 53 the revision label makes the pod invalid', async () => {
     const namespace = await cluster.namespace('long');
     const fits = 'f'.repeat(52);
     await create(namespace, fits);

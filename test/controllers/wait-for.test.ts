@@ -6,7 +6,7 @@ import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();
 
-test('gives the object once it is as awaited', async () => {
+test('waitFor returns the object once it meets the condition', async () => {
   const namespace = await cluster.namespace('awaited');
   const until = (pod: object | undefined) => pod !== undefined;
   const waiting = waitFor(cluster, { resource: pods, namespace, name: 'a', until });
@@ -15,7 +15,7 @@ test('gives the object once it is as awaited', async () => {
   expect((await waiting)?.metadata.name).toBe('a');
 });
 
-test('says why it is not', async () => {
+test('waitFor explains on a timeout why the object has not reached the state', async () => {
   const namespace = await cluster.namespace('vain');
   const labels = { app: 'web' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };

@@ -140,7 +140,7 @@ webhooks:
     await server.apply(pod('two'), '-n', 'tight');
   });
 
-  test('API-931: limit ranges and pod security levels', async () => {
+  test('API-931: a LimitRange gives defaults, and a Pod Security label warns of existing pods', async () => {
     await server.apply(`
 apiVersion: v1
 kind: LimitRange

@@ -29,7 +29,7 @@ const up = async (...more: string[]) => {
   return JSON.parse(stdout) as ReadyLine;
 };
 
-test('`up` without options is that of the last time; others are named and refused', async () => {
+test('`up` without options reuses the previous ones, and refuses different ones while it runs', async () => {
   const given = ['--nodes', '2', '--runtime', 'process', '--images', 'host', '--port', '0'];
   const first = await up(...given, '--host-access', 'none');
   const refused = await run('up', '--host-access', 'all', '--link-local-access', 'all');
@@ -61,7 +61,7 @@ test('`ls` knows clusters with a folder of their own, until they are wiped', asy
   expect((await run('ls')).stdout).toBe('no clusters found\n');
 });
 
-test('it starts at login until `down`, and again after the next `up`', async () => {
+test('with --at-login the cluster starts at login until `down`, and again after the next `up`', async () => {
   const unit = join(home, '.config', 'systemd', 'user', 'ordinal.service');
   const link = join(home, '.config/systemd/user/default.target.wants/ordinal.service');
   await up('--nodes', '0', '--port', '0');

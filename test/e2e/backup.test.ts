@@ -115,7 +115,7 @@ describeWithPods('backups', () => {
     expect(await owners('copy')).toBe(await owners('default'));
   });
 
-  test('programs of every machine can check and read it', async () => {
+  test('a backup can be verified and read with sha256sum and tar alone', async () => {
     const [backup = ''] = readdirSync(place);
     const script = `cd "$1" && sha256sum --quiet -c SHA256SUMS && cd volumes/default || exit
       for file in first second; do
@@ -182,7 +182,7 @@ describeWithPods('backups', () => {
     await server.kubectl('delete', 'namespace', 'damaged', '--wait=false');
   });
 
-  test('data are never written over', async () => {
+  test('a restore never overwrites existing data', async () => {
     const { code, stderr } = await run('restore', place, 'sts/web');
     expect(code).toBe(1);
     expect(stderr).toContain('default/data-web-0, default/data-web-1 (replace the data of the set');
@@ -287,7 +287,7 @@ describeWithPods('backups', () => {
     expect((await runCommand(argv, {})).stdout.trim()).toBe(sum);
   });
 
-  test('killed in the middle, it leaves nothing that looks whole, and nothing for long', async () => {
+  test('a killed backup leaves no backup that looks complete, and its leftovers expire', async () => {
     const before = readdirSync(place);
     const [command = '', ...words] = ordinalWords;
     const hold = '--after=until [ -e /tmp/killed ]; do sleep 0.1; done';

@@ -110,7 +110,7 @@ describeWithKubectl('bad input to the API', () => {
     },
   );
 
-  test('SS-711: names, and pod basics: labels, ports, volumes, mounts, resources', async () => {
+  test('SS-711: an invalid name, label, port, mount or resource is 422 with the field', async () => {
     expect(await refused(sets, set({}, 'Not_A_Name'))).toMatchObject({
       code: 422,
       fields: ['metadata.name'],
@@ -188,7 +188,7 @@ describeWithKubectl('bad input to the API', () => {
     expect(await send('GET', `${pods}/lost/log`)).toMatchObject({ code: 404 });
   });
 
-  test('the server is in good health after all this', async () => {
+  test('the server is still healthy after all this bad input', async () => {
     expect(await server.kubectl('get', '--raw', '/readyz')).toBe('ok');
     expect(await server.kubectl('get', '--raw', '/livez/etcd')).toBe('ok');
     expect(server.log).toBe('');
@@ -207,7 +207,7 @@ describeWithKubectl('bad input to the command line', () => {
     rmSync(free, { recursive: true, force: true });
   });
 
-  test('a busy port, for the API and for DNS', async () => {
+  test('up names the port if the API or DNS port is in use', async () => {
     const listener = createServer();
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
     const address = listener.address();
@@ -239,7 +239,7 @@ describeWithKubectl('bad input to the command line', () => {
     [['--name', '../x'], '--name'],
     [['--unknown'], '--unknown'],
     [['unexpected'], 'argument'],
-  ])('up %j', async (args, named) => {
+  ])('up %j fails with a short message that names the mistake', async (args, named) => {
     const result = await up(free, ...args);
     expect(result).toMatchObject(complaint);
     expect(result.stderr).toContain(named);
@@ -247,7 +247,7 @@ describeWithKubectl('bad input to the command line', () => {
     expect(result.stderr).not.toMatch(/^ +at /m);
   });
 
-  test('unknown commands, and --help for each', async () => {
+  test('an unknown command fails, and every command has --help', async () => {
     expect(await ordinal(['fly'])).toMatchObject({ code: 1, stdout: '' });
     const named = /^ {2}([a-z]+) /gm;
     const help = await ordinal([]);
@@ -264,7 +264,7 @@ describeWithKubectl('bad input to the command line', () => {
     expect((await ordinal(['--version'])).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
-  test('a server that runs with other options; a corrupt store; nothing is lost', async () => {
+  test('up refuses other options while a server runs, and a corrupt store, without losing data', async () => {
     const server = new TestServer('--nodes', '0');
     await server.start();
     await server.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' } });
@@ -298,7 +298,7 @@ describeWithKubectl('bad input to the command line', () => {
     await server.dispose();
   });
 
-  test('down and status where no server ever was', async () => {
+  test('where no server ever ran, down succeeds and status exits with 3', async () => {
     expect(await ordinal(['down', '--data-dir', free])).toMatchObject({ code: 0 });
     expect(await ordinal(['status', '--data-dir', free])).toMatchObject({ code: 3 });
   });

@@ -21,7 +21,7 @@ describeWithPods('ordinal up', () => {
   beforeAll(() => server.start());
   afterAll(() => server.dispose());
 
-  test('has the kind at once, and starts its operator with the first object', async () => {
+  test('the kind Cassandra is served from the start, and its operator starts with the first object', async () => {
     await server.kubectl('create', 'service', 'clusterip', 'shop', '--tcp=80');
     await server.apply(manifest({}));
     const is = /^Service shop already exists and does not belong to this Cassandra/;
@@ -124,7 +124,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('is founded by one node, which is secured before the next fetches its data', async () => {
+  test('a ring starts with one node, which gets its superuser before the next node joins', async () => {
     await server.apply(manifest(spec));
     await untilSays('Ready Maintained');
     const password = atob(await server.field('secret shop-superuser', '{.data.password}'));
@@ -137,7 +137,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     ]);
   });
 
-  test('`plan` tells what its operator and its sets would do', async () => {
+  test('`plan` shows what the operator and its sets would do', async () => {
     const plan = (fields: object) =>
       ordinal(['plan', '-f', '-'], {
         env: server.environment,
@@ -154,7 +154,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     });
   });
 
-  test('a seed whose volume and pod are deleted by hand takes its own place', async () => {
+  test('a seed whose PVC and pod are deleted by hand replaces its own host ID', async () => {
     const dead = await hostId('shop-a-0');
     await server.kubectl('delete', 'pvc/data-shop-a-0', '--wait=false');
     await server.kubectl('delete', 'pod/shop-a-0', '--wait=false');
@@ -166,7 +166,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     expect(calls()).toEqual([`shop-a-0: replaces ${dead}`, 'shop-a-0: repair --full']);
   });
 
-  test('is restored into another name with its data and its password, but other keys', async () => {
+  test('a restore under another name has the same data and password, but new keys', async () => {
     const place = join(folder, 'backups');
     expect(await command('backup', place, 'cassandra/shop')).toMatchObject({ code: 0 });
     // The stand-ins gossip through a shared folder.
@@ -181,7 +181,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     expect([await differs('superuser'), await differs('tls')]).toEqual([false, true]);
   });
 
-  test('goes as a whole, without a decommission; its data stay unless it says otherwise', async () => {
+  test('deleting a Cassandra runs no decommission, and keeps the data unless whenDeleted is Delete', async () => {
     const kept = () =>
       server.kubectl(
         'get',

@@ -87,7 +87,7 @@ describe('API-1401: the JavaScript client', () => {
     rmSync(copies, { recursive: true, force: true });
   });
 
-  test('every kind of patch, and the refusals of each', async () => {
+  test('sends every type of patch, and gets the refusals of each', async () => {
     const target = { name: 'settings', namespace };
     await core.createNamespacedConfigMap({
       namespace,
@@ -201,7 +201,7 @@ describe('API-1401: the JavaScript client', () => {
     }
   });
 
-  test('log, attach, copying both ways, and what pods use', async () => {
+  test('reads logs, attaches, copies both ways, and gets pod metrics', async () => {
     const log = new PassThrough();
     let text = '';
     log.on('data', (chunk: Buffer) => (text += chunk.toString()));
@@ -242,7 +242,7 @@ describe('API-1401: the JavaScript client', () => {
     await logEnded;
   });
 
-  test('a lease goes to one of two that want it', async () => {
+  test('a Lease is given to only one of two candidates', async () => {
     const leases = config.makeApiClient(CoordinationV1Api);
     const target = { name: 'leader', namespace };
     const body = await leases.createNamespacedLease({

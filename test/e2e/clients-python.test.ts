@@ -26,7 +26,7 @@ describeUnless(missing ?? noPods, 'the Python client', () => {
   beforeAll(() => server.start());
   afterAll(() => server.dispose());
 
-  test('lists, watches, execs, forwards, patches, applies, deletes', async () => {
+  test('the Python client lists, watches, execs, forwards, patches, applies and deletes', async () => {
     const command = [python ?? '', program, python ?? ''];
     const result = await runCommand(command, {
       env: server.environment,

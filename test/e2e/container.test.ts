@@ -167,7 +167,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     }
   }
 
-  test('the example for compose', async () => {
+  test('the example for Compose starts a working cluster', async () => {
     const { cap_add, security_opt, ports, environment } = example('compose.yaml').services.cluster;
     const flags = (flag: string, values: string[]) => values.map((value) => `${flag} ${value}`);
     const options = [
@@ -180,7 +180,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await asService(options.join(' '), commands)).toContain('ordinal-1');
   });
 
-  test('the example for GitHub', async () => {
+  test('the example for GitHub starts a cluster with the sandbox runtime', async () => {
     const { services, steps } = example('github.yml').jobs.test;
     const options = `${services.cluster.options} --publish ${services.cluster.ports[0]}`;
     const commands = [
@@ -190,7 +190,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await asService(options, commands)).toMatch(/ordinal-0[^]*runtime +sandbox/);
   });
 
-  test('the example for GitLab: unprivileged, and by a name that is not in the certificate', async () => {
+  test('the example for GitLab works unprivileged, under a name that the certificate lacks', async () => {
     const { services, script } = example('gitlab.yml').test;
     engine.machine.hosts(`127.0.0.1 localhost ${services[0].alias}\n`);
     expect(await asService('--publish 127.0.0.1:6443:6443', script)).toContain('ordinal-0');

@@ -39,7 +39,7 @@ describeWithPods('a copy of a data directory', () => {
     return stdout + stderr;
   };
 
-  test('put back in the place of its original ends that, with its pods', async () => {
+  test('a copy that is put in place of its running original stops that server and its pods', async () => {
     const restored = new TestServer('--detach');
     await restored.start();
     const { dataDir, ready } = restored;
@@ -60,7 +60,7 @@ describeWithPods('a copy of a data directory', () => {
     await restored.dispose();
   });
 
-  test('made while its cluster runs has pods and volumes of its own', async () => {
+  test("a copy of a running cluster's data starts with its own pods and volumes", async () => {
     await server.apply(claim);
     const main = shell('exec sleep infinity', { volumeMounts });
     await server.apply(pod('writer', main, { volumes, terminationGracePeriodSeconds: 0 }));

@@ -104,7 +104,7 @@ describeWithPods('the agent of a node', () => {
   beforeAll(() => server.start());
   afterAll(() => server.dispose());
 
-  test('API-708, API-1105: answers through the server, and has no permissions but its own', async () => {
+  test("API-708, API-1105: the kubelet answers through the API server's proxy, and has only its own permissions", async () => {
     await server.apply(pod('web', shell(WAIT_FOR_TERM)));
     await server.kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=30s');
     const proxy = '/api/v1/nodes/ordinal-0/proxy';
@@ -119,7 +119,7 @@ describeWithPods('the agent of a node', () => {
     expect(secrets.stderr).toContain('cannot list resource "secrets"');
   });
 
-  test('API-1105: who may view may see what pods use', async () => {
+  test('API-1105: the role view allows listing pod metrics', async () => {
     await server.kubectl('create', 'clusterrolebinding', 'v', '--clusterrole=view', '--user=ann');
     const may = ['auth', 'can-i', 'list', 'pods.metrics.k8s.io', '--as', 'ann'];
     expect(await server.kubectl(...may)).toBe('yes\n');

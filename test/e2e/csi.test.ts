@@ -116,7 +116,7 @@ describeWithPods('a storage driver', () => {
     expect(await server.kubectl('exec', 'user', '--', 'cat', '/data/file')).toBe('kept\n');
   });
 
-  test('a killed server takes nothing away, and the next one has it unmounted', async () => {
+  test('a CSI volume stays mounted when the server is killed, and the next server unmounts it', async () => {
     await server.kill();
     await server.start();
     expect(await server.kubectl('exec', 'user', '--', 'cat', '/data/file')).toBe('kept\n');

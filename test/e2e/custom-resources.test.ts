@@ -86,7 +86,7 @@ describeWithKubectl('custom resources', () => {
     expect(await server.field('crew one', '{.spec.max}')).toBe('5');
   });
 
-  test('API-801, API-1012: printer columns, short names, categories, the list of definitions', async () => {
+  test('API-801, API-1012: kubectl shows printer columns, short names, categories and the list of CRDs', async () => {
     const wide = await server.kubectl('get', 'cw', '-o', 'wide');
     expect(wide.split('\n').map((line) => line.trim().split(/\s+/))).toEqual([
       ['NAME', 'SIZE', 'RANK'],

@@ -109,7 +109,7 @@ describeWithPods('a database on its volume', () => {
     await server.dispose();
   });
 
-  test('grows under load, and its snapshot is what it was at one moment', async () => {
+  test("a database's volume grows under load, and its snapshot is consistent", async () => {
     const load = ask('live', LOAD);
     await until('it is under load', async () => (await count('live')) > 0);
 

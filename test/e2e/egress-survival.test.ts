@@ -63,7 +63,7 @@ describeWithPods('while the server is down', () => {
   });
   afterAll(() => pods.stop());
 
-  test('names are answered, and connections stay', async () => {
+  test('DNS and open connections of pods keep working while the server is down', async () => {
     const process = networkProcess();
     await server.kill();
     // Longer than what would be noted: the pod must have lived through it.

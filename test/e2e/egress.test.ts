@@ -42,7 +42,7 @@ describeWithPods('egress', () => {
       await pods.machine.run(['ip', 'route', 'add', 'default', 'via', '192.0.2.1']);
     });
 
-    test('UDP, also in datagrams that are larger than a packet', async () => {
+    test('a pod sends and receives UDP, also in fragmented datagrams', async () => {
       const program = `
         const socket = require('node:dgram').createSocket('udp4');
         const sizes = [1, 1472, 1473, 30000];
@@ -58,7 +58,7 @@ describeWithPods('egress', () => {
       expect(output).toBe(sizes.map((size) => `true ${size} ${WEB} 7\n`).join(''));
     });
 
-    test('the machine itself, with what listens on its loopback only', async () => {
+    test('a pod reaches the machine, including ports on its loopback', async () => {
       const servers = [
         await listenOnMachine(pods.machine, 8081, '127.0.0.1'),
         await listenOnMachine(pods.machine, 8082, '::1'),
@@ -79,7 +79,7 @@ describeWithPods('egress', () => {
       for (const server of servers) server.stop();
     });
 
-    test('names as the machine has them', async () => {
+    test('a pod resolves external names as the machine does', async () => {
       expect(await pods.addressOf('nas.test')).toBe(WEB);
       expect(await pods.addressOf('refused.test')).toBe(WEB);
       expect(await pods.addressOf('nowhere.test')).toBe('');
@@ -87,7 +87,7 @@ describeWithPods('egress', () => {
       expect(await pods.exec([process.execPath, '--eval', program])).toBe('40\n');
     });
 
-    test('the same for pods that don’t use the cluster’s names, and for aliases', async () => {
+    test('external names also resolve with dnsPolicy Default, hostNetwork and ExternalName', async () => {
       await pods.run('default', { dnsPolicy: 'Default' });
       await pods.run('host', { hostNetwork: true });
       await pods.server.apply({
@@ -106,7 +106,7 @@ describeWithPods('egress', () => {
       await until('the alias leads there', async () => (await pods.addressOf('alias')) === WEB);
     });
 
-    test('after the machine has joined another network', async () => {
+    test('a pod uses the new resolver after the machine has joined another network', async () => {
       expect(await pods.addressOf('elsewhere.test')).toBe('');
       pods.machine.resolvConf('nameserver 203.0.113.53\n');
       await until(
@@ -116,7 +116,7 @@ describeWithPods('egress', () => {
     });
 
     // Last of those with names: for a while, who was silent is asked after the others.
-    test('a name whose IPv6 address nobody tells', async () => {
+    test('a name resolves even if the resolver ignores its IPv6 query', async () => {
       pods.machine.resolvConf();
       await until('both are asked', async () => (await pods.addressOf('elsewhere.test')) === '');
       // Who had waited for the resolvers to the end would have got SERVFAIL.
@@ -126,7 +126,7 @@ describeWithPods('egress', () => {
       expect(await pods.exec([process.execPath, '--eval', program])).toBe(`${WEB} ENODATA\n`);
     });
 
-    test('port 80 is free to who is not root', async () => {
+    test('a non-root user can listen on port 80 in a pod', async () => {
       const program = "require('node:net').createServer().listen(80, () => process.exit(0))";
       await pods.run('user', { securityContext: { runAsUser: 1000 } });
       expect(await pods.exec([process.execPath, '--eval', program], 'user')).toBe('');

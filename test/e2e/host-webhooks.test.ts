@@ -61,7 +61,7 @@ describeWithPods('webhooks on the host, with nodes', () => {
     ['127.0.0.1', 'by-address'],
     ['localhost', 'by-name'],
     ['host.ordinal.internal', 'as-pods-do'],
-  ])('API-930: a webhook at %s of the host', async (host, name) => {
+  ])('API-930: the API server reaches a webhook on the host at %s', async (host, name) => {
     const { port, caBundle } = webhook;
     await server.apply(configuration({ name, url: `https://${host}:${port}/`, caBundle }));
     const asked = webhook.asked.length;
@@ -76,7 +76,7 @@ describeWithPods('webhooks on the host, with nodes', () => {
     expect(webhook.asked.length - asked).toBe(4);
   });
 
-  test('API-930: where nothing listens, or nothing answers, the words are the same', async () => {
+  test('API-930: a silent or a closed webhook port gives the error messages of Kubernetes', async () => {
     const { caBundle } = webhook;
     const silent = createServer();
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));

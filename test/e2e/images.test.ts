@@ -94,7 +94,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     }
   });
 
-  test('entry point, arguments, environment, user, folder and stop signal are the image’s', async () => {
+  test("a container uses the image's entry point, arguments, environment, user and stop signal", async () => {
     await server.apply(pod('tell', container('tell:1')));
     const log = await untilLog('tell', /place/);
     expect(log).toBe(
@@ -111,7 +111,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await following.stop();
   });
 
-  test('what the pod says wins', async () => {
+  test("the pod's command, arguments, user and working directory override those of the image", async () => {
     await run('says', container('tell:1', { args: ['by', 'pod'], workingDir: '/tmp' }), {
       securityContext: { runAsUser: 4321, runAsGroup: 5 },
     });
@@ -126,7 +126,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'says', 'own', '--wait=false');
   });
 
-  test('an image that comes later: ErrImagePull, ImagePullBackOff, running', async () => {
+  test('a missing image gives ErrImagePull and ImagePullBackOff, and runs once it is pushed', async () => {
     await run('later', container('later:1'));
     await untilWaiting('later', /^(ErrImagePull|ImagePullBackOff)$/);
     await untilWaiting('later', 'ImagePullBackOff');
@@ -137,7 +137,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'later', '--wait=false');
   });
 
-  test('ErrImageNeverPull and InvalidImageName', async () => {
+  test('a pod reports ErrImageNeverPull and InvalidImageName', async () => {
     await run('never', container('never:1', { imagePullPolicy: 'Never' }));
     await run('invalid', container('127.0.0.1/Upper:1'));
     await untilWaiting('never', 'ErrImageNeverPull');
@@ -145,7 +145,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'never', 'invalid', '--wait=false');
   });
 
-  test('image: host, and an image without the program: those of the machine', async () => {
+  test("image: host, and an image that lacks the program, run the machine's program", async () => {
     const command = ['node', '-e', 'console.log("node runs"); setInterval(() => {}, 1000)'];
     await run('host', container('host', { image: 'host', command }));
     await images.push('tell', registry, 'lacks:1');
@@ -160,7 +160,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'host', 'lacks', 'lacks-too', '--wait=false');
   });
 
-  test('a missing image whose program the machine lacks, too: ImagePullBackOff', async () => {
+  test('a pod is in ImagePullBackOff if its image is missing and the machine lacks the program', async () => {
     await run('direct', container('helper:1', { command: ['/tell.sh'] }));
     await run('by-shell', container('helper:1', { command: ['sh', '-c', 'exec /tell.sh'] }));
     await untilWaiting('direct', 'ImagePullBackOff');
@@ -168,7 +168,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'direct', 'by-shell', '--wait=false');
   });
 
-  test('the example of version 0.1.0, without a network', async () => {
+  test('the example of version 0.1.0 runs without a network', async () => {
     const example = fileURLToPath(new URL('web-0.1.0.yaml', import.meta.url));
     await server.apply(readFileSync(example, 'utf8'));
     await server.kubectl('rollout', 'status', 'statefulset/web', '--timeout=90s');

@@ -65,86 +65,95 @@ describeWithPods('ingress', () => {
       user: users.at(-1)?.[1] ?? [],
       ports: users.length > 1 ? [8080, 8443] : [80, 443],
     },
-  ])('with the $runtime runtime at $ports', ({ runtime, user, ports: [http = 0, https] }) => {
-    const machine = new TestMachine();
-    const server = new TestServer('--detach', '--runtime', runtime);
-    const ordinal = (...words: string[]) =>
-      server.runWith(ordinalWords[0] ?? '', [...ordinalWords.slice(1), ...words]);
-    const ask = async (url: string) =>
-      (await machine.run([process.execPath, '--eval', ASK, url, `${server.dataDir}/pki/ca.crt`]))
-        .stdout;
-    const answers = (url: string, expected: string) =>
-      until(`${url} answers`, async () => (await ask(url)) === expected, {
-        show: () => server.log,
+  ])(
+    'an Ingress is served with the $runtime runtime at $ports',
+    ({ runtime, user, ports: [http = 0, https] }) => {
+      const machine = new TestMachine();
+      const server = new TestServer('--detach', '--runtime', runtime);
+      const ordinal = (...words: string[]) =>
+        server.runWith(ordinalWords[0] ?? '', [...ordinalWords.slice(1), ...words]);
+      const ask = async (url: string) =>
+        (await machine.run([process.execPath, '--eval', ASK, url, `${server.dataDir}/pki/ca.crt`]))
+          .stdout;
+      const answers = (url: string, expected: string) =>
+        until(`${url} answers`, async () => (await ask(url)) === expected, {
+          show: () => server.log,
+        });
+
+      beforeAll(async () => {
+        await machine.start();
+        Object.assign(server, { prefix: machine.enter, serverPrefix: user });
+        await server.start();
+        const main = { name: 'main', image: 'host', command: [process.execPath, '--eval', ANSWER] };
+        await server.apply(pod('web', main, { terminationGracePeriodSeconds: 0 }));
+        await server.kubectl('label', 'pod', 'web', 'app=web');
+      });
+      afterAll(async () => {
+        await server.dispose();
+        await machine.stop();
       });
 
-    beforeAll(async () => {
-      await machine.start();
-      Object.assign(server, { prefix: machine.enter, serverPrefix: user });
-      await server.start();
-      const main = { name: 'main', image: 'host', command: [process.execPath, '--eval', ANSWER] };
-      await server.apply(pod('web', main, { terminationGracePeriodSeconds: 0 }));
-      await server.kubectl('label', 'pod', 'web', 'app=web');
-    });
-    afterAll(async () => {
-      await server.dispose();
-      await machine.stop();
-    });
-
-    test('the first Ingress opens the ports; its pod answers, whatever policies say', async () => {
-      expect(await ask(`http://web.localhost:${http}`)).toBe('ECONNREFUSED\n');
-      await server.apply(WEB);
-      await server.untilField('ingress web', PORTS, { is: `${http} ${https}` });
-      await answers(`http://web.localhost:${http}/a`, 'web /a');
-      expect(await ask(`https://web.localhost:${https}/b`)).toBe('web /b');
-      const { stdout } = await ordinal('status', '--data-dir', server.dataDir, '--output', 'json');
-      expect(JSON.parse(stdout)).toMatchObject({ httpPort: http, httpsPort: https });
-      expect((await ordinal('why', 'ingress/web')).stdout).toContain(
-        'the Secret absent does not exist',
-      );
-    });
-
-    test('a Gateway answers at its own address and at the common one', async () => {
-      await server.apply(GATEWAY);
-      const own = await server.untilField('gateway front', '{.status.addresses[0].value}', {
-        is: /^127/,
+      test('the first Ingress opens the ports; its pod answers, whatever policies say', async () => {
+        expect(await ask(`http://web.localhost:${http}`)).toBe('ECONNREFUSED\n');
+        await server.apply(WEB);
+        await server.untilField('ingress web', PORTS, { is: `${http} ${https}` });
+        await answers(`http://web.localhost:${http}/a`, 'web /a');
+        expect(await ask(`https://web.localhost:${https}/b`)).toBe('web /b');
+        const { stdout } = await ordinal(
+          'status',
+          '--data-dir',
+          server.dataDir,
+          '--output',
+          'json',
+        );
+        expect(JSON.parse(stdout)).toMatchObject({ httpPort: http, httpsPort: https });
+        expect((await ordinal('why', 'ingress/web')).stdout).toContain(
+          'the Secret absent does not exist',
+        );
       });
-      await answers(`http://${own}:7000/old/a`, 'web /new/a');
-      expect(await ask(`http://shop.localhost:${http}/old`)).toBe('web /new');
-    });
 
-    test('another controller gets its ports, and to be the default', async () => {
-      await server.apply({
-        apiVersion: 'networking.k8s.io/v1',
-        kind: 'IngressClass',
-        metadata: {
-          name: 'theirs',
-          annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' },
-        },
-        spec: { controller: 'example.com/theirs' },
+      test('a Gateway answers at its own address and at the common one', async () => {
+        await server.apply(GATEWAY);
+        const own = await server.untilField('gateway front', '{.status.addresses[0].value}', {
+          is: /^127/,
+        });
+        await answers(`http://${own}:7000/old/a`, 'web /new/a');
+        expect(await ask(`http://shop.localhost:${http}/old`)).toBe('web /new');
       });
-      await server.untilField(
-        'ingressclass ordinal',
-        '{.metadata.name}{.metadata.annotations.ingressclass\\.kubernetes\\.io/is-default-class}',
-        { is: 'ordinal' },
-      );
-      const command = [
-        process.execPath,
-        '--eval',
-        ANSWER.replace('web', 'theirs').replace('8000', `${http}`),
-      ];
-      const main = {
-        name: 'main',
-        image: 'host',
-        command,
-        ports: [{ containerPort: http, hostPort: http }],
-      };
-      await server.apply(pod('theirs', main, { terminationGracePeriodSeconds: 0 }));
-      await answers(`http://web.localhost:${http}/`, 'theirs /');
-      const [moved] = (await server.field('ingress web', PORTS)).split(' ');
-      expect(await ask(`http://web.localhost:${moved}/`)).toBe('web /');
-    });
-  });
+
+      test('a third-party ingress controller can take over the ports and become the default class', async () => {
+        await server.apply({
+          apiVersion: 'networking.k8s.io/v1',
+          kind: 'IngressClass',
+          metadata: {
+            name: 'theirs',
+            annotations: { 'ingressclass.kubernetes.io/is-default-class': 'true' },
+          },
+          spec: { controller: 'example.com/theirs' },
+        });
+        await server.untilField(
+          'ingressclass ordinal',
+          '{.metadata.name}{.metadata.annotations.ingressclass\\.kubernetes\\.io/is-default-class}',
+          { is: 'ordinal' },
+        );
+        const command = [
+          process.execPath,
+          '--eval',
+          ANSWER.replace('web', 'theirs').replace('8000', `${http}`),
+        ];
+        const main = {
+          name: 'main',
+          image: 'host',
+          command,
+          ports: [{ containerPort: http, hostPort: http }],
+        };
+        await server.apply(pod('theirs', main, { terminationGracePeriodSeconds: 0 }));
+        await answers(`http://web.localhost:${http}/`, 'theirs /');
+        const [moved] = (await server.field('ingress web', PORTS)).split(' ');
+        expect(await ask(`http://web.localhost:${moved}/`)).toBe('web /');
+      });
+    },
+  );
 
   test('a port that was asked for is open at once, and is not shared', async () => {
     const server = await new TestServer('--detach', '--http-port=0').start();

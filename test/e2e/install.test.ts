@@ -189,7 +189,7 @@ describeWithPods('ordinal install', () => {
     });
 
     test.each(['ordinalset', 'statefulset', 'statefulset,ordinalset'])(
-      'is the same for %s',
+      'the chart renders the same objects as ordinal install for %s',
       async (chosen) => {
         const same = await ordinal(['install', '--image', image, '--kinds', chosen]);
         const rendered = await helm('template', 'ordinal', chart, '--set', `kinds={${chosen}}`);
@@ -199,7 +199,7 @@ describeWithPods('ordinal install', () => {
       },
     );
 
-    test('has the same operators', async () => {
+    test('the chart renders the same operators as ordinal install', async () => {
       const options = ['install', '--image', image, '--with', 'cassandra'];
       await ordinal([...options, '--chart', `${chart}-with`]);
       const rendered = await helm('template', 'ordinal', `${chart}-with`);
@@ -230,7 +230,7 @@ describeWithPods('ordinal install', () => {
       expect(await server.kubectl('get', 'ordinalsets', '-o', 'name')).toContain('charted');
     });
 
-    test('refuses values that it does not know, and folders that have something', async () => {
+    test('the chart refuses unknown values, and is not written into a folder that is not empty', async () => {
       const command = ['helm', 'template', chart, '--set', 'replica=1'];
       expect((await runCommand(command, {})).stderr).toMatch(/replica/);
       const again = await ordinal(['install', '--image', image, '--chart', chart]);

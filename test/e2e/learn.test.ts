@@ -57,7 +57,7 @@ for (const { runtime, refusal, stdin } of RUNS) {
       expect(text()).toContain(`✓ ${claim}`);
     });
 
-    test('asks, then shows the commands and what happens, then answers', () => {
+    test('each step asks a question, shows the commands and their effect, and then the answer', () => {
       expect(text()).toMatch(
         /In which order .*? Your guess .*? \$ kubectl scale statefulset\/db --replicas=3 .*? db-1 is ready.*? 2\) They stop/,
       );
@@ -83,7 +83,7 @@ test('it begins at any step, and Ctrl-C throws its cluster away', async () => {
   await expectNothingLeft(show());
 }, 240_000);
 
-test('a step that there is not is refused', async () => {
+test('a step number that does not exist is refused', async () => {
   const { code, stderr } = await ordinal(['learn', '--step', String(STEPS.length + 1)]);
   expect([code, stderr]).toEqual([1, expect.stringContaining(`from 1 to ${STEPS.length}`)]);
 });

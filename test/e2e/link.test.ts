@@ -122,7 +122,7 @@ describeWithPods('a link on one machine', () => {
     await expect.poll(() => fromOne('web-1.nginx:80:2'), WAIT).toEqual(['web-1']);
   });
 
-  test('removed, it leaves no account, no import of the other and no way', async () => {
+  test('removing a link leaves no ServiceAccount, no import and no route', async () => {
     const pod = await standInOf('web-1');
     expect((await linkOf(one, ...toTwo(), '--remove')).stdout).toContain('no longer linked');
     for (const server of [one, two]) {

@@ -37,7 +37,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 {{- end }}
 `;
 
-test('a chart whose new version switches persistence off by default', async (context) => {
+test('lint fails a chart whose new version switches persistence off by default', async (context) => {
   const { chart, write, tools, root } = chartWorkshop(context);
   const [old, next] = [chart('old', TEMPLATE), chart('new', TEMPLATE)];
   write('old/values.yaml', 'persistence: true');

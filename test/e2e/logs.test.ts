@@ -18,7 +18,7 @@ afterEach(() => rmSync(data, { recursive: true }));
 const logs = async (...args: string[]) =>
   (await ordinal(['logs', '--data-dir', data, ...args])).stdout;
 
-test('all of it, or the last lines', async () => {
+test('logs prints the whole log, or its last lines with --tail', async () => {
   const lines = Array.from({ length: 20_000 }, (_, number) => `line ${number}\n`);
   writeFileSync(log, lines.join(''));
   expect(await logs()).toBe(lines.join(''));
@@ -28,7 +28,7 @@ test('all of it, or the last lines', async () => {
   expect(await logs('--tail', '99999')).toBe(lines.join(''));
 });
 
-test('what is added, also after the log was rotated', async () => {
+test('logs -f prints new lines, also after the log was rotated', async () => {
   writeFileSync(log, 'one\ntwo\n');
   const argv = [...ordinalWords, 'logs', '-f', '--tail', '1', '--data-dir', data];
   const following = follow(argv, {});
@@ -41,7 +41,7 @@ test('what is added, also after the log was rotated', async () => {
   await following.stop();
 });
 
-test('where there is none', async () => {
+test('logs fails with a message if there is no log', async () => {
   const result = await ordinal(['logs', '--data-dir', data]);
   expect(result).toMatchObject({ code: 1, stdout: '' });
   expect(result.stderr).toContain('there is no log');

@@ -74,7 +74,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
     });
     afterAll(() => pods.stop());
 
-    test('port 10250 answers who may ask, with a certificate for the node', async () => {
+    test('port 10250 answers authorized clients, with a certificate for the node', async () => {
       const at = `https://${SECOND}:10250`;
       expect(await scrape(`${at}/metrics`, { who: 'nobody' })).toMatch(/^401/);
       expect(await scrape(`${at}/metrics`)).toMatch(/^403\n.*"nodes\/metrics"/);
@@ -157,13 +157,13 @@ describeUnless(noPods, 'what monitoring looks for', () => {
       );
     });
 
-    test('the DNS has its usual Service, and the first node its role', async () => {
+    test('the Service kube-dns exists, and the first node has the control-plane role', async () => {
       expect(await pods.addressOf('kube-dns.kube-system.svc.cluster.local')).toBe('10.96.0.10');
       const selector = '--selector=node-role.kubernetes.io/control-plane';
       expect(await server.kubectl('get', 'nodes', selector, '-o', 'name')).toBe('node/ordinal-0\n');
     });
 
-    test('the API service of metrics-server can be made; until it answers, we do', async () => {
+    test('the APIService of metrics-server can be created, and built-in metrics serve until it answers', async () => {
       const service = { name: 'metrics-server', namespace: 'kube-system' };
       const priorities = { groupPriorityMinimum: 100, versionPriority: 100 };
       const stdin = JSON.stringify({

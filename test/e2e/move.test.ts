@@ -90,7 +90,7 @@ describeWithPods('ordinal move', () => {
     expect(await next.kubectl('get', 'namespaces', '-o', 'name')).not.toContain('shop');
   });
 
-  test('resumes after a kill, and back with what was written meanwhile', async () => {
+  test('a killed move resumes, and --back returns the data that was written meanwhile', async () => {
     const odd = await inPod(old, 'web-1', `until [ -e /data/life ]; do sleep 0.1; done; ${ODD}`);
     const first = follow([...ordinalWords, ...wordsOf()], old.environment);
     const waiting = { seconds: 120, show: () => first.output() };

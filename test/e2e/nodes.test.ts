@@ -70,28 +70,31 @@ describeWithPods('a node that the next server does not start', () => {
     });
   afterAll(() => server.dispose());
 
-  test.each(['down', 'kill'])('is not ready from the first moment, after %s', async (end) => {
-    await up(2);
-    await server.start(); // finds the one that runs
-    await server.apply(onNode(`of-${end}`, 'ordinal-1'));
-    await server.kubectl('wait', '--for=condition=Ready', `pod/of-${end}`, '--timeout=20s');
-    if (end === 'down') await server.down();
-    else await server.kill();
-    expect(await up(1)).toMatchObject({ code: 0 });
-    expect(await server.kubectl('get', 'nodes')).toMatch(/^ordinal-1 +NotReady /m);
-    const ready = '{.status.conditions[?(@.type=="Ready")].status}';
-    expect(await server.field(`pod of-${end}`, ready)).toBe('False');
-    for (const name of ['a', 'b', 'c']) await server.apply(onNode(name, ''));
-    await server.kubectl('wait', '--for=condition=Ready', 'pod/a', 'pod/b', 'pod/c');
-    const nodes = await server.field('pods a b c', '{.items[*].spec.nodeName}');
-    expect(new Set(nodes.split(' '))).toEqual(new Set(['ordinal-0']));
-    // Its pod has ended, which we know: so it can be deleted.
-    await server.kubectl('delete', 'pod', `of-${end}`, 'a', 'b', 'c', '--timeout=50s');
-    await server.down();
-    await up(2);
-    await server.untilField('node ordinal-1', '{.spec.taints}', { is: '' });
-    await server.down();
-  });
+  test.each(['down', 'kill'])(
+    'a node that no longer exists is NotReady from the start, after %s',
+    async (end) => {
+      await up(2);
+      await server.start(); // finds the one that runs
+      await server.apply(onNode(`of-${end}`, 'ordinal-1'));
+      await server.kubectl('wait', '--for=condition=Ready', `pod/of-${end}`, '--timeout=20s');
+      if (end === 'down') await server.down();
+      else await server.kill();
+      expect(await up(1)).toMatchObject({ code: 0 });
+      expect(await server.kubectl('get', 'nodes')).toMatch(/^ordinal-1 +NotReady /m);
+      const ready = '{.status.conditions[?(@.type=="Ready")].status}';
+      expect(await server.field(`pod of-${end}`, ready)).toBe('False');
+      for (const name of ['a', 'b', 'c']) await server.apply(onNode(name, ''));
+      await server.kubectl('wait', '--for=condition=Ready', 'pod/a', 'pod/b', 'pod/c');
+      const nodes = await server.field('pods a b c', '{.items[*].spec.nodeName}');
+      expect(new Set(nodes.split(' '))).toEqual(new Set(['ordinal-0']));
+      // Its pod has ended, which we know: so it can be deleted.
+      await server.kubectl('delete', 'pod', `of-${end}`, 'a', 'b', 'c', '--timeout=50s');
+      await server.down();
+      await up(2);
+      await server.untilField('node ordinal-1', '{.spec.taints}', { is: '' });
+      await server.down();
+    },
+  );
 });
 
 test.each(['0s', 'soon', '-1s'])('a period of "%s" is refused', async (period) => {

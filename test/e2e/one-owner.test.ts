@@ -64,7 +64,7 @@ const inUse = expect.stringMatching(
 ) as string;
 
 describeUnless(missingKubectl ?? refusal, 'a data directory that containers share', () => {
-  test('is refused while one has it, and free at once when that was killed', async () => {
+  test('a data directory is refused while a server has it, and is free once that is killed', async () => {
     const { container, kubeconfig } = await startContainer();
     expect(await create('kept', kubeconfig)).toMatchObject({ code: 0 });
     expect(await up()).toMatchObject({ code: 1, stderr: inUse });
@@ -76,7 +76,7 @@ describeUnless(missingKubectl ?? refusal, 'a data directory that containers shar
     expect(await create('kept')).toMatchObject({ code: 1 }); // it is there
   });
 
-  test('is taken over from one that sleeps, which writes nothing when it wakes up', async () => {
+  test('--take-over takes the directory from a stopped server, which writes nothing afterwards', async () => {
     const { server, kubeconfig, output } = await startContainer();
     process.kill(server, 'SIGSTOP');
     expect(await up()).toMatchObject({ code: 1, stderr: inUse });
@@ -94,7 +94,7 @@ describeUnless(missingKubectl ?? refusal, 'a data directory that containers shar
   });
 });
 
-test('of two that start at once one serves, and both succeed', async () => {
+test('of two concurrent `up` commands one starts the server, and both succeed', async () => {
   const results = await Promise.all([up('--output', 'json'), up('--output', 'json')]);
   expect(results.map(({ code }) => code)).toEqual([0, 0]);
   const pids = results.map(({ stdout }) => (JSON.parse(stdout) as { pid: number }).pid);

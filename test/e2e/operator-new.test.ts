@@ -60,7 +60,7 @@ test.each([
 });
 
 describeUnless(hasHelm ? undefined : 'there is no helm', 'its chart', () => {
-  test('has the objects of its manifests', async () => {
+  test('the generated chart has the same objects as the generated manifests', async () => {
     await main('chart', 'chart', '--image', IMAGE);
     const rendered = await run('helm', 'template', 'a', 'chart', '-n', 'there');
     const printed = await main('manifests', '--image', IMAGE, '-n', 'there');
@@ -134,7 +134,7 @@ describeWithPods('with pods', () => {
   });
 
   describeUnless(hasHelm ? undefined : 'there is no helm', 'with helm', () => {
-    test('its chart is installed in their place', async () => {
+    test('the generated chart can be installed in place of the manifests', async () => {
       await server.kubectl('delete', 'messageproxies', '--all');
       const stdin = await main('manifests', '--image', IMAGE, '-n', 'ops');
       await server.run(['delete', '-f', '-'], { stdin });

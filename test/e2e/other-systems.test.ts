@@ -45,7 +45,7 @@ const statusCode = async () => (await ordinal('status', '--data-dir', data)).cod
 const maps = () =>
   openCluster({ kubeconfig: join(data, 'kubeconfig') }).client.resource(configMaps);
 
-test('what it has acknowledged is there after a crash, though another process has its pid', async () => {
+test("acknowledged writes survive a crash, even if another process now has the server's pid", async () => {
   const { pid } = await up();
   const metadata = { namespace: 'default', name: 'kept' };
   await maps().create({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
@@ -62,7 +62,7 @@ test('what it has acknowledged is there after a crash, though another process ha
   expect(await maps().get(metadata)).toMatchObject({ metadata });
 });
 
-test('of several `up` at once one starts it, and `down` has it end in good order', async () => {
+test('of several concurrent `up` commands one starts the server, and `down` stops it cleanly', async () => {
   const all = await Promise.all([up(), up(), up()]);
   expect(new Set(all.map(({ pid }) => pid)).size).toBe(1);
   expect(all.filter(({ alreadyRunning }) => !alreadyRunning)).toHaveLength(1);
@@ -78,7 +78,7 @@ test('of several `up` at once one starts it, and `down` has it end in good order
   expect(readFileSync(join(data, 'store/lock.1'), 'utf8')).toBe('');
 });
 
-test('for pods, one line says what to install and what works without; nothing is made', async () => {
+test('without a container engine, up says what to install in one line, and creates nothing', async () => {
   const { code, stderr } = await ordinal('up', '--data-dir', data);
   expect(stderr).toMatch(
     /^ordinal: pods need a container engine.*(brew|winget) install.*--nodes 0.*\n$/,

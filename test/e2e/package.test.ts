@@ -53,7 +53,8 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('it is light', () => expectLightInstall(join(modules, 'ordinalset')));
+test('the installed package stays within its size limit', () =>
+  expectLightInstall(join(modules, 'ordinalset')));
 
 test('the relative links of its pages lead to its own files', () => {
   const own = join(modules, 'ordinalset');
@@ -192,7 +193,7 @@ describeWithPods('the programs of the manual, without our test runner', () => {
     await expectToFinish(operator.replace('await runOperator', 'const operator = ') + trial);
   });
 
-  test('a request and an informer that have to retry', () =>
+  test('a program keeps running while a request and an informer wait to retry', () =>
     expectToFinish(`import { createServer } from 'node:http';
 import * as ordinal from 'ordinalset';
       let requests = 0;

@@ -53,7 +53,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
   const apply = (stdin: string) =>
     runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
 
-  test('nothing is left to do, and the next change is forecast before it is made', async () => {
+  test('plan reports no change, and forecasts the next change before it is applied', async () => {
     expect(await plan(manifest(['A', 'B']))).toMatchObject([
       { change: 'create' },
       { change: 'create' },
@@ -81,7 +81,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     ]);
   });
 
-  test('what the server refuses has its way around, or an exit code of its own', async () => {
+  test('plan offers a workaround for a refused change, or exits with 1', async () => {
     expect(await plan(manifest(['B', 'C'], 'other'))).toMatchObject([
       { change: 'create' },
       { change: 'refused', immutable: ['spec.serviceName'] },
@@ -115,7 +115,7 @@ describe.skipIf(kubectlPath === undefined)('after kubectl apply', () => {
     expect(code).toBe(1);
   });
 
-  test('a reader gets an answer by our own defaults, and no secret is shown', async () => {
+  test('plan works for a read-only user with our own defaults, and shows no secret', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     await plane.client.resource(clusterRoles).create({
       apiVersion: `${apiGroup}/v1`,

@@ -68,21 +68,24 @@ describeWithPods('pods', () => {
     expect(others.filter(({ what }) => what !== '/dev/null')).toEqual([]);
   });
 
-  test.runIf(canOwnUsers)('root of a pod with users of its own is nobody outside', async () => {
-    const volume = { volumes: [{ name: 'shared', hostPath: { path: shared } }] };
-    const mounts = { volumeMounts: [{ name: 'shared', mountPath: '/shared' }] };
-    const script = `id -u >/shared/who && touch /root/mine /etc/mine && ${WAIT_FOR_TERM}`;
-    await server.apply(pod('own-users', shell(script, mounts), { ...volume, hostUsers: false }));
-    await ready('own-users');
-    const [inside, outside] = (await inPod('own-users', 'cat /proc/self/uid_map')).split(/ +/);
-    expect(inside).toBe('0');
-    expect(outside).not.toBe('0');
-    expect(await inPod('own-users', 'id -u; stat -c %u /shared/who /etc')).toBe('0\n0\n0');
-    const file = join(shared, 'who');
-    await until('it has written', () => readFileSync(file, 'utf8') === '0\n');
-    expect(statSync(file).uid).toBe(process.getuid?.());
-    expect(await eventsOf('own-users')).not.toContain('HostUsersIgnored');
-  });
+  test.runIf(canOwnUsers)(
+    'with hostUsers: false, root in the pod is an unprivileged user on the machine',
+    async () => {
+      const volume = { volumes: [{ name: 'shared', hostPath: { path: shared } }] };
+      const mounts = { volumeMounts: [{ name: 'shared', mountPath: '/shared' }] };
+      const script = `id -u >/shared/who && touch /root/mine /etc/mine && ${WAIT_FOR_TERM}`;
+      await server.apply(pod('own-users', shell(script, mounts), { ...volume, hostUsers: false }));
+      await ready('own-users');
+      const [inside, outside] = (await inPod('own-users', 'cat /proc/self/uid_map')).split(/ +/);
+      expect(inside).toBe('0');
+      expect(outside).not.toBe('0');
+      expect(await inPod('own-users', 'id -u; stat -c %u /shared/who /etc')).toBe('0\n0\n0');
+      const file = join(shared, 'who');
+      await until('it has written', () => readFileSync(file, 'utf8') === '0\n');
+      expect(statSync(file).uid).toBe(process.getuid?.());
+      expect(await eventsOf('own-users')).not.toContain('HostUsersIgnored');
+    },
+  );
 
   test('init containers run one after another before the containers', async () => {
     const mounts = { volumeMounts: [{ name: 'work', mountPath: '/scratch' }] };
@@ -190,7 +193,7 @@ describeWithPods('pods', () => {
     );
   });
 
-  test('httpGet and tcpSocket probes, by name and number of the port', async () => {
+  test('httpGet and tcpSocket probes work with named and numbered ports', async () => {
     await server.apply(
       pod(
         'web',
@@ -220,7 +223,7 @@ describeWithPods('pods', () => {
     expect(await server.field('pod web', '{.status.containerStatuses[0].restartCount}')).toBe('0');
   });
 
-  test('configMap, secret, downwardAPI, projected, emptyDir and hostPath volumes', async () => {
+  test('configMap, secret, downwardAPI, projected, emptyDir and hostPath volumes are mounted', async () => {
     mkdirSync(join(shared, 'folder'), { recursive: true });
     writeFileSync(join(shared, 'folder', 'of-the-host'), 'host');
     await server.apply({ ...meta('ConfigMap', 'settings'), data: { a: '1', b: '2' } });
@@ -283,7 +286,7 @@ describeWithPods('pods', () => {
     );
   });
 
-  test('environment: values, references to each other, fields, resources, maps', async () => {
+  test('environment variables come from values, references, fields, resources and ConfigMaps', async () => {
     await server.apply({ ...meta('ConfigMap', 'env'), data: { ONE: '1' } });
     await server.apply(
       pod(
@@ -327,7 +330,7 @@ describeWithPods('pods', () => {
     expect(lines.filter((line) => line.startsWith('ORDINAL_'))).toEqual([]);
   });
 
-  test('runAsUser, runAsGroup and fsGroup', async () => {
+  test('runAsUser, runAsGroup and fsGroup take effect', async () => {
     await server.apply(
       pod(
         'user',
@@ -423,7 +426,7 @@ describeWithPods('pods', () => {
     expect(wrong.stderr).toContain('container other is not valid for pod pair');
   });
 
-  test('attach, port-forward and cp', async () => {
+  test('kubectl attach, port-forward and cp work', async () => {
     const forward = server.following('port-forward', 'pod/web', '0:8080');
     const port = await until('the port is open', () => /:(\d+) ->/.exec(forward.output())?.[1]);
     expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(200);

@@ -130,7 +130,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       await untilOnly('agent', [`${db}:8081`, `${virtual}:81`], []);
     });
 
-    test('are explained', async () => {
+    test('`why --to` names the policies that allow or deny a connection', async () => {
       const why = async (from: string) => {
         const words = ['why', `pod/${from}`, '--to', 'svc/db:5432'];
         const argv = [...words, '--kubeconfig', server.ready.kubeconfig];
@@ -202,7 +202,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
 });
 
 describeWithKubectl('NetworkPolicies where pods are plain processes', () => {
-  test('say that they are not enforced', async () => {
+  test('NetworkPolicies report that they are not enforced for plain processes', async () => {
     const server = await new TestServer('--detach', '--runtime', 'process').start();
     try {
       const stdin = JSON.stringify(policy('wall', {}));

@@ -31,7 +31,7 @@ describeWithKubectl('pods as plain processes', () => {
     await server.dispose();
   });
 
-  test('answer at the node port of their Service', async () => {
+  test('a plain-process pod answers at the node port of its Service', async () => {
     await server.apply(answering('plain'));
     const expose = ['expose', 'pod', 'served', '--type', 'NodePort', '--port', '80'];
     await server.kubectl(...expose, '--target-port', '8080');
@@ -40,7 +40,7 @@ describeWithKubectl('pods as plain processes', () => {
     await server.kubectl('delete', 'pod,svc', 'served', '--timeout=20s');
   });
 
-  test('run, log, exec, survive the server, end gracefully', async () => {
+  test('a plain-process pod runs, logs, execs, survives the server and stops gracefully', async () => {
     expect(server.ready.runtime).toBe('process');
     await server.apply(pod('plain', shell(WAIT_FOR_TERM)));
     await server.kubectl('wait', '--for=condition=Ready', 'pod/plain', '--timeout=20s');
@@ -86,7 +86,7 @@ describeWithKubectl('several clusters of plain processes', () => {
   });
   afterAll(() => Promise.all(servers.map((server) => server.dispose())));
 
-  test('each reaches only its own pod, directly and through its node', async () => {
+  test('each of two clusters reaches only its own pod, directly and through its node', async () => {
     for (const server of servers) await expectOwnPod(server);
   });
 

@@ -141,7 +141,7 @@ describeWithKubectl('kubectl and RBAC', () => {
     for (const verb of ['get', 'list', 'watch', 'delete']) expect(verbs).toContain(`"${verb}"`);
   });
 
-  test('API-117: the audit log has said it all', async () => {
+  test('API-117: the audit log records an impersonated request with both users', async () => {
     await server.kubectl('get', 'nodes', '--as', 'ann');
     const events = readFileSync(auditLog, 'utf8')
       .trimEnd()

@@ -141,7 +141,7 @@ describeWithKubectl('the first steps of the documents', () => {
     expect(said.match(/^web-\d .*$/gm)?.at(-1)).toMatch(/Running +0 /);
   });
 
-  test('a project folder without an image: saved, and the new code answers', async () => {
+  test('a pod that mounts a project folder serves the new code after a save', async () => {
     const page = commandsIn('docs/guides/dev-loop.md', '## Running your code', '## Sharing seed');
     const save = (answer: string) =>
       writeFileSync(

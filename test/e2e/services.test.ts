@@ -57,7 +57,7 @@ const isRoot = process.getuid?.() === 0;
 const machines = [...users, ...(isRoot ? [['root, without nft', WITHOUT_NFT] as const] : [])];
 
 describeWithPods('Services', () => {
-  test('a program comes before the first pod', async () => {
+  test("a program in the cluster's network reaches the machine before any pod has started", async () => {
     const machine = await new TestMachine().start();
     const server = new TestServer('--detach');
     Object.assign(server, { prefix: machine.enter });

@@ -40,7 +40,7 @@ async function expectUsable(server: TestServer): Promise<void> {
 }
 
 describeWithPods('a cluster with a webhook that rejects every write', () => {
-  test('starts again with fewer nodes, and from a checkpoint', async () => {
+  test('a cluster with webhooks starts again with fewer nodes, and from a checkpoint', async () => {
     const folder = makeDataDirectory();
     const [original, copy] = [new TestServer('--detach'), new TestServer('--detach')];
     onTestFinished(async () => {

@@ -46,7 +46,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     expect(await server.kubectl('get', 'statefulset', 'web')).toMatch(/\nweb +3\/3 +\d+s\n/);
   });
 
-  test('SS-101: hostname, subdomain, labels, claim, node and address of each pod', async () => {
+  test('SS-101: each pod has its hostname, subdomain, labels, PVC, node and address', async () => {
     const addresses = new Set<string>();
     for (const index of [0, 1, 2]) {
       const path =
@@ -83,7 +83,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     );
   });
 
-  test('SS-909: SRV and PTR records', async () => {
+  test('SS-909: the pods have SRV and PTR records', async () => {
     const records = await resolver().resolveSrv('_web._tcp.nginx.default.svc.cluster.local');
     expect(records.map(({ name, port }) => `${name}:${port}`).sort()).toEqual(
       [0, 1, 2].map((index) => `web-${index}.nginx.default.svc.cluster.local:80`),
@@ -166,7 +166,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     await rolledOut();
   });
 
-  test('logs, logs -f and describe', async () => {
+  test('kubectl logs, logs -f and describe work for the set', async () => {
     expect(await server.kubectl('logs', 'web-0')).toBe('web-0 runs\n');
     expect(await server.kubectl('logs', '-l', 'app=nginx', '--prefix', '--tail=1')).toContain(
       '[pod/web-2/nginx] web-2 runs\n',

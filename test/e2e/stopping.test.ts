@@ -48,7 +48,7 @@ async function runStubborn(graceSeconds: number): Promise<void> {
 }
 
 describeWithPods('stopping', () => {
-  test('Ctrl-C says whom it waits for and until when, and leaves no process', async () => {
+  test('Ctrl-C reports which pods it waits for and until when, and leaves no process', async () => {
     const terminal = up();
     await terminal.shows('is ready');
     await runStubborn(2);
@@ -107,7 +107,7 @@ describeWithPods('stopping', () => {
     await expect.poll(() => leftovers(data)).toEqual([]);
   });
 
-  test('`down` says whom it waits for, and `--now` hurries one that waits', async () => {
+  test('`down` reports which pods it waits for, and `--now` ends a waiting `down`', async () => {
     expect(await ordinal(['up', '--detach', '--data-dir', data, '--port=0'])).toMatchObject({
       code: 0,
     });

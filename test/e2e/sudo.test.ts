@@ -67,7 +67,7 @@ describeUnless(refusal, 'with sudo', () => {
     },
   );
 
-  test('what root ends is gone for the user, too', async () => {
+  test('a cluster that root has stopped is no longer listed for the user', async () => {
     rootsHome = join(folder, 'root');
     const data = join(folder, 'data');
     const place = ['--data-dir', data];

@@ -247,7 +247,7 @@ describeWithPods('a server whose output nobody reads any more', () => {
   const dataDirectory = makeDataDirectory();
   afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }));
 
-  test.each(['0', '1'])('keeps running, with %s nodes', async (nodes) => {
+  test.each(['0', '1'])('the server keeps running, with %s nodes', async (nodes) => {
     const here = ['--data-dir', join(dataDirectory, nodes)];
     const up = ['up', ...here, '--port', '0', '--nodes', nodes, '--log-level', 'debug'];
     const ended = runCommand(['sh', '-c', '"$@" 2>&1 | true', '', ...ordinalWords, ...up], {});

@@ -134,7 +134,7 @@ describe('the server', () => {
     expect(await codeOf(`${page}..%2Findex.js`, { cookie })).toBe(404);
   });
 
-  test('what is no message ends its socket, not the process', async () => {
+  test('a malformed message closes its WebSocket, and the server keeps running', async () => {
     const socket = new WebSocket(`${page}socket`, {
       headers: { cookie, origin: new URL(page).origin },
     });
@@ -146,7 +146,7 @@ describe('the server', () => {
     expect(await codeOf(page, { cookie })).toBe(200);
   });
 
-  test('a port that is taken is said so', async () => {
+  test('a port that is in use is reported as ORD_UI_PORT', async () => {
     const words = ['ui', '--no-open', '--kubeconfig', kubeconfig, '--port', new URL(page).port];
     const { code, stderr } = await ordinal(words);
     expect([code, stderr]).toEqual([
@@ -198,7 +198,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     return ui;
   }
 
-  test('who may only view one namespace sees that, and buttons say why they are grey', async () => {
+  test('a user who may only view one namespace sees it, and disabled buttons give the reason', async () => {
     const apiGroup = 'rbac.authorization.k8s.io';
     await plane.client.resource(roleBindings).create({
       apiVersion: `${apiGroup}/v1`,

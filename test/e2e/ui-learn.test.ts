@@ -10,7 +10,7 @@ import { describeUnless } from './server.ts';
 const LAPTOP = { width: 1280, height: 680 };
 
 describeUnless(noBrowser, 'ordinal learn', () => {
-  test('asks for a guess, does it live, and throws its cluster away', async () => {
+  test('the lesson asks for a guess, runs the experiment live, and deletes its cluster', async () => {
     const [ui, browser] = await Promise.all([startPage(['learn', '--step', '3']), startBrowser()]);
     onTestFinished(async () => void (await Promise.all([browser.close(), ui.stop()])));
     const at = await TestPage.open(browser, ui.link);

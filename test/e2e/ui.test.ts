@@ -131,7 +131,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees(/db-2 starts/);
   });
 
-  test('the first page has what is wrong first, with its reason, and is used by keys', async () => {
+  test('the overview lists unhealthy workloads first with the reason, and works by keyboard', async () => {
     await at.page.keyboard.press('a');
     await at.sees(
       /1 workload needs attention.* sick .*sick-0: .*no such database.* db .*2 of 2 ready.* api /,
@@ -147,7 +147,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('sick default · StatefulSet');
   });
 
-  test('a set draws who waits for whom, and has the log of a crashed container', async () => {
+  test("a set's page shows which member waits for which, and the log of a crashed container", async () => {
     await at.sees(/^1 waiting sick-1 waits for sick-0/, at.mailbox('sick-1'));
     expect(await at.page.locator('.arrows path').getAttribute('d')).toMatch(/^M/);
     await at.sees(

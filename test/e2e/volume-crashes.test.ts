@@ -221,7 +221,7 @@ describeWithPods('volumes of a server that is killed again and again', () => {
   };
 
   test(
-    'snapshots stay whole, claims are bound, nothing is left',
+    'after random kills, snapshots are intact, PVCs are bound, and nothing is left over',
     { timeout: rounds * 120_000 },
     async () => {
       for (let index = 0; index < rounds; index++) await round(index);

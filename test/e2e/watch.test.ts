@@ -78,7 +78,7 @@ const report = (name: string, status: object) =>
     .resource(pods)
     .patch({ name, namespace, subresource: 'status' }, { type: 'merge', body: { status } });
 
-test('it tells the order of a set and what is wrong, outlasts a lost connection, and ends with Ctrl-C', async () => {
+test("watch reports a set's progress and problems, survives a lost connection, and ends on Ctrl-C", async () => {
   const { following, says } = await watching();
   await createSet('web');
   await says('web-1 will not be created until web-0 is ready');
@@ -108,7 +108,7 @@ test('it tells the order of a set and what is wrong, outlasts a lost connection,
   expect(following.output().match(/\d {3}web-0 is ready/g)).toHaveLength(1);
 }, 180_000);
 
-test('of one object it tells that and its pods; for programs as JSON', async () => {
+test('watch of one object reports only it and its pods, also as JSON', async () => {
   const { following, says } = await watching('sts/db', '-o', 'json');
   await createSet('other');
   await createSet('db');

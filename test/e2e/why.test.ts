@@ -83,7 +83,7 @@ test.skipIf(kubectlPath === undefined)('kubectl has it as a plugin', async () =>
   expect(explanation?.members.map(({ object }) => object)).toEqual(['Pod/web-2', 'Pod/web-0']);
 });
 
-test('a reader learns what may not be read, and the rest', async () => {
+test('why names the resources that the user may not read, and explains the rest', async () => {
   const apiGroup = RBAC;
   await plane.client.resource(clusterRoles).create({
     apiVersion: `${RBAC}/v1`,
@@ -111,7 +111,7 @@ test('a reader learns what may not be read, and the rest', async () => {
   );
 });
 
-test('what can not be explained is an error', async () => {
+test('why fails with ORD_WHY_WHAT for an unsupported kind', async () => {
   const { code, stderr } = await ordinal(['why', 'configmap/web'], { env: environment });
   expect(code).toBe(1);
   expect(stderr).toContain('ORD_WHY_WHAT');
@@ -124,7 +124,7 @@ test.each([
   ['statefulsets.v1.apps/web', 'statefulset/web in default'],
   ['crd/ordinalsets.apps.ordinal.dev', 'OrdinalSet is served'],
   ['hpa', 'no horizontalpodautoscalers were found'],
-])('why %s finds it', async (words, said) => {
+])('why %s finds the object', async (words, said) => {
   const { stdout } = await ordinal(['why', ...words.split(' ')], { env: environment });
   expect(stdout).toContain(said);
 });

@@ -107,7 +107,7 @@ const CASE_MS = 300_000;
 const DELETIONS = /^(pvc|namespace|crd)-deleted$/;
 
 test.concurrent.for(CASES)(
-  'pair $number with $program',
+  'lint predicts what $program does to the chart pair $number',
   { timeout: CASE_MS },
   async ({ pair, program }, context) => {
     const { result, report, install } = await prepare(context, program, pair);

@@ -30,7 +30,7 @@ async function run(argv: readonly string[], variables: object = {}, cwd = instal
 const ordinal = (words: readonly string[], variables?: object) =>
   run([join(installed, 'bin/ordinal.js'), ...words], variables, home);
 
-test('it is light, and no other packages are in its reach', () => {
+test('the installed package stays within its size limit, and can resolve no other packages', () => {
   expectLightInstall(dirname(installed));
   for (let folder = dirname(dirname(installed)); folder !== '/';) {
     folder = dirname(folder);

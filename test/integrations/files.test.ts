@@ -41,7 +41,7 @@ for (const build of BUILDS) {
     const byName = (text: string) =>
       Object.fromEntries(objectsOf(text, 'output').map((one) => [one.kind + keyOf(one), one]));
 
-    test('gives the same output as for a StatefulSet', async () => {
+    test('kustomize gives the same output for an OrdinalSet as for a StatefulSet', async () => {
       cpSync(original, copy, { recursive: true });
       await integration('kustomize', join(copy, 'ordinal'));
       for (const file of ['base/objects', 'base/kustomization', 'overlay/kustomization']) {
@@ -57,7 +57,7 @@ for (const build of BUILDS) {
 }
 
 describeUnless(lacking('promtool'), 'the alerting rules', () => {
-  test('are valid, and fire when they should', async () => {
+  test('the Prometheus alerts are valid, and fire when they should', async () => {
     writeFileSync(join(folder, 'rules.yaml'), await integration('prometheus'));
     const tests = ['alerts.yaml', 'database-alerts.yaml'];
     for (const file of tests) cpSync(at(`test/integrations/${file}`), join(folder, file));
@@ -65,7 +65,7 @@ describeUnless(lacking('promtool'), 'the alerting rules', () => {
     expect(await run(['promtool', 'test', 'rules', ...tests])).toContain('SUCCESS');
   });
 
-  test('are the same for the Prometheus Operator', async () => {
+  test('the PrometheusRule has the same alerts as the plain rules file', async () => {
     const objects = objectsOf(await integration('prometheus', '--operator', '-n', 'a'), 'output');
     expect(objects).toMatchObject([
       { kind: 'PodMonitor', metadata: { namespace: 'a' } },
@@ -92,7 +92,7 @@ describeUnless(lacking('lua5.1'), 'the health check for Argo CD', () => {
     ['that is ready', '', seen('Ready=True', 'Stalled=False'), 'Healthy'],
     ['that is stalled', '', seen('Ready=False', 'Stalled=True'), 'Degraded'],
     ['that is paused', 'paused=true', seen('Ready=True'), 'Suspended'],
-  ])('judges a set %s', async (_, spec, status, health) => {
+  ])('the Argo CD health check judges a set %s', async (_, spec, status, health) => {
     // As in Argo CD: Lua 5.1, without the standard libraries.
     const program = `local check = assert(loadstring([[${script}]]))
       local obj = { metadata={ generation=2 }, spec={ ${spec} }, status=${status} }

@@ -183,6 +183,6 @@ test.each([
   ['a rollout', buildSnapshot(set, threeOld)],
   ['scale-down', buildSnapshot(set, [...three, member(3), member(4)])],
   ['Parallel', buildSnapshot(parallel, [member(1), member(5)])],
-])('a sound plan keeps to all of them: %s', (_, snapshot) => {
+])('a correct plan breaks no rule: %s', (_, snapshot) => {
   expect(brokenRule(snapshot, plan(snapshot))).toBeUndefined();
 });

@@ -70,10 +70,13 @@ describe('determinism', () => {
 });
 
 describe('seeds', () => {
-  test.each(Array.from({ length: 20 }, (_, index) => 100 + index))('seed %i', async (seed) => {
-    const { violation } = await run(scenarioOf(seed));
-    expect(violation, `npm run sim -- ${seed}`).toBeUndefined();
-  });
+  test.each(Array.from({ length: 20 }, (_, index) => 100 + index))(
+    'a random scenario keeps all invariants with seed %i',
+    async (seed) => {
+      const { violation } = await run(scenarioOf(seed));
+      expect(violation, `npm run sim -- ${seed}`).toBeUndefined();
+    },
+  );
 });
 
 /**
@@ -176,10 +179,13 @@ describe('a database', () => {
     },
   );
 
-  test.each([13, 145, 477, 581, 1245])('seed %i, with any combination of fields', async (seed) => {
-    const { violation } = await run(databaseScenario(seed));
-    expect(violation, `npm run sim -- ${seed} --database`).toBeUndefined();
-  });
+  test.each([13, 145, 477, 581, 1245])(
+    'a database keeps all invariants with any combination of fields, with seed %i',
+    async (seed) => {
+      const { violation } = await run(databaseScenario(seed));
+      expect(violation, `npm run sim -- ${seed} --database`).toBeUndefined();
+    },
+  );
 });
 
 describe('faults', () => {
@@ -195,13 +201,16 @@ describe('faults', () => {
 
   let uneventful: Promise<string[]> | undefined;
 
-  test.each(Object.keys(faults))('%s has its switch, and makes a difference', async (name) => {
-    const fault = { ...stepsOf({ name, atMs: 10_100 })[0]!, index: 9 };
-    const scenario = { ...quiet, steps: [...story, fault] };
-    expect(without(scenario, [name]).steps).toEqual(story);
-    uneventful ??= happenings(story);
-    expect(await happenings([...scenario.steps])).not.toEqual(await uneventful);
-  });
+  test.each(Object.keys(faults))(
+    'the fault %s can be switched off, and changes the run',
+    async (name) => {
+      const fault = { ...stepsOf({ name, atMs: 10_100 })[0]!, index: 9 };
+      const scenario = { ...quiet, steps: [...story, fault] };
+      expect(without(scenario, [name]).steps).toEqual(story);
+      uneventful ??= happenings(story);
+      expect(await happenings([...scenario.steps])).not.toEqual(await uneventful);
+    },
+  );
 });
 
 describe('what the simulation has found', () => {
@@ -217,7 +226,7 @@ describe('what the simulation has found', () => {
   });
 });
 
-describe('the simulation finds what is planted', () => {
+describe('the simulation finds a planted bug', () => {
   const busy = stepsOf(
     { name: 'update-template', atMs: 10_000 },
     { name: 'scale', atMs: 20_000, strength: 5 },
@@ -237,7 +246,7 @@ describe('the simulation finds what is planted', () => {
     expect(violation?.invariant).toBe(invariant);
   });
 
-  test('deletes-without-uid', async () => {
+  test('it detects a controller that deletes pods without a uid precondition', async () => {
     // The second controller hears of the new template late, and of the pods later still.
     const steps = stepsOf(
       { name: 'second-engine', atMs: 8_000, durationMs: 20_000 },

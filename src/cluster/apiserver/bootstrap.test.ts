@@ -22,7 +22,7 @@ function start(endpoint?: { host: string; port: number }): Promise<void> {
 }
 
 describe('the endpoints of the API server', () => {
-  test('both kinds say where pods reach it, also when that changes', async () => {
+  test("Endpoints and EndpointSlice have the server's address, also after it changes", async () => {
     for (const endpoint of [
       { host: '10.96.0.1', port: 443 },
       { host: '10.0.0.7', port: 6443 },
@@ -43,7 +43,7 @@ describe('the endpoints of the API server', () => {
     }
   });
 
-  test('a server that pods do not reach has none', async () => {
+  test('are empty if pods cannot reach the server', async () => {
     expect(await api.fails(`GET ${SLICE}`)).toMatchObject({ code: 404 });
     await start({ host: '10.96.0.1', port: 443 });
     await start();

@@ -18,7 +18,7 @@ test('API-220: one check that fails makes it 500, and the text says which, not w
   }
 });
 
-test('API-220: a check can be asked alone', async () => {
+test('API-220: a single health check can be requested by its path', async () => {
   const one = (name: string) => healthReply(`/readyz/${name}`, { checks, verbose: false });
   expect(await one('store')).toEqual({ code: 200, text: 'ok' });
   expect(await one('disk')).toEqual({ code: 500, text: 'internal server error: full' });
@@ -26,18 +26,18 @@ test('API-220: a check can be asked alone', async () => {
   expect(await one('constructor')).toBeUndefined();
 });
 
-test('API-220: a check can be left out', async () => {
+test('API-220: a health check can be excluded', async () => {
   const reply = await healthReply('/livez', { checks, verbose: true, excluded: ['disk'] });
   expect(reply?.text).toBe('[+]ping ok\n[+]store ok\n[+]disk excluded: ok\nlivez check passed\n');
 });
 
-test('API-220: a check that is not there cannot be left out', async () => {
+test('API-220: excluding an unknown health check is reported', async () => {
   const excluded = ['disk', 'none'];
   const reply = await healthReply('/livez', { checks, verbose: true, excluded });
   expect(reply?.text).toContain('cannot be excluded: no matches for "none"\nlivez check passed\n');
 });
 
-test('API-220: who is not ready yet, or any more, is alive', async () => {
+test('API-220: /livez stays healthy while /readyz fails during a shutdown', async () => {
   const failing = () => {
     throw new Error('process is shutting down');
   };

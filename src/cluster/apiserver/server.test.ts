@@ -122,7 +122,7 @@ function call(path: string, options: CallOptions = {}): Promise<Result> {
 const json = (result: Result) => JSON.parse(result.text) as Record<string, unknown>;
 const CONFIG_MAPS = '/api/v1/namespaces/ns/configmaps';
 
-describe('who is asking', () => {
+describe('authentication', () => {
   it('API-1102: takes the user from a client certificate', async () => {
     await call(CONFIG_MAPS, { as: 'certificate' });
     expect(lastRequest?.user.name).toBe('kubernetes-admin');
@@ -254,7 +254,7 @@ describe('replies', () => {
     );
   });
 
-  it('API-324: has two texts for what it cannot give', async () => {
+  it('API-324: refuses an unsupported media type and an unsupported form with different 406 messages', async () => {
     const html = await call(`${CONFIG_MAPS}/cm`, { headers: { accept: 'text/html' } });
     expect([html.code, json(html)['message']]).toEqual([
       406,
@@ -384,7 +384,7 @@ describe('HTTP/2', () => {
   });
 });
 
-describe('API-220', () => {
+describe('API-220: health endpoints', () => {
   it('lists checks when asked, and counts requests', async () => {
     const verbose = await call('/readyz?verbose');
     expect(verbose.text).toBe('[+]ping ok\nreadyz check passed\n');

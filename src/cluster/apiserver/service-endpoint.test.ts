@@ -47,7 +47,7 @@ async function publish(endpoints: readonly object[], port: object): Promise<void
   });
 }
 
-test('the TCP port of a Service leads to the port that its slices have by that name', async () => {
+test('a Service port resolves to the port of the same name in its EndpointSlices', async () => {
   for (const name of ['a', 'bb', 'ccc']) {
     const spec = { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] };
     await post('api/v1', 'pods', { metadata: { name }, spec });
@@ -67,7 +67,7 @@ test('the TCP port of a Service leads to the port that its slices have by that n
   await expect(found.dial?.()).rejects.toThrow('bb refuses');
 });
 
-test('endpoints that somebody wrote by hand are connected to where they are', async () => {
+test('hand-written endpoints are connected to at their own address', async () => {
   await post('api/v1', 'services', { metadata: { name: 'hook' }, spec: { ports } });
   await publish([{ addresses: ['192.0.2.7'] }], { name: 'https', port: 9443 });
   const asked: string[] = [];
@@ -79,7 +79,7 @@ test('endpoints that somebody wrote by hand are connected to where they are', as
   expect(asked).toEqual(['192.0.2.7:9443']);
 });
 
-test('ExternalName: the name, at the port that is asked for', async () => {
+test('an ExternalName Service resolves to its name and the requested port', async () => {
   const spec = { type: 'ExternalName', externalName: 'hooks.example.com' };
   await post('api/v1', 'services', { metadata: { name: 'hook' }, spec });
   const found = findServiceEndpoint({ namespace, name: 'hook', port: 8443 }, network);

@@ -4,19 +4,19 @@ import { selectControllers } from './controller-names.ts';
 
 const select = (list: string, hasNodes = true) => selectControllers(list, { hasNodes });
 
-test('* is all of them, and - takes one out wherever it stands', () => {
+test('"*" selects all controllers, and "-name" removes one in any position', () => {
   const all = select('*');
   expect([...all]).toEqual(expect.arrayContaining(['statefulset', 'garbage-collector']));
   const fewer = select('-statefulset, *');
   expect([...all].filter((name) => !fewer.has(name))).toEqual(['statefulset']);
 });
 
-test('names may be written as in Kubernetes, and what is not there is refused', () => {
+test("the names of Kubernetes' controllers are accepted, and an unknown name is refused", () => {
   expect([...select('statefulset-controller')]).toEqual(['statefulset']);
   expect(() => select('*,-statefulsets')).toThrow('there is no controller named "statefulsets"');
 });
 
-test('without nodes nobody waits for their pods, unless it is asked for', () => {
+test('a cluster without nodes runs the controllers for nodes only if they are named', () => {
   const [present, without] = [select('*'), select('*', false)];
   const forNodes = [...present].filter((name) => !without.has(name));
   expect(forNodes.length).toBeGreaterThan(0);

@@ -37,7 +37,7 @@ test('a watch that is aborted before it is open does not continue', async () => 
   expect(state.isOpen).toBe(false);
 });
 
-test('watches that are over leave nothing with a signal', async () => {
+test('a finished watch leaves no listener on its abort signal', async () => {
   const { signal } = new AbortController();
   const { transport, state } = serveWatch();
   await transport.watch({ ...request, signal }, handler);

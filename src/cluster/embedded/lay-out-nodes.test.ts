@@ -5,7 +5,7 @@ import { withMarks } from './lay-out-nodes.ts';
 
 const taint = (key: string) => ({ key, effect: 'NoSchedule' });
 
-test('what the file no longer says goes, and what others have set stays', () => {
+test('node labels and taints that leave the configuration are removed, and others stay', () => {
   const metadata = { labels: { own: '1' } };
   const node: Node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints: [taint('own')] } };
   const first = { labels: { old: '1' }, taints: [taint('old')] };

@@ -120,7 +120,7 @@ test.each([
   await expect(read(...words.split(/ (?=--)/))).rejects.toThrow(message);
 });
 
-test('nodes bring all controllers, unless a variable selects them', () => {
+test('ORDINAL_NODES enables all controllers, unless ORDINAL_CONTROLLERS selects some', () => {
   expect(readVariables({}).controllers).toBe('');
   expect(readVariables({ ORDINAL_NODES: '2' })).toMatchObject({ nodes: 2, controllers: '*' });
   const selected = readVariables({ ORDINAL_NODES: '2', ORDINAL_CONTROLLERS: 'scheduler' });

@@ -20,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(() => harness.close());
 
-test('a new agent adopts what runs: same container, no restart, ready all the time', async () => {
+test('a restarted kubelet adopts running containers without a restart or a loss of readiness', async () => {
   const readinessProbe = { exec: { command: ['ok'] }, periodSeconds: 1 };
   await harness.client
     .resource(pods)
@@ -39,7 +39,7 @@ test('a new agent adopts what runs: same container, no restart, ready all the ti
   expect(harness.runtime.container('main').status.attempt).toBe(0);
 });
 
-test('who connects while an agent starts waits until it knows what runs', async () => {
+test("an exec during the kubelet's start waits until the running containers are known", async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
   await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
   await harness.stopAgent();

@@ -16,7 +16,7 @@ const untilStatus = (what: string, is: (restarts: number, isWaiting: boolean) =>
     return is(restartCount, state?.waiting !== undefined);
   });
 
-test('the pause before a restart lasts no longer when it is put back', async () => {
+test('a restart back-off does not get longer when the clock is set back', async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
   await untilStatus('runs', (restarts, isWaiting) => restarts === 0 && !isWaiting);
   harness.runtime.exit('main', 3);
@@ -28,7 +28,7 @@ test('the pause before a restart lasts no longer when it is put back', async () 
   await untilStatus('restarted again', (restarts) => restarts === 2);
 });
 
-test('a pod whose deadline has passed meanwhile ends at once when it is put forward', async () => {
+test('a pod fails at once when the clock jumps past its activeDeadlineSeconds', async () => {
   await harness.client.resource(pods).create(testPod('web-0', { activeDeadlineSeconds: 3600 }));
   await untilStatus('runs', (restarts, isWaiting) => restarts === 0 && !isWaiting);
   harness.clock.jump(2 * 3600_000);

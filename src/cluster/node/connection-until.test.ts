@@ -5,7 +5,7 @@ import type { NodeConnection } from '../../core/base/node-connection.ts';
 
 const POD = { namespace: 'default', pod: 'web-0' };
 
-test('what is open breaks off with the connection, and nobody has to listen', async () => {
+test('open log, exec and port-forward streams are destroyed when the connection ends', async () => {
   const streams = [new PassThrough(), new PassThrough(), new PassThrough()];
   const [log, output, tunnel] = streams as [PassThrough, PassThrough, PassThrough];
   const process = {

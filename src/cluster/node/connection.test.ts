@@ -15,8 +15,8 @@ function idOf(status: Partial<ContainerStatus> | undefined, previous = false): s
 
 const ended = (containerID: string) => ({ terminated: { exitCode: 0, containerID } });
 
-describe('API-720', () => {
-  test('the running container, else the one that ended last', () => {
+describe('API-720: the container whose log is read', () => {
+  test('is the running one, or else the one that terminated last', () => {
     const running = { containerID: 'r://2', state: { running: {} }, lastState: ended('r://1') };
     expect(idOf(running)).toBe('r://2');
     expect(idOf(running, true)).toBe('r://1');

@@ -38,7 +38,7 @@ function configOf(image: Partial<typeof CONFIG>, container: Partial<Container> =
   });
 }
 
-test('HOSTNAME is that of the pod, over it the image’s, over it the container’s', async () => {
+test("HOSTNAME is the pod's name, unless the image or the container sets it", async () => {
   const value = (env: string) => [{ name: 'HOSTNAME', value: env }];
   expect((await configOf({})).env).toEqual(value('web-0'));
   const image = { env: ['HOSTNAME=0.0.0.0'] };
@@ -53,7 +53,7 @@ test('arguments may name the pod’s host', async () => {
   ]);
 });
 
-test('an entry point that is an empty text is none', async () => {
+test('an entry point of one empty string is treated as no entry point', async () => {
   expect((await configOf({ entrypoint: [''] })).argv).toEqual(['serve']);
   expect((await configOf({ entrypoint: [''] }, { args: ['other'] })).argv).toEqual(['other']);
 });

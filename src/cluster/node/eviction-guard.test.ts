@@ -75,14 +75,14 @@ async function pass(seconds: number): Promise<string[]> {
   return seen.splice(0);
 }
 
-test('one pod after the other, each with time to take effect', async () => {
+test('under memory pressure, pods are evicted one at a time with a pause in between', async () => {
   expect(await pass(60)).toEqual([]);
   memory = SHORT;
   expect(await pass(30)).toEqual(['Attempting to reclaim memory', 'evict a']);
   expect(await pass(15)).toEqual(['Attempting to reclaim memory', 'evict b']);
 });
 
-test('where nobody’s end helps, pods are measured once a minute', async () => {
+test('if no eviction would relieve the pressure, pods are measured only once a minute', async () => {
   disk = { ...SHORT, freeBytes: 0, totalBytes: 1e12 };
   usedMiB = 10;
   expect(await pass(60)).toEqual(['images']);

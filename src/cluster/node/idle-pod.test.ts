@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { configMaps, pods } from '../../core/api/resources.ts';
 import { AgentHarness, isTrue, testPod } from './testing/agent-harness.ts';
 
-test('the files of an idle pod follow their config map, minute after minute', async () => {
+test('the ConfigMap volume of an idle pod keeps following its ConfigMap', async () => {
   const harness = new AgentHarness();
   onTestFinished(() => harness.close());
   await harness.startAgent();

@@ -49,7 +49,7 @@ describe('node', () => {
     expect(lease?.spec).toMatchObject({ holderIdentity: NODE_NAME, leaseDurationSeconds: 40 });
   });
 
-  test('what others advertise on the node stays, and can be had', async () => {
+  test('extended resources that others add to the node are kept, and become allocatable', async () => {
     const { api, client, clock } = await start();
     const name = { name: NODE_NAME };
     const body = { status: { capacity: { 'example.com/dongle': '4' } } };
@@ -71,7 +71,7 @@ describe('node', () => {
     await until('renewal', () => renewed() !== before);
   });
 
-  test('a status that is true is not written again before 5 min', async () => {
+  test('an unchanged node status is written only every 5 minutes', async () => {
     const { api } = await start();
     const writes = () =>
       api.requests.filter(({ path }) => path.endsWith(`/nodes/${NODE_NAME}/status`));
@@ -82,7 +82,7 @@ describe('node', () => {
     expect(writes().length).toBe(1);
   });
 
-  test('SS-941: a node that was given up says within 10 s that it and its pods are there', async () => {
+  test('SS-941: a node that was marked Unknown reports itself and its pods Ready within 10 s', async () => {
     const { api, client, clock } = await start();
     await create(testPod('web-0'));
     const pod = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));

@@ -25,7 +25,7 @@ beforeEach(async () => {
 const figures = async () => (await meter.usage()).pods[0]?.containers[0];
 
 describe('usage of containers', () => {
-  test('the first metrics are the mean since the start', async () => {
+  test('the first CPU metric is the mean since the container started', async () => {
     clock.advance(4000);
     cpuNanoseconds = SECOND_NS;
     const { pods } = await meter.usage();
@@ -35,7 +35,7 @@ describe('usage of containers', () => {
     ]);
   });
 
-  test('later ones are the mean since an earlier measurement, ten seconds ago or more', async () => {
+  test('later CPU metrics are the mean since a measurement at least ten seconds old', async () => {
     clock.advance(60_000);
     cpuNanoseconds = 60 * SECOND_NS;
     expect(await figures()).toMatchObject({ windowMs: 60_000, cpuNanoCores: SECOND_NS });
@@ -89,7 +89,7 @@ describe('usage of containers', () => {
     }
   });
 
-  test('what has ended has none', async () => {
+  test('a terminated container has no metrics', async () => {
     const [container] = runtime.listContainers();
     await runtime.stopContainer(container?.id ?? '', 0);
     clock.advance(2000);
@@ -97,7 +97,7 @@ describe('usage of containers', () => {
   });
 });
 
-test('the machine itself uses something, and no more than it has', async () => {
+test('the node reports its own CPU and memory usage', async () => {
   clock.advance(2000);
   const { node } = await meter.usage();
   expect(node.cpuNanoCores).toBeGreaterThan(0);
@@ -113,7 +113,7 @@ test.each([
     { bfree: 2 ** 64 - 5, bavail: 2 ** 64 - 5 },
     { usedBytes: 100 * 4096, availableBytes: 0 },
   ],
-])('a file system with %j', (free, bytes) => {
+])('used and available bytes are computed for a file system with %j', (free, bytes) => {
   expect(bytesOf({ bsize: 4096, blocks: 100, ...free })).toEqual({
     capacityBytes: 100 * 4096,
     ...bytes,

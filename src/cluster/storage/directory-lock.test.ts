@@ -104,7 +104,7 @@ test('release() of a directory that is gone is fine', () => {
   lock.release();
 });
 
-test('of processes that start at once exactly one wins, on fresh and stale ground', async () => {
+test('exactly one of several concurrent processes gets a new or a stale lock', async () => {
   const program = await bundleChild('lock-contender');
   for (let round = 0; round < 8; round++) {
     const contenders = Array.from({ length: 6 }, () => startContender(program));

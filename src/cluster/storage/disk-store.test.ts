@@ -76,15 +76,15 @@ async function readAll(): Promise<string[]> {
   return entries.map(({ key, value: own, revision }) => `${key}@${revision} ${own.toString()}`);
 }
 
-describe('corrupt data is refused by name and left as it is', () => {
+describe('the store refuses to open, and changes nothing, with', () => {
   const corrupt = 'ORD_STORE_CORRUPT';
 
-  test('a file that is no log', async () => {
+  test('a file that is not a log', async () => {
     writeFileSync(join(directory, 'log.1'), 'something else entirely '.repeat(1000));
     await expectRefused(corrupt, /header of .*log\.1 is damaged/);
   });
 
-  test('a log that was cut short, wherever', async () => {
+  test('a log that is truncated at any point', async () => {
     await seed();
     const last = logFiles().at(-1)!;
     const whole = readFileSync(last);
@@ -96,7 +96,7 @@ describe('corrupt data is refused by name and left as it is', () => {
     }
   });
 
-  test('overwritten bytes, wherever they are', async () => {
+  test('overwritten bytes at any position', async () => {
     await seed(100);
     const contents = await readAll();
     let refused = 0;
@@ -117,7 +117,7 @@ describe('corrupt data is refused by name and left as it is', () => {
     expect(refused).toBeGreaterThan(20);
   });
 
-  test('a file that is missing, whichever', async () => {
+  test('any one of its log files missing', async () => {
     await seed();
     const files = logFiles();
     expect(files.length).toBeGreaterThan(10);
@@ -141,7 +141,7 @@ test('data of another format version is refused and left as it is', async () => 
   await expectRefused('ORD_STORE_FORMAT', /format version 3, not 2/);
 });
 
-test('what the machine died over is not there, wherever it was cut off', async () => {
+test('a write that a crash has torn at any byte is absent after reopening', async () => {
   const store = await started();
   await store.put('/a', value(1));
   const written = () => readFileSync(logFiles()[0]!).findLastIndex((byte) => byte !== 0) + 1;
@@ -165,7 +165,7 @@ test('what the machine died over is not there, wherever it was cut off', async (
   await store.stop();
 });
 
-test('the log gives back the space of what is needed no more', async () => {
+test('the log frees the disk space of compacted revisions', async () => {
   const store = await started({ historyLimit: 10 });
   for (let number = 0; number < 300; number++) {
     await Promise.all([store.put('/a', value(500)), store.put(`/k${number % 20}`, value(5))]);
@@ -177,7 +177,7 @@ test('the log gives back the space of what is needed no more', async () => {
   expect(await readAll()).toHaveLength(21);
 });
 
-test('files that were begun and stayed empty are no loss', async () => {
+test('empty log files at the end are ignored', async () => {
   await seed(100);
   const contents = await readAll();
   const last = Number(logFiles().at(-1)?.split('.').at(-1));
@@ -199,7 +199,7 @@ test.each([
   ['darwin', 20],
   ['win32', 20],
 ])(
-  'on a full disk, or one that fails or loses power, a random writer finds what it wrote: with the flushes of %s',
+  'acknowledged writes survive a full disk, I/O errors and power loss, with the flushes of %s',
   async (system, seeds) => {
     const stdout = await simulate('--seeds', `${seeds}`, '--system', system);
     expect(stdout).toBe(`${seeds} seeds from 1: 0 failed\n`);
@@ -273,7 +273,7 @@ test.skipIf(!canMount && !process.env['NOTHING_MISSING'])(
   },
 );
 
-test('a directory taken from one that sleeps holds what its new owner writes', async () => {
+test('after a takeover, late writes of the previous owner do not reach the store', async () => {
   const sleeper = await started();
   await sleeper.put('/a', value(1));
   const store = createDiskStore({ directory, segmentBytes, isTakenOver: true });
@@ -286,7 +286,7 @@ test('a directory taken from one that sleeps holds what its new owner writes', a
   expect((await readAll()).map((text) => text.split('@')[0])).toEqual(['/a', '/b', '/d']);
 });
 
-test('what is asked before a write refuses it', async () => {
+test('a write is refused, and the files are unchanged, if beforeWrite throws', async () => {
   let isLost = false;
   const beforeWrite = () => {
     if (isLost) throw new Error('lost');

@@ -65,13 +65,13 @@ describe('data of format 1', () => {
     await again.stop();
   });
 
-  test('is still refused by versions that know no other, once it was taken over', async () => {
+  test('is replaced by a notice after the migration, which old versions refuse to open', async () => {
     await (await started()).stop();
     expect(readFileSync(file, 'utf8')).toMatch(/^The store is in the files log/);
     expect(() => readLegacyStore(file)).toThrow('is not an LMDB file of a supported version');
   });
 
-  test('is taken over again when the machine died in between', async () => {
+  test('is migrated again if the machine crashed during the migration', async () => {
     await (await started()).stop();
     // The log was there, the notice was not.
     writeFileSync(file, data);

@@ -68,7 +68,7 @@ describe('settled', () => {
 });
 
 describe('group commit', () => {
-  test('writes of one turn are one group; those of its commit are the next', async () => {
+  test('writes of one event loop turn are one commit, and those during it form the next', async () => {
     const { store, nextOrder, sizes } = await open();
     const first = [1, 2, 3].map((number) => store.put(`/${number}`, text('a')));
     const order = await nextOrder();

@@ -6,13 +6,13 @@ const image = { id: `sha256:${'a'.repeat(64)}`, references: [one, other] };
 const byTag = { pod: 'default/by-tag', image: 'app:1' };
 const plain = { pod: 'default/plain', image: 'app' };
 
-test('podInNeed() names a pod that uses the image by the name that is being removed', () => {
+test('podInNeed() returns a pod that refers to the image by the name that is being removed', () => {
   const users = [byTag, plain];
   expect(podInNeed({ image, reference: one }, users)).toBe(byTag.pod);
   expect(podInNeed({ image, reference: other }, users)).toBe(plain.pod);
 });
 
-test('podInNeed() finds none while pods keep the name that they ask by', () => {
+test('podInNeed() returns nothing if pods refer to the image by a name that remains', () => {
   expect(podInNeed({ image, reference: other }, [byTag])).toBeUndefined();
   expect(podInNeed({ image, reference: image.id }, [byTag])).toBe(byTag.pod);
   const last = { ...image, references: [other] };

@@ -8,7 +8,7 @@ function learnerAt(isTTY: boolean) {
   return { input, clock, learner: createLearner({ input, clock, write: () => {} }) };
 }
 
-test('a person is asked again after what is no choice, and is given time to read', async () => {
+test('on a terminal, an invalid choice is asked again, and the lesson pauses for reading', async () => {
   const { input, learner } = learnerAt(true);
   input.write('4\nmaybe\n 2 \n\n\nQ\n');
   expect(await learner.guess(3)).toBe(1);
@@ -27,7 +27,7 @@ test('a script has one line for each question, and may end before the lesson doe
   expect(await learner.guess(3)).toBeUndefined();
 });
 
-test('a pipe that stays silent holds nothing up', async () => {
+test('a question is skipped after three seconds if piped input stays silent', async () => {
   const { clock, learner } = learnerAt(false);
   const guess = learner.guess(3);
   clock.advance(3000);

@@ -34,7 +34,7 @@ describe('ordinalset/api', () => {
     );
   });
 
-  it('tells owners by their uid', () => {
+  it('isControlledBy() compares the uid of the controller reference', () => {
     const reference = api.controllerReference(owner);
     expect(api.isControlledBy(child([reference]), owner)).toBe(true);
     expect(api.isControlledBy(child([{ ...reference, uid: '2' }]), owner)).toBe(false);
@@ -64,7 +64,7 @@ describe('ordinalset/api', () => {
     expect(api.matchesSelector(selector, { app: 'web', tier: 'a' })).toBe(expected);
   });
 
-  it('refuses selectors that cannot be', () => {
+  it('throws for an invalid selector', () => {
     expect(() => api.matchesSelector('a in', {})).toThrow('unable to parse requirement');
     const odd = { matchExpressions: [{ key: 'a', operator: 'Like' }] };
     expect(() => api.matchesSelector(odd, {})).toThrow('"Like" is not a valid label selector');

@@ -13,11 +13,11 @@ test.each([
   ['apps/v1', 'OrdinalSet', ['StatefulSet'], 'OrdinalSet in apps.ordinal.dev/v1alpha1?'],
   ['policy/v1beta1', 'PodDisruptionBudget', [], 'PodDisruptionBudget in policy/v1?'],
   ['example.com/v1', 'Widgte', ['Widget'], 'no kind Widgte in example.com/v1'],
-])('%s %s is a mistake', (apiVersion, kind, served, message) => {
+])('the unserved kind %s %s is reported as a mistake', (apiVersion, kind, served, message) => {
   expect(refusal(apiVersion, kind, served)).toContain(message);
 });
 
-test('a kind whose operator is not installed yet, or whose CRD is among the manifests, is none', () => {
+test('a kind is no mistake if its operator may come later, or its CRD is among the manifests', () => {
   expect(refusal('example.com/v1', 'Widget', [])).toBeUndefined();
   expect(refusal('apps.ordinal.dev/v1alpha1', 'OrdinalSet', [])).toBeUndefined();
   const spec = { group: 'example.com', names: { kind: 'Gadget' } };

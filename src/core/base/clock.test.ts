@@ -13,12 +13,12 @@ test('a steady clock does not follow the time of day when that is set', () => {
   expect([clock.now() - timeMs, steadyMs(clock) - startMs]).toEqual([1000 - 3600_000, 1000]);
 });
 
-test('a clock without a steady one is taken for steady', () => {
+test('steadyMs() falls back to now() for a clock without monotonic time', () => {
   expect(steadyMs({ now: () => 17 })).toBe(17);
 });
 
 test.each([{}, { toFake: ['Date', 'setTimeout'] as const }])(
-  'tests that play the time (%o) move the steady clock too',
+  'fake timers (%o) also advance the monotonic clock',
   ({ toFake }) => {
     const beforeMs = steadyMs(systemClock);
     vi.useFakeTimers(toFake ? { toFake: [...toFake] } : {});

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stopAll } from './runnable.ts';
 
-test('what can not be stopped does not keep the rest running', async () => {
+test('stopAll() stops every part even if some fail, and throws the first error', async () => {
   const stopped: string[] = [];
   const part = (name: string, failure?: Error) => ({
     async stop() {

@@ -18,7 +18,7 @@ test('unlessAborted rejects with the reason, also when aborted before', async ()
   await expect(unlessAborted(new Promise(() => {}), controller.signal)).rejects.toThrow('enough');
 });
 
-test('aborted', async () => {
+test('aborted() resolves when the signal aborts, or at once if it already has', async () => {
   const controller = new AbortController();
   const waiting = aborted(controller.signal);
   controller.abort();

@@ -40,7 +40,7 @@ function setUp() {
   };
 }
 
-test('what is asked while it is cut is answered when it is plugged in', async () => {
+test('a request made while the node is disconnected is sent when it reconnects', async () => {
   const { cable, calls, ask } = setUp();
   cable.cut();
   const answer = ask('/late');
@@ -51,7 +51,7 @@ test('what is asked while it is cut is answered when it is plugged in', async ()
   expect(calls).toEqual(['/late']);
 });
 
-test('nobody waits longer than a kubelet', async () => {
+test('a request times out after ten seconds while the node is disconnected', async () => {
   const { cable, clock, ask } = setUp();
   cable.cut();
   const answer = expect(ask('/late')).rejects.toThrow('does not respond');
@@ -60,7 +60,7 @@ test('nobody waits longer than a kubelet', async () => {
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('a watch is silent, and ends afterwards if it has missed something', async () => {
+test('a watch is silent while disconnected, and fails on reconnect if it has missed an event', async () => {
   const { cable, heard, calls, tell, watch } = setUp();
   await watch();
   tell('a');
@@ -75,7 +75,7 @@ test('a watch is silent, and ends afterwards if it has missed something', async 
   expect(calls).toEqual(['/watch', 'stop']);
 });
 
-test('a watch opens when it can, however long that takes', async () => {
+test('a watch that is opened while disconnected starts on reconnect, without a timeout', async () => {
   const { cable, clock, heard, tell, watch } = setUp();
   cable.cut();
   const opened = watch();
@@ -86,7 +86,7 @@ test('a watch opens when it can, however long that takes', async () => {
   expect(heard).toEqual(['a']);
 });
 
-test('who is about to end waits no longer', async () => {
+test('waiting requests fail at once when they are aborted or the connection is ended', async () => {
   const { cable, ask, watch } = setUp();
   cable.cut();
   const stopping = new AbortController();

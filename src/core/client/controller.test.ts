@@ -65,7 +65,7 @@ test('errors are logged with their stack and their causes', async () => {
   );
 });
 
-test('stop before the informers have synced', async () => {
+test('stop() ends a start that still waits for its informers', async () => {
   create({
     informers: [{ synced: () => new Promise(() => {}) }],
     reconcile: () => Promise.reject(new Error('never called')),
@@ -184,7 +184,7 @@ test('requeueAfterMs calls again without an event', async () => {
   }
 });
 
-test('enqueueAfter', async () => {
+test('enqueueAfter() reconciles the key after the delay', async () => {
   const calls: string[] = [];
   create({ reconcile: async (key) => void calls.push(key) });
   await controller?.start();
@@ -247,7 +247,7 @@ test('calls are counted by their results', async () => {
   ]);
 });
 
-test('what waits for a time of day is looked at again when the clock has jumped', async () => {
+test('a key with requeueAfterMs is reconciled at once when the clock jumps', async () => {
   const calls: number[] = [];
   create({
     async reconcile() {

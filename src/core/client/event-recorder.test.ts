@@ -49,7 +49,7 @@ afterEach(async () => {
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('an event as upstream writes it', async () => {
+test('a recorded event has the fields that client-go writes', async () => {
   recorder.event(set, 'Warning', { reason: 'Failed', message: 'no', fieldPath: 'spec.x{y}' });
   await settle();
   const [event] = stored();
@@ -165,7 +165,7 @@ describe('faults', () => {
     expect(order).toEqual(['a', 'b', 'c']);
   });
 
-  test('an event at any moment of the writing of another is written', async () => {
+  test('an event is not lost if it is recorded while another is being written', async () => {
     for (let turns = 0; turns < 60; turns++) {
       const named = { ...set, metadata: { ...set.metadata, name: `web-${turns}` } };
       recorder.event(named, 'Normal', { reason: 'First', message: 'm' });

@@ -19,7 +19,7 @@ const setUp = () => {
   };
 };
 
-test('one informer a resource and selection', () => {
+test('the factory shares one informer for each resource and selector', () => {
   const { factory } = setUp();
   const all = factory.informer(pods);
   expect(factory.informer(pods, {})).toBe(all);
@@ -28,7 +28,7 @@ test('one informer a resource and selection', () => {
   expect(factory.informer(pods, onNode)).toBe(factory.informer(pods, { ...onNode }));
 });
 
-test('starts and stops all, late ones too', async () => {
+test('the factory starts and stops all informers, also those created after its start', async () => {
   const { factory, api, clock } = setUp();
   const early = factory.informer(pods);
   await factory.start();

@@ -161,7 +161,7 @@ test('SS-810: nothing of the work is written after the renew deadline', async ()
   expect(log).toEqual(['lease lost', 'a lost']);
 });
 
-test('after a pause of the process the clock shuts before any timer fires', async () => {
+test('after the process was paused past the deadline, writes are refused before any timer fires', async () => {
   let offsetMs = 0;
   const paused: Clock = {
     now: () => clock.now() + offsetMs,
@@ -266,7 +266,7 @@ test('OS-605: a released lease is left to its holder, a held one belongs to nobo
   expect(owners()).toEqual([]);
 });
 
-test('stop of a candidate that never led', async () => {
+test('stopping a candidate that never led leaves the Lease with the leader', async () => {
   const [a, b] = [candidate('a'), candidate('b')];
   await a.start();
   await settle();

@@ -109,7 +109,7 @@ test('stop while leading stops the controllers, then frees the lease', async () 
   expect(api.get(leases, election.lock)?.spec?.holderIdentity).toBe('');
 });
 
-test('a controller at work: pod events become reconciles', async () => {
+test('a managed controller reconciles when a pod changes', async () => {
   const { informers, tools, client } = setUp();
   const informer = informers.informer(pods);
   const controller = createController({

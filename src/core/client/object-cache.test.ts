@@ -10,7 +10,7 @@ const object = (namespace: string, name: string, labels = {}): KubernetesObject 
 });
 const byApp = ({ metadata: { labels } }: KubernetesObject) => labels?.['app']?.split('.') ?? [];
 
-test('get, and list by namespace', () => {
+test('the cache gets an object by name, and lists by namespace', () => {
   const cache = new ObjectCache();
   cache.set(object('a', 'x'));
   cache.set(object('b', 'x'));

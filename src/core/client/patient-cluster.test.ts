@@ -60,7 +60,7 @@ it.each([
 });
 
 it.each(['Forbidden', 'NotFound', 'ServiceUnavailable'] as const)(
-  'believes %s only from a server that is ready',
+  '%s is retried while the server is not ready, and is final once it is',
   async (reason) => {
     const refusal = statusError(reason, 'no');
     const starting = await connect((_, nowMs) => (nowMs < 5000 ? refusal : 'ok'));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ManualClock } from '../base/manual-clock.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
-test('SS-837: a burst, then one reservation after the other at the rate', () => {
+test('SS-837: the token bucket allows a burst, and then spaces reservations at its rate', () => {
   const clock = new ManualClock();
   const bucket = new TokenBucket({ perSecond: 10, burst: 2, clock });
   const reserve = (count: number) => Array.from({ length: count }, () => bucket.reserveMs());
@@ -13,7 +13,7 @@ test('SS-837: a burst, then one reservation after the other at the rate', () => 
   expect(reserve(3)).toEqual([0, 0, 100]);
 });
 
-test('tryTake takes what there is and never owes', () => {
+test('tryTake() succeeds only if a token is available, and never borrows', () => {
   const clock = new ManualClock();
   const bucket = new TokenBucket({ perSecond: 1, burst: 1, clock });
   expect([bucket.tryTake(), bucket.tryTake(), bucket.tryTake()]).toEqual([true, false, false]);
@@ -23,7 +23,7 @@ test('tryTake takes what there is and never owes', () => {
   expect(bucket.tryTake()).toBe(true);
 });
 
-test('a wall clock that jumps back neither gives nor takes', () => {
+test('a clock that jumps back neither adds nor removes tokens', () => {
   let nowMs = 10_000;
   const bucket = new TokenBucket({ perSecond: 1, burst: 1, clock: { now: () => nowMs } });
   expect(bucket.tryTake()).toBe(true);

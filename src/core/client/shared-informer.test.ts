@@ -278,7 +278,7 @@ test('API-509: bookmarks move the resourceVersion', async () => {
   expect(informer.resourceVersion).toBe('2');
 });
 
-test('silence: reconnects from where it was', async () => {
+test('a silent watch is reopened from the last resourceVersion', async () => {
   await create('a');
   await start();
   // A dead connection: no events and no close.
@@ -324,7 +324,7 @@ test.each([
   { type: 'MODIFIED', object: { metadata: { name: 'x' } } },
   { type: 'MODIFIED', object: { metadata: { resourceVersion: '9' } } },
   { type: 'SOMETHING', object: { metadata: { name: 'x', resourceVersion: '9' } } },
-])('nonsense %o leads to a fresh start', async (event) => {
+])('the malformed event %o causes a new list', async (event) => {
   await create('a');
   await start();
   api.sendToWatches(event);
@@ -422,7 +422,7 @@ test('objects are shared, not copied, and deeply frozen', async () => {
   expect(Object.isFrozen(object?.metadata.labels)).toBe(true);
 });
 
-test('late handlers get the cache; throwing ones harm nobody; unsubscribing', async () => {
+test('a late handler gets the cached objects, a throwing one is isolated, and one can unsubscribe', async () => {
   await create('a');
   informer.addEventHandler({
     add: () => {
@@ -452,7 +452,7 @@ test('a handler sees the change in the lister', async () => {
   expect(sizes).toEqual([1, 0]);
 });
 
-test('stop during the first connection', async () => {
+test('stop() works while the first request is still pending', async () => {
   api.beforeRequest = () => new Promise(() => {});
   await informer.start();
   await settle();

@@ -44,7 +44,7 @@ test('ends as the server ends it', async () => {
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('silence, measured from the last event', async () => {
+test('a watch ends as silent when the limit has passed since its last event', async () => {
   const end = run();
   accept(stream);
   await settle();
@@ -57,7 +57,7 @@ test('silence, measured from the last event', async () => {
   expect(stopped).toBe(1);
 });
 
-test('what the server asks us to wait is no silence', async () => {
+test('a wait that the server asks for does not count as silence', async () => {
   const end = run();
   handler.wait?.(30_000);
   clock.advance(30_500);
@@ -76,7 +76,7 @@ test('an opening that takes too long is aborted; what it brings later is stopped
   expect(stopped).toBe(1);
 });
 
-test('stop by signal, before and while running', async () => {
+test('an abort signal stops a session, both before and while it runs', async () => {
   const end = run();
   accept(stream);
   await settle();

@@ -81,7 +81,7 @@ describe('delays', () => {
     expect(queue.length).toBe(0);
   });
 
-  test('a clock that is set changes nothing about which delay is the earliest', async () => {
+  test('setting the clock does not change which delay is the earliest', async () => {
     // A clock that reports jumps late, as the system clock does.
     const steadyNow = () => clock.steadyNow();
     const schedule: Clock['schedule'] = (delayMs, then) => clock.schedule(delayMs, then);
@@ -95,7 +95,7 @@ describe('delays', () => {
     expect(await drain()).toEqual(['a']);
   });
 
-  test('what was to be added within a time is not, when its key is taken before', async () => {
+  test('addWithin() is cancelled if the key is processed before its time', async () => {
     queue.addWithin('a', 100);
     queue.addWithin('b', 100);
     queue.add('a');

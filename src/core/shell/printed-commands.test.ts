@@ -22,7 +22,7 @@ test.each(['/a/b', "it's", 'two words', '$HOME', '*', '~', '', 'a\nb', '-x', '\\
   },
 );
 
-describe('the program is called as it can be called here', () => {
+describe('printed commands call the program', () => {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ordinal-called-')));
   afterAll(() => rmSync(home, { recursive: true, force: true }));
 
@@ -39,7 +39,7 @@ describe('the program is called as it can be called here', () => {
   }
   const npm = { npm_execpath: '/npm' };
 
-  test('installed for all: by its name, also where npx has called it', () => {
+  test('by its name if it is on the PATH, also under npx', () => {
     const root = install('lib', 'bin');
     const PATH = join(home, 'bin');
     expect(programWords({ PATH }, { root, cwd: '/' })).toBe('ordinal');
@@ -47,7 +47,7 @@ describe('the program is called as it can be called here', () => {
     expect(programWords({ PATH: '' }, { root, cwd: '/' })).toBe(`node ${root}/bin/ordinal.js`);
   });
 
-  test('in a project: with npx, in its folders', () => {
+  test('with npx inside a project that has installed it', () => {
     const root = install('mine', 'mine/node_modules/.bin');
     const PATH = join(home, 'mine/node_modules/.bin'); // npx puts it there
     const cwd = join(home, 'mine');
@@ -61,7 +61,7 @@ describe('the program is called as it can be called here', () => {
     ['^0.1.0', 'ordinalset', 'npx ordinalset'],
     ['github:me/it', 'github:me/it', 'npx github:me/it'],
     ['file:../../a.tgz', './a.tgz', `npx file:${home}/a.tgz`],
-  ])('fetched by npx as %s: the same way again', (source, asked, words) => {
+  ])('with npx again if npx has fetched it as %s', (source, asked, words) => {
     const folder = `_npx/${asked.replaceAll(/\W/g, '')}`;
     const root = install(folder, `${folder}/node_modules/.bin`);
     const manifest = { dependencies: { ordinalset: source }, _npx: { packages: [asked] } };
@@ -70,7 +70,7 @@ describe('the program is called as it can be called here', () => {
   });
 });
 
-test('a sentence names the program as it is called here, and nothing else', () => {
+test('in messages too, where only real commands are rewritten', () => {
   process.env['PATH'] = '/nowhere';
   delete process.env['npm_execpath'];
   expect(asCalledHere('see `ordinal doctor`')).toMatch(/^see `node \S+ordinal\.js doctor`$/);
@@ -79,7 +79,7 @@ test('a sentence names the program as it is called here, and nothing else', () =
   }
 });
 
-test('a cluster is named by what finds it again', () => {
+test('the printed options of a cluster resolve to the same data directory', () => {
   process.env['XDG_DATA_HOME'] = '/home/me/data';
   for (const options of [{}, { name: 'two' }, { dataDir: '/elsewhere' }]) {
     const { dataDir } = resolvePlace(options);

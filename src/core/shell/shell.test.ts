@@ -11,7 +11,7 @@ test.each([
   ['win32', {}, powershell],
   ['win32', { PROMPT: '$P$G', USERPROFILE: 'C:\\me', PSModulePath: 'C:\\Windows\\m' }, cmd],
   ['win32', { PROMPT: '$P$G', USERPROFILE: 'C:\\me', PSModulePath: 'C:\\me\\m' }, powershell],
-] as const)('the shell on %s with %j', (platform, environment, shell) => {
+] as const)('the shell is detected on %s with %j', (platform, environment, shell) => {
   expect(shellOf(environment, platform)).toBe(shell);
 });
 
@@ -25,11 +25,11 @@ test.each([
   ['=ls', "'=ls'", '=ls', '=ls'],
   ['$x&"y"', `'$x&"y"'`, `'$x&"y"'`, '"$x&""y"""'],
   ['%PATH%', '%PATH%', "'%PATH%'", '""^%"PATH"^%""'],
-])('%s as a word of sh, PowerShell and cmd', (text, ...words) => {
+])('%s is quoted as one word for sh, PowerShell and cmd', (text, ...words) => {
   expect([sh, powershell, cmd].map((shell) => shell.word(text))).toEqual(words);
 });
 
-test('variables are set as each does it', () => {
+test('a variable is set in the syntax of sh, PowerShell and cmd', () => {
   expect([sh, powershell, cmd].map((shell) => shell.setVariable('A', 'b & c'))).toEqual([
     "export A='b & c'",
     "$env:A = 'b & c'",
@@ -37,7 +37,7 @@ test('variables are set as each does it', () => {
   ]);
 });
 
-test('loops count as each does it', () => {
+test('a counting loop is written in the syntax of sh, PowerShell and cmd', () => {
   const argv = ['kubectl', 'get', 'pod/web-$i'];
   expect([sh, powershell, cmd].map((shell) => shell.loop({ first: 0, last: 2 }, argv))).toEqual([
     'for i in $(seq 0 2); do kubectl get "pod/web-$i"; done',

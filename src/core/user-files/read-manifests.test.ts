@@ -28,7 +28,7 @@ test('folders give their manifests by name, and with -R those of folders in them
   expect(names(true)).toEqual(['a', 'b', 'c', 'd']);
 });
 
-test('lists are their items', () => {
+test('a List is expanded into its items', () => {
   const items = ['a', 'b'].map((name) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -62,7 +62,7 @@ test.each([
   ['{apiVersion: v1, kind: Secret, type: "{{ .Labels.pod }}"}', 'metadata.name'],
   ['replicas: 3', 'without values'],
   ['a: [', 'correct the YAML syntax'],
-])('the hint for %j fits it', (text, hint) => {
+])('the invalid YAML %j gets a matching hint', (text, hint) => {
   const action = expect.stringContaining(hint) as string;
   expect(() => objectsOf(text, 'x')).toThrow(expect.objectContaining({ action }));
 });

@@ -43,7 +43,7 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       ["touch '\n'", /^$/],
       ['touch $(seq 2000)', /^\d+(, \d+){4}$/],
       ['rmdir ../volume', /cannot be read/],
-    ])('a file system after %j', async (script, found) => {
+    ])('reports whether a file system is empty after %j', async (script, found) => {
       sh(`mkdir volume; cd volume; ${script}`);
       expect(await look()).toMatch(found);
     });
@@ -52,11 +52,14 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       [8, undefined, 'empty'],
       [8, 5_000_000, 'data on its device'],
       [65, 65 * 2 ** 20 - 1, 'data on its device'],
-    ])('a device of %i MiB with a byte at %s', async (mebibytes, at, found) => {
-      sh(`truncate -s ${mebibytes}M volume`);
-      if (at) sh(`printf x | dd of=volume bs=1 seek=${at} conv=notrunc`);
-      expect(await look(claimOf('Block'))).toBe(found);
-    });
+    ])(
+      'reports whether a device of %i MiB with a byte at %s is empty',
+      async (mebibytes, at, found) => {
+        sh(`truncate -s ${mebibytes}M volume`);
+        if (at) sh(`printf x | dd of=volume bs=1 seek=${at} conv=notrunc`);
+        expect(await look(claimOf('Block'))).toBe(found);
+      },
+    );
 
     it('noise counts as empty only on a device that was just provisioned', async () => {
       writeFileSync(

@@ -41,7 +41,7 @@ describe('triggers of ours', () => {
     expect(kit.podNames()).toEqual(['web-0']);
   });
 
-  it('SS-833: a claim that nobody waits for queues nothing', async () => {
+  it('SS-833: a PVC that no pod waits for does not queue the set', async () => {
     await kit.create({ replicas: 1, volumeClaimTemplates: [template] });
     await kit.ready('web-0');
     kit.writes();

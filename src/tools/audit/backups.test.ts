@@ -156,7 +156,7 @@ const ALL = { apiGroups: ['*'], resources: ['*'], verbs: ['*'] };
 describe.each([
   ['Velero', [veleroBackup(), fileCopy()]],
   ['Longhorn', [longhorn(time)]],
-])('the objects of %s', (_, usual) => {
+])('the backup objects of %s', (_, usual) => {
   const elsewhere = usual.map((one) => moved(one, 'tools'));
   const controller = grant('tools', [ALL]);
 
@@ -165,7 +165,7 @@ describe.each([
     ['with those of a controller', controller, 'found'],
     ['with all in that namespace only', grant('tools', [ALL], 'tools'), 'not-found error'],
     ['with those of a monitor', grant('tools', [{ ...ALL, verbs: ['list'] }]), 'not-found error'],
-  ])('in another namespace %s', (_name, roles, expected) => {
+  ])('are judged in another namespace %s', (_name, roles, expected) => {
     expect(verdict([...DATABASE, ...elsewhere, ...roles])).toMatch(new RegExp(`^${expected}`));
   });
 
@@ -216,7 +216,7 @@ describe('a ReplicationSource whose run took from 3 to 2 hours ago', () => {
       /^unknown warning/,
     ],
     ['it is external', changed(source, { external: {} }), /^unknown warning.*external/],
-  ])('if %s', (_, one, expected) => {
+  ])('is judged if %s', (_, one, expected) => {
     expect(verdict([...DATABASE, one])).toMatch(expected);
   });
 
@@ -240,7 +240,7 @@ test('a repository of K8up in a folder may be on the same disks', () => {
   expect(stored('s3:https://s3.example.com/b')).toBe('found');
 });
 
-test("CloudNativePG's Backup is not lent to a detached PVC, or to another Cluster", () => {
+test('a CloudNativePG Backup does not count for a detached PVC, or for another Cluster', () => {
   const labels = { 'cnpg.io/cluster': 'pg' };
   const backup = object('postgresql.cnpg.io/v1 Backup', 'b', {
     spec: { cluster: { name: 'pg' } },

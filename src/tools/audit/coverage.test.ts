@@ -128,7 +128,7 @@ describe('a server that stores backups', () => {
     'http://minio.s3:9000',
     'http://192.0.2.7',
     'https://s3.home.example',
-  ])('at %s has no backup in itself, but has those of others', (url) => {
+  ])('at %s is no backup of its own volume, but counts for other volumes', (url) => {
     const all = [...objects, location('Available', url)];
     expect(verdict('data-minio-0', all)).toMatch(/^not-found error.*this same volume/);
     expect(verdict('data-web-0', all)).toMatch(FOUND);
@@ -138,7 +138,7 @@ describe('a server that stores backups', () => {
     expect(verdict('data-minio-0', [...objects, location('Available', url)])).toMatch(FOUND);
   });
 
-  test('has no backup in itself by K8up either', () => {
+  test('is no backup of its own volume for K8up either', () => {
     const spec = {
       paths: ['/data/data-minio-0'],
       date: hoursAgo(3),
@@ -169,7 +169,7 @@ test.each([
   [{ restic: { copyMethod: 'Snapshot' } }, FOUND],
   [{ restic: { copyMethod: 'Direct' } }, UNCONFIRMED],
   [{ rclone: {} }, /^not-found error.*repeats each deletion/],
-])('VolSync with %j of a database', (spec, expected) => {
+])('the backup of a database by VolSync with %j is judged by its copy method', (spec, expected) => {
   expect(
     verdict('data-db-0', [server('shop/db', 'postgres:17'), replication('shop/data-db-0', spec)]),
   ).toMatch(expected);
@@ -371,7 +371,7 @@ describe('the backups of other operators', () => {
     expect(verdict('data-web-0', objects, options)).toMatch(GAP);
   });
 
-  test('are what the advice names', () => {
+  test('are what the advice recommends for such a database', () => {
     expect(audit(make.xtraDb('shop/db')).findings[0]!.fix).toMatch(/spec\.backup/);
   });
 });

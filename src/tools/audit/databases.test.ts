@@ -77,10 +77,13 @@ describe('a hostPath', () => {
     ['shop/nightly', 'pg_dump -h other', 3, 'not-found error'],
     ['shop/nightly', 'mysqldump -h db', 3, 'not-found error'],
     ['wiki/nightly', 'pg_dump -h db', 3, 'not-found error'],
-  ])('beside CronJob %s with `%s`, which succeeded %s hours ago', (key, script, hours, result) => {
-    const { volumes, findings } = audit([onNode, cronJob(key, script, { hours })]);
-    expect(`${volumes[0]?.backup} ${findings[0]?.severity}`).toBe(result);
-  });
+  ])(
+    'is judged beside the CronJob %s with `%s`, which succeeded %s hours ago',
+    (key, script, hours, result) => {
+      const { volumes, findings } = audit([onNode, cronJob(key, script, { hours })]);
+      expect(`${volumes[0]?.backup} ${findings[0]?.severity}`).toBe(result);
+    },
+  );
 
   test('an entry for the warning does not accept the error once the dump is gone', () => {
     const accepted = [{ rule: 'no-backup', severity: 'warning', reason: 'It was restored.' }];

@@ -67,7 +67,7 @@ test.each([
     }),
     'deleting the PVC',
   ],
-])('what deletes the PVC of %s', (_, objects, expected) => {
+])('audit lists the actions that would delete the PVC of %s', (_, objects, expected) => {
   expect(audit(objects).volumes[0]!.deletedBy.join(', ')).toBe(expected);
 });
 

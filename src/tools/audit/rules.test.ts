@@ -50,10 +50,13 @@ test.each([
   ],
   [{}, { ...RETAIN, ...affinity('kubernetes.io/hostname') }, ['the loss of node a']],
   [{}, { ...RETAIN, ...affinity('topology.kubernetes.io/zone') }, []],
-])('what deletes a PVC with %j on a volume with %j', (metadata, spec, expected) => {
-  const { volumes } = audit([claim('files', metadata), persistent('files', spec)]);
-  expect(volumes[0]!.deletedBy).toEqual(expected);
-});
+])(
+  'audit lists the actions that would delete a PVC with %j on a volume with %j',
+  (metadata, spec, expected) => {
+    const { volumes } = audit([claim('files', metadata), persistent('files', spec)]);
+    expect(volumes[0]!.deletedBy).toEqual(expected);
+  },
+);
 
 function affinity(key: string) {
   const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
@@ -74,7 +77,7 @@ test("a set's PVCs are deleted only through its retention policy", () => {
   ]);
 });
 
-test('a deleted PVC that a pod holds is the worst, and the first step keeps its volume', () => {
+test('a terminating PVC that a pod still uses is the first finding, and the advice retains its volume', () => {
   const deleted = claim('data-db-0', { deletionTimestamp: hoursAgo(1) });
   const { findings, volumes } = audit([
     claim('a'),
@@ -114,7 +117,7 @@ test.each([
     { capacityBytes: 1e12, usedBytes: 9e11, availableBytes: 1e11 },
     ['warning It shares a file system with other data, and 90% of the bytes there are used.'],
   ],
-])('a volume with %j', (usage, expected) => {
+])('audit judges how full a volume with %j is', (usage, expected) => {
   const findings = found(DATABASE, { usage: { 'shop/data-db-0': usage } });
   expect(findings.map(({ severity, message }) => `${severity} ${message}`)).toEqual(expected);
 });
@@ -159,7 +162,7 @@ test('a finding is accepted for the set, by an annotation or in its namespace', 
   ]);
 });
 
-test('what could not be read is no pass', () => {
+test('an audit that could not read a resource is incomplete, and exits with 2', () => {
   const report = audit(DATABASE, { accepted, unread: ['persistentvolumes'] });
   expect(exitCodeOf(report)).toBe(2);
   expect(viewOf(report).summary).toMatch(/^The result is incomplete/);

@@ -103,7 +103,7 @@ test.each([
   ['backup /b sts/db', mounting('data-db-0'), /^not-found error.*this same PVC/],
   ['backup /b sts/db', mounting('gone'), /^not-found.*deleted after/],
   ['backup ./x sts/db', { workingDir: '/b', volume: { nfs: { server: 'nas' } } }, /^found/],
-])('`%s` with %j', (line, container, expected) => {
+])("audit reads the schedule's command `%s` with %j", (line, container, expected) => {
   expect(verdict([...DATABASE, schedule(template(line, container))])).toMatch(expected);
 });
 
@@ -125,7 +125,7 @@ describe('a schedule that writes to a PVC', () => {
     ['a hostPath of some node', onNode('a'), hostPath, /^unknown warning.*may be on the same node/],
     ['the same file server', nfs('nas'), nfs('nas'), /^not-found.*file server nas/],
     ['another file server', nfs('nas'), nfs('far'), /^found/],
-  ])('on %s', (_, data, backups, expected) => {
+  ])('is judged with its backups on %s', (_, data, backups, expected) => {
     const volumes = [persistent('data-db-0', data), persistent('backups', backups)];
     expect(verdict([...withoutVolumes, ...volumes])).toMatch(expected);
   });
@@ -159,9 +159,12 @@ describe('a schedule that writes to a PVC', () => {
       /^not-found error.*data of deployment\/web/,
     ],
     ['a pod', [pod('serve')], /^not-found error.*data of pod\/p/],
-  ])('which %s mounts', (_, users, expected) => {
-    expect(verdict([...all, ...users], [], 'backups')).toMatch(expected);
-  });
+  ])(
+    'exempts that PVC from backups only if no application uses it (mounted by %s)',
+    (_, users, expected) => {
+      expect(verdict([...all, ...users], [], 'backups')).toMatch(expected);
+    },
+  );
 
   test('does not exempt it if its other users cannot be read', () => {
     expect(verdict(all, ['deployments.apps'], 'backups')).toMatch(/^unknown warning/);
@@ -189,7 +192,7 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
       [edited(schedule(db), { 'spec.jobTemplate': 9, 'spec.suspend': 1 })],
       /^found/,
     ],
-  ])('if %s', (_, objects, expected) => {
+  ])('is judged if %s', (_, objects, expected) => {
     expect(verdict([...DATABASE, ...objects])).toMatch(expected);
   });
 
@@ -232,7 +235,7 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
     ['is of that release', 'release/r', [ofRelease('shop')], /^found/],
     ['is of a release elsewhere', 'release/r', [ofRelease('other')], /^not-found/],
     ["is of an operator's object", 'wiki/w', [web(ownedBy('Wiki', 'w'))], /^not-found/],
-  ])('and a Deployment that %s', (_, subject, objects, expected) => {
+  ])('is judged for a Deployment that %s', (_, subject, objects, expected) => {
     const nightly = schedule(template(`backup s3://b ${subject}`));
     expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
   });

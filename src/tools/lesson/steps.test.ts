@@ -6,13 +6,13 @@ import { FAREWELL, STEPS, WELCOME } from './steps.ts';
 
 const experiments = STEPS.flatMap((step) => step.experiments);
 
-test('seven steps cure four beliefs and three habits', () => {
+test('the lesson has seven steps, which correct four misconceptions and three habits', () => {
   const count = (kind: string) =>
     experiments.filter(({ mistake }) => mistake?.kind === kind).length;
   expect([STEPS.length, count('belief'), count('habit')]).toEqual([7, 4, 3]);
 });
 
-test('every experiment has an answer among its choices, and claims something', () => {
+test('every experiment has its answer among its choices, and at least one checked claim', () => {
   for (const { choices, answer, claims } of experiments) {
     expect(choices[answer]).toBeDefined();
     expect(Object.keys(claims)).not.toEqual([]);
@@ -48,7 +48,7 @@ test.each(passages.map(({ explains }) => explains).filter(Boolean))(
   },
 );
 
-test('it does without the words that it does not explain', () => {
+test('the lesson uses no jargon that it does not explain', () => {
   const jargon = /\b(context|taint|namespace|kubelet|DNS|revision|provisioner|schedul|API|quorum)/i;
   expect(passages.map(({ text }) => text).filter((text) => jargon.test(text))).toEqual([]);
 });

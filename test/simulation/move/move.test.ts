@@ -11,7 +11,7 @@ test.each(seeds)('seed %i: no write is lost, no ordinal runs twice, budgets hold
   expect((await runMove(seed)).violation).toBeUndefined();
 });
 
-test('a move that is killed at any of its writes resumes, or turns back', async () => {
+test('a move that is killed at any of its writes can be resumed or reversed', async () => {
   let write = 0;
   for (let wasKilled = true; wasKilled;) {
     const run = await runKilledMove(SWEPT_SEED, ++write, write % 2 === 0);
@@ -27,7 +27,7 @@ test.each<[MoveBug, RegExp]>([
   ['overlooks-files', /^noFileIsLost$/],
   ['overlooks-budgets', /^keepsBudgets$/],
 ])(
-  'a move that %s is found out',
+  'the simulation detects a move that %s',
   async (bug, invariant) => {
     let found: string | undefined;
     for (let seed = 1; seed <= 30 && found === undefined; seed++) {

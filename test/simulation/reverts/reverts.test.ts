@@ -44,7 +44,10 @@ test('the simulation notices a controller that forgets a leaving member with its
   expect(violation?.invariant).toBe('noUnaskedRejoin');
 });
 
-test.each([3, 19, 36, 376_535_018, 376_535_069])('seed %i', async (seed) => {
-  const { violation } = await run(revertScenario(seed));
-  expect(violation, `npm run sim -- ${seed} --reverts`).toBeUndefined();
-});
+test.each([3, 19, 36, 376_535_018, 376_535_069])(
+  'reverted scale-downs keep all invariants with seed %i',
+  async (seed) => {
+    const { violation } = await run(revertScenario(seed));
+    expect(violation, `npm run sim -- ${seed} --reverts`).toBeUndefined();
+  },
+);

@@ -62,7 +62,7 @@ describe('service accounts', () => {
     ]);
   });
 
-  it('leaves out who mounts something there or wants no token', async () => {
+  it('a pod gets no token volume if it mounts its own at that path or opts out', async () => {
     const own = { name: 'e', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' };
     const { spec } = await pod({
       volumes: [{ name: 'e', emptyDir: {} }],
@@ -107,7 +107,7 @@ describe('service accounts', () => {
 });
 
 describe('pods', () => {
-  it('SS-942: get the tolerations they lack, also when an update drops them', async () => {
+  it('SS-942: get the missing default tolerations, also when an update drops them', async () => {
     const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
     const { spec } = await pod({ tolerations: [own] });
     expect(spec?.tolerations).toEqual([
@@ -193,7 +193,7 @@ describe('storage', () => {
     expect((await claim('x')).spec?.storageClassName).toBe('a');
   });
 
-  it('SS-871, SS-872: claims and volumes are born protected', async () => {
+  it('SS-871, SS-872: new PVCs and PersistentVolumes get their protection finalizer', async () => {
     expect((await claim('x')).metadata.finalizers).toEqual(['kubernetes.io/pvc-protection']);
     const volume = await api.ok('POST /api/v1/persistentvolumes', {
       metadata: { name: 'pv' },
@@ -245,7 +245,7 @@ describe('new nodes', () => {
   const node = (spec: object) =>
     api.ok<Node>('POST /api/v1/nodes', { metadata: { name: 'n' }, spec });
 
-  it('API-931: are tainted until somebody has seen that they are ready', async () => {
+  it('API-931: get the not-ready taint, which a later update may remove', async () => {
     const other = { key: 'a', effect: 'NoSchedule' };
     const { spec } = await node({ taints: [other] });
     const notReady = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' };
@@ -255,7 +255,7 @@ describe('new nodes', () => {
     expect(patched.spec?.taints).toBeUndefined();
   });
 
-  it('API-931: that bring the taint have it once', async () => {
+  it('API-931: do not get the not-ready taint twice if they already have it', async () => {
     const own = { key: 'node.kubernetes.io/not-ready', value: 'x', effect: 'NoSchedule' };
     expect((await node({ taints: [own] })).spec?.taints).toEqual([own]);
   });

@@ -65,7 +65,7 @@ describe('permissions on devices', () => {
     await api.ok(`POST ${CLAIMS}`, claim('admin', true));
   });
 
-  it('who writes into the status may bind claims, or speak for the driver', async () => {
+  it('a write to the status of a ResourceClaim needs the binding or the driver permission', async () => {
     const jane: UserInfo = { name: 'jane', uid: '', groups: ['system:authenticated'] };
     const grant = async (name: string, rule: object) => {
       const rules = [{ apiGroups: ['resource.k8s.io'], ...rule }];

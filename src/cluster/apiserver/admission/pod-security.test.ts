@@ -101,7 +101,7 @@ describe('pod security', () => {
     expect((await createPod({}, 'fine')).code).toBe(201);
   });
 
-  it('API-931: warns without refusing, pods and what makes pods', async () => {
+  it('API-931: the mode warn admits pods and workloads that violate the level, with a warning', async () => {
     await namespace({ warn: 'restricted', 'warn-version': 'v1.20' });
     const reply = await createPod();
     expect(reply.code).toBe(201);
@@ -118,7 +118,7 @@ describe('pod security', () => {
     expect(set.warnings.join()).toContain('would violate PodSecurity');
   });
 
-  it('API-931: a namespace that becomes stricter tells of its pods', async () => {
+  it('API-931: a stricter level on a namespace warns of the existing pods that violate it', async () => {
     await createPod({}, 'a');
     await createPod({}, 'b');
     const { warnings } = await api.call('PATCH /api/v1/namespaces/default', {
@@ -132,7 +132,7 @@ describe('pod security', () => {
     ]);
   });
 
-  it('API-931: labels that mean nothing are refused', async () => {
+  it('API-931: invalid Pod Security labels on a namespace are refused', async () => {
     const status = await api.fails('PATCH /api/v1/namespaces/default', {
       metadata: { labels: { [`${LABEL}enforce`]: 'strict', [`${LABEL}warn-version`]: '1.2' } },
     });

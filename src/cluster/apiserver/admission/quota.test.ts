@@ -35,7 +35,7 @@ function createPod(name: string, resources: object = {}, spec: object = {}) {
 }
 
 describe('resource quotas', () => {
-  it('API-931: what is created is charged; more than the limit is refused', async () => {
+  it('API-931: a new object is charged to the quota, and refused if it exceeds the limit', async () => {
     await quota({ pods: '2', 'requests.cpu': '1', 'count/configmaps': '1' });
     const half = { requests: { cpu: '600m' } };
     expect((await createPod('a', half)).code).toBe(201);
@@ -62,7 +62,7 @@ describe('resource quotas', () => {
     expect(await used()).toEqual({ pods: '3' });
   });
 
-  it('API-931: containers must say what a quota counts', async () => {
+  it('API-931: a pod is refused if a container omits a resource that the quota limits', async () => {
     await quota({ 'limits.memory': '1Gi', 'requests.cpu': '1' });
     expect((await createPod('a', { limits: { memory: '1Mi' } })).body).toMatchObject({
       message: 'pods "a" is forbidden: failed quota: q: must specify requests.cpu for: c',
@@ -81,7 +81,7 @@ describe('resource quotas', () => {
     });
   });
 
-  it('API-931: scopes select what is counted', async () => {
+  it('API-931: a quota with scopes counts only the pods in those scopes', async () => {
     await quota({ pods: '1' }, { scopes: ['BestEffort'] });
     expect((await createPod('a', { requests: { cpu: '1' } })).code).toBe(201);
     expect((await createPod('b')).code).toBe(201);
@@ -89,7 +89,7 @@ describe('resource quotas', () => {
     expect(await used()).toEqual({ pods: '1' });
   });
 
-  it('API-931: services and claims, also when they grow', async () => {
+  it('API-931: Services and PVCs are charged, also when an update makes them use more', async () => {
     await quota({ 'services.nodeports': '1', 'requests.storage': '2Gi' });
     const service = (type: string) => ({
       metadata: { name: 's' },
@@ -122,7 +122,7 @@ describe('limit ranges', () => {
   const range = (...limits: object[]) =>
     api.ok(`POST ${CORE}/limitranges`, { metadata: { name: 'l' }, spec: { limits } });
 
-  it('API-931: give containers their defaults, and say so', async () => {
+  it('API-931: give containers default requests and limits, and record that in an annotation', async () => {
     await range({
       type: 'Container',
       default: { cpu: '500m', memory: '64Mi' },
@@ -171,7 +171,7 @@ describe('limit ranges', () => {
     expect(body).toMatchObject({ code: 403, message: expect.stringContaining(text) });
   });
 
-  it('API-931: pods as a whole, and claims', async () => {
+  it('API-931: also limit the total of a pod and the size of a PVC', async () => {
     await range(
       { type: 'Pod', max: { memory: '1Gi' } },
       { type: 'PersistentVolumeClaim', min: { storage: '1Gi' }, max: { storage: '2Gi' } },

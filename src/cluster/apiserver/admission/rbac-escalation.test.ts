@@ -32,13 +32,13 @@ const asJane = (line: string, body: object) => api.call<Status>(line, { user: ja
 const role = (...rules: object[]) => ({ metadata: { name: 'r' }, rules });
 
 describe('roles', () => {
-  it('API-1105: may hold what their author holds', async () => {
+  it('API-1105: can be created with permissions that their author has', async () => {
     await give(writesRbac, readPods);
     expect((await asJane(`POST ${IN_DEFAULT}/roles`, role(readPods))).code).toBe(201);
     expect((await asJane(`POST ${RBAC}/clusterroles`, role(readPods))).code).toBe(201);
   });
 
-  it('API-1105: may hold no more, which is listed by resource', async () => {
+  it('API-1105: are refused with permissions that their author lacks, which the message lists', async () => {
     await give(writesRbac, readPods);
     const more = {
       apiGroups: [''],
@@ -56,7 +56,7 @@ describe('roles', () => {
     );
   });
 
-  it('API-1105: count as others have made them on their way', async () => {
+  it('API-1105: are checked for escalation after mutating admission has changed them', async () => {
     await give(writesRbac, readPods);
     const admission = '/apis/admissionregistration.k8s.io/v1';
     const rule = {
@@ -79,7 +79,7 @@ describe('roles', () => {
     expect([code, body]).toMatchObject([201, { rules: [readPods] }]);
   });
 
-  it('API-1105: cannot be extended by update or patch either; finalizers can', async () => {
+  it('API-1105: cannot be escalated by an update or a patch, but their finalizers can be changed', async () => {
     await give(writesRbac, readPods);
     await api.ok(`POST ${IN_DEFAULT}/roles`, role(secrets));
     const put = await asJane(`PUT ${IN_DEFAULT}/roles/r`, role(secrets, readPods));
@@ -90,12 +90,12 @@ describe('roles', () => {
     expect((await asJane(`PATCH ${IN_DEFAULT}/roles/r`, finalizers)).code).toBe(200);
   });
 
-  it('API-1105: the verb escalate allows more', async () => {
+  it("API-1105: may exceed their author's permissions if the author has the verb escalate", async () => {
     await give({ ...writesRbac, verbs: ['create', 'escalate'] });
     expect((await asJane(`POST ${IN_DEFAULT}/roles`, role(secrets))).code).toBe(201);
   });
 
-  it('API-1105: only who may do everything gathers roles', async () => {
+  it('API-1105: need cluster-admin privileges for an aggregationRule', async () => {
     await give(writesRbac, readPods);
     const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] };
     const body = { metadata: { name: 'all' }, aggregationRule };
@@ -106,7 +106,7 @@ describe('roles', () => {
     );
   });
 
-  it('API-1105: a star covers all, a name covers itself only', async () => {
+  it('API-1105: are covered by a wildcard of the author, but by resourceNames only for those names', async () => {
     await give(
       writesRbac,
       { ...secrets, resourceNames: ['s'] },
@@ -138,7 +138,7 @@ describe('bindings', () => {
     subjects,
   });
 
-  it('API-1105: may grant what their author holds, and no more', async () => {
+  it('API-1105: may grant only the permissions that their author has', async () => {
     await give(writesRbac, readPods);
     await api.ok(`POST ${IN_DEFAULT}/roles`, role(readPods));
     await api.ok(`POST ${RBAC}/clusterroles`, role(secrets));
@@ -163,7 +163,7 @@ describe('bindings', () => {
     expect(reply.body.message).toBe('clusterroles.rbac.authorization.k8s.io "none" not found');
   });
 
-  it('API-1105: the verb bind allows that role', async () => {
+  it('API-1105: may grant any role on which their author has the verb bind', async () => {
     const mayBind = { ...writesRbac, resources: ['roles'], verbs: ['bind'], resourceNames: ['r'] };
     await give({ ...writesRbac, resources: ['rolebindings'] }, mayBind);
     await api.ok(`POST ${IN_DEFAULT}/roles`, role(secrets));

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { Exchange } from '../wire/exchange.ts';
 import { passBack } from './pass-on.ts';
 
-it('a server that resets its connection ends that of the caller', async () => {
+it('a connection reset by the aggregated server also ends the connection of the client', async () => {
   const [socket, callersEnd] = duplexPair();
   const [upstream] = duplexPair();
   const head = Buffer.alloc(0);

@@ -59,7 +59,7 @@ const call = (method: string) => ({
   signal: new AbortController().signal,
 });
 
-test('a server that accepts connections and says nothing is let go of', async () => {
+test('a TLS handshake that the aggregated server never answers times out', async () => {
   const server = createServer();
   const endpoint = await endpointOf(server);
   const answer = client.send(api, endpoint, call('GET'));
@@ -71,7 +71,7 @@ test('a server that accepts connections and says nothing is let go of', async ()
   server.close();
 });
 
-test('only what may be done twice is asked again when a kept connection was closed', async () => {
+test('only idempotent requests are retried after a kept-alive connection was closed', async () => {
   const { certificate: cert, key } = issueServer(authority, { names: ['s'], nowMs: Date.now() });
   const asked: string[] = [];
   const server = createHttpsServer({ cert, key }, ({ method = '', socket }, reply) => {
@@ -95,7 +95,7 @@ test('only what may be done twice is asked again when a kept connection was clos
   server.close();
 });
 
-test('a controller does not wait forever', async () => {
+test("a controller's request to an aggregated server has a timeout", async () => {
   const silent: RemoteClient = {
     locate: () => ({ host: 'h', port: 1 }),
     send: (_api, _endpoint, { signal }) =>

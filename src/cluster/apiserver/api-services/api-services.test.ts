@@ -35,7 +35,7 @@ beforeEach(async () => {
   api = await createTestApi();
 });
 
-describe('of built-in groups', () => {
+describe('APIServices of built-in groups', () => {
   test('each served version has one, which is always available', async () => {
     await start();
     const versions = new Set(builtinResources.map(({ group, version }) => `${version}.${group}`));
@@ -75,8 +75,8 @@ describe('of built-in groups', () => {
   });
 });
 
-describe('of definitions', () => {
-  test('they come, come back and go with what is served', async () => {
+describe('APIServices of CRDs', () => {
+  test('are created with the CRD, recreated when deleted, and removed with the CRD', async () => {
     await define(api, {});
     expect(await api.ok<APIService>(`GET ${CUSTOM}`)).toMatchObject({
       metadata: { labels: { [MANAGED_LABEL]: 'true' } },
@@ -89,14 +89,14 @@ describe('of definitions', () => {
   });
 });
 
-describe('of other servers', () => {
-  test('nothing is known of them before they are asked', async () => {
+describe('APIServices of other servers', () => {
+  test('a new one has the default port 443 and an empty status', async () => {
     const { spec, status } = await api.ok<APIService>(`POST ${SERVICES}`, remote());
     expect(spec?.service?.port).toBe(443);
     expect(status).toEqual({});
   });
 
-  test('what becomes local becomes available', async () => {
+  test('one whose service is removed becomes local and available', async () => {
     await api.ok(`POST ${SERVICES}`, remote());
     const { status } = await api.ok<APIService>(`PATCH ${SERVICES}/v1.other.example.com`, {
       spec: { service: null },
@@ -104,7 +104,7 @@ describe('of other servers', () => {
     expect(status?.conditions).toMatchObject([{ status: 'True', reason: 'Local' }]);
   });
 
-  test('causes are those of upstream', async () => {
+  test('an invalid one is refused with the causes that Kubernetes gives', async () => {
     const body = remote({ groupPriorityMinimum: 0, version: 'V', service: { port: 70_000 } });
     const { details } = await api.fails(`POST ${SERVICES}`, body);
     expect((details?.causes ?? []).map(({ field }) => field)).toEqual([

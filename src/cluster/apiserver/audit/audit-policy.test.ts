@@ -49,7 +49,7 @@ describe('an audit policy', () => {
     expect(levelBy(rule, attributes as Attributes)).toBe(fits ? 'Request' : 'None');
   });
 
-  it('API-117: the first rule decides; stages and fields left out add up', () => {
+  it('API-117: the first matching rule sets the level, and its omitStages add to the global ones', () => {
     const rules = [
       { level: 'None', users: ['joe'] },
       { level: 'Metadata', omitStages: ['RequestReceived'], omitManagedFields: false },

@@ -132,7 +132,7 @@ describe('with a policy', () => {
   const stages = () => written.map(({ level, stage }) => `${String(level)} ${String(stage)}`);
   const maps = '/api/v1/namespaces/default/configmaps';
 
-  it('API-117: bodies are in it, at the level that asks for them', async () => {
+  it('API-117: the level RequestResponse logs the bodies of request and response', async () => {
     const text = 'kind: ConfigMap\napiVersion: v1\nmetadata: {name: m}\ndata: {a: b}\n';
     await send('POST', maps, { type: 'application/yaml', text });
     await expect
@@ -149,7 +149,7 @@ describe('with a policy', () => {
     expect(last).not.toHaveProperty('responseObject.metadata.managedFields');
   });
 
-  it('API-117: patches, lists and failures are in it, too', async () => {
+  it('API-117: the bodies of patches, lists and failed requests are logged too', async () => {
     const type = 'application/merge-patch+json';
     await send('PATCH', `${maps}/m`, { type, text: '{"data":{"a":"c"}}' });
     await expect
@@ -173,7 +173,7 @@ describe('with a policy', () => {
       });
   });
 
-  it('API-117: what the policy leaves out is left out', async () => {
+  it('API-117: requests, stages and bodies that the policy omits are not logged', async () => {
     await send('GET', '/version');
     expect(written).toEqual([]);
     await send('GET', '/api/v1/namespaces/default/pods');

@@ -12,7 +12,7 @@ function attributesOf(line: string) {
 
 const user = { name: 'u', uid: '', groups: [] };
 
-it('API-1105: a namespace counts as being in itself, its creation does not', () => {
+it('API-1105: a request for a Namespace is authorized in that namespace, except its creation', () => {
   expect(attributesOf('GET /api/v1/namespaces/x')).toMatchObject({ namespace: 'x', name: 'x' });
   expect(attributesOf('PUT /api/v1/namespaces/x/finalize')).toMatchObject({
     namespace: 'x',

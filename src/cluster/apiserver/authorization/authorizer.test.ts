@@ -42,7 +42,7 @@ const allowed = (user: UserInfo, attributes: Parameters<Authorizer['decide']>[1]
   authorizer.decide(user, attributes).allowed;
 
 describe('decisions', () => {
-  it('API-1104: members of system:masters may do everything', () => {
+  it('API-1104: members of system:masters are allowed everything', () => {
     const root = userOf('root', 'system:masters');
     expect(authorizer.decide(root, action('explode', 'worlds'))).toEqual({
       allowed: true,
@@ -50,7 +50,7 @@ describe('decisions', () => {
     });
   });
 
-  it('API-1105: a role holds in its namespace only, and says why', async () => {
+  it('API-1105: a Role grants access only in its namespace, and the decision names the binding', async () => {
     await role('reader', readPods);
     await bind('r', ['Role', 'reader'], jane);
     const reason = 'RBAC: allowed by RoleBinding "r/default" of Role "reader" to User "jane"';
@@ -76,7 +76,7 @@ describe('decisions', () => {
     expect(allowed(userOf('jane', 'team'), action('get', 'pods'))).toBe(false);
   });
 
-  it('API-1105: subresources are named, by their own or for all resources', async () => {
+  it('API-1105: a subresource needs a rule that names it, for one resource or for all', async () => {
     const get = ['get'];
     await clusterRole(
       'sub',
@@ -93,7 +93,7 @@ describe('decisions', () => {
     expect(allowed(userOf('jane'), action('get', 'deployments/autoscale', apps))).toBe(false);
   });
 
-  it('API-1105: resourceNames narrow a rule; what has no name is not among them', async () => {
+  it('API-1105: resourceNames limit a rule to those objects, and do not allow a list', async () => {
     await role('one', { ...readPods, resourceNames: ['web-0'] });
     await bind('one', ['Role', 'one'], jane);
     expect(allowed(userOf('jane'), action('get', 'pods', { name: 'web-0' }))).toBe(true);
@@ -126,7 +126,7 @@ describe('decisions', () => {
     expect(allowed(ops, { verb: 'post', path: '/metrics' })).toBe(false);
   });
 
-  it('API-317: a binding to a role that is missing says so and grants nothing', async () => {
+  it('API-317: a binding to a missing role grants nothing, and the refusal mentions it', async () => {
     await bind('none', ['Role', 'gone'], jane);
     await bindEverywhere('none', 'lost', jane);
     expect(authorizer.decide(userOf('jane'), action('get', 'pods'))).toEqual({
@@ -147,7 +147,7 @@ describe('the default policy', () => {
   const stranger = userOf('system:anonymous', 'system:unauthenticated');
   const get = (path: string) => ({ verb: 'get', path });
 
-  it('API-1105: discovery is for all who are known, health and version for everybody', async () => {
+  it('API-1105: discovery needs authentication, while health and version are open to everybody', async () => {
     await bootstrap();
     for (const path of ['/api', '/apis', '/apis/apps/v1', '/openapi/v3', '/healthz', '/version']) {
       expect(allowed(known, get(path))).toBe(true);
@@ -161,7 +161,7 @@ describe('the default policy', () => {
     expect(allowed(known, get('/metrics'))).toBe(false);
   });
 
-  it('API-1105: the known may ask about themselves', async () => {
+  it('API-1105: authenticated users may review their own access, but not that of others', async () => {
     await bootstrap();
     const reviews = { group: 'authorization.k8s.io', namespace: '' };
     expect(allowed(known, action('create', 'selfsubjectaccessreviews', reviews))).toBe(true);
@@ -188,7 +188,7 @@ describe('the default policy', () => {
     expect(allowed(userOf('jane'), get('/extra'))).toBe(true);
   });
 
-  it('API-1105: a start leaves alone what is not to be updated', async () => {
+  it('API-1105: a start does not restore a default role with autoupdate: false', async () => {
     await bootstrap();
     const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' };
     const path = `${RBAC}/clusterroles/system:discovery`;

@@ -43,7 +43,7 @@ beforeEach(async () => {
   return () => api.store.stop();
 });
 
-describe('the agent of a node', () => {
+describe('a kubelet', () => {
   it('API-1105: reads and changes its own Node only', async () => {
     expect((await asAgent(`GET ${NODES}/a`))[0]).toBe(200);
     expect(await asAgent(`GET ${NODES}/b`)).toEqual([
@@ -101,7 +101,7 @@ describe('the agent of a node', () => {
     expect((await asAgent(`DELETE ${DEFAULT}/pods/mine?gracePeriodSeconds=0`))[0]).toBe(200);
   });
 
-  it('API-1105: reads what the pods on its node name, as long as they are there', async () => {
+  it('API-1105: reads the Secrets, ConfigMaps and PVCs of its own pods, while those pods exist', async () => {
     const unrelated = "no relationship found between node 'a' and this object";
     expect(await asAgent(`GET ${DEFAULT}/secrets/used`)).toEqual([403, unrelated]);
     const env = [{ name: 'E', valueFrom: { configMapKeyRef: { name: 'used', key: 'k' } } }];
@@ -201,7 +201,7 @@ describe('the agent of a node', () => {
     ]);
   });
 
-  it('API-1105: has its own lease, and makes mirror pods that name nothing', async () => {
+  it('API-1105: may use only its own Lease, and create mirror pods that refer to no other object', async () => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
     expect((await asAgent(`POST ${leases}`, { metadata: { name: 'a' } }))[0]).toBe(201);
     const why = 'can only access node lease with the same name as the requesting node';
@@ -218,7 +218,7 @@ describe('the agent of a node', () => {
     ]);
   });
 
-  it('API-1105: tells of the devices of its own node only, and reads the claims of its pods', async () => {
+  it('API-1105: manages only the ResourceSlices of its node, and reads the ResourceClaims of its pods', async () => {
     const slices = '/apis/resource.k8s.io/v1/resourceslices';
     const slice = (name: string, nodeName: string) => {
       const pool = { name, generation: 1, resourceSliceCount: 1 };

@@ -20,7 +20,7 @@ const messages = async (line: string, body: object) => {
   return (details?.causes ?? []).map(({ field, message }) => `${field}: ${message}`);
 };
 
-describe('definitions', () => {
+describe('CRDs', () => {
   test('API-1006: with the reply a definition is established and its objects can be made', async () => {
     await define(api, { size: { type: 'integer' } });
     const { status, spec } = await definition();
@@ -35,7 +35,7 @@ describe('definitions', () => {
     expect(made.metadata.generation).toBe(1);
   });
 
-  test('API-1006: names that are taken are not accepted until they are free', async () => {
+  test('API-1006: a CRD whose names conflict with another is accepted only after that one is deleted', async () => {
     await define(api, {});
     const other = widgets([version({ type: 'object' })], {
       names: { plural: 'wodgets', kind: 'Widget' },
@@ -64,7 +64,7 @@ describe('definitions', () => {
     });
   });
 
-  test('API-1007: the end of a definition takes its objects and its paths away', async () => {
+  test('API-1007: deleting a CRD deletes its objects and stops serving its paths', async () => {
     await define(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     const ended = await api.ok<CustomResourceDefinition>(
@@ -77,7 +77,7 @@ describe('definitions', () => {
     expect((await api.ok<{ items: object[] }>(`GET ${WIDGETS}`)).items).toEqual([]);
   });
 
-  test('API-1007: so does that of one whose versions are not served any more', async () => {
+  test('API-1007: deleting a CRD deletes its objects even if none of its versions is served', async () => {
     await define(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     const versions = [version({ type: 'object' }, { served: false })];
@@ -89,7 +89,7 @@ describe('definitions', () => {
     expect((await api.ok<{ items: object[] }>(`GET ${WIDGETS}`)).items).toEqual([]);
   });
 
-  test('API-1007: an object with a finalizer holds its definition; nothing is added', async () => {
+  test('API-1007: an object with a finalizer delays the deletion of its CRD, and no new one is accepted', async () => {
     await define(api, {});
     const held = widget('a') as Widget;
     held.metadata.finalizers = ['example.com/hold'];
@@ -104,7 +104,7 @@ describe('definitions', () => {
       .toBe(404);
   });
 
-  test('API-1006: a version that was stored stays on the list', async () => {
+  test('API-1006: a version that objects were stored in stays in storedVersions', async () => {
     const both = [
       version({ type: 'object' }, { storage: false }),
       version({ type: 'object', properties: {} }, { name: 'v2' }),
@@ -115,8 +115,8 @@ describe('definitions', () => {
   });
 });
 
-describe('objects', () => {
-  test('API-1003, API-1004: unknown members go, defaults come', async () => {
+describe('custom objects', () => {
+  test('API-1003, API-1004: unknown fields are pruned with a warning, and defaults are applied', async () => {
     await define(api, {
       color: { type: 'string', default: 'red' },
       open: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
@@ -153,7 +153,7 @@ describe('objects', () => {
     ]);
   });
 
-  test('API-1005: what was wrong before may stay as it is', async () => {
+  test('API-1005: an update may keep an invalid value, but may not change it to another invalid one', async () => {
     await define(api, { text: { type: 'string' }, size: { type: 'integer' } });
     await api.ok(`POST ${WIDGETS}`, widget('a', { text: 'long' }));
     const properties = { text: { type: 'string', maxLength: 2 }, size: { type: 'integer' } };
@@ -163,7 +163,7 @@ describe('objects', () => {
     expect((await merge('a', { spec: { text: 'other' } })).code).toBe(422);
   });
 
-  test('API-302: what is not offered is said in the words of the reference', async () => {
+  test('API-302: an unsupported verb is refused with the message that Kubernetes gives', async () => {
     await define(api, {}, { subresources: { status: {} } });
     await api.ok(`POST ${WIDGETS}`, widget('w'));
     expect((await api.fails(`PUT ${WIDGETS}`, {})).message).toBe('name must be provided');
@@ -177,7 +177,7 @@ describe('objects', () => {
     expect((await api.call(`GET ${everywhere}`)).code).toBe(200);
   });
 
-  test('API-404, API-701: with a status subresource only the spec counts', async () => {
+  test('API-404, API-701: with a status subresource, status and spec are written separately', async () => {
     await define(api, { size: { type: 'integer' } }, { subresources: { status: {} } });
     const body = { ...widget('a', { size: 1 }), status: { phase: 'x' } };
     expect(await api.ok<Widget>(`POST ${WIDGETS}`, body)).not.toHaveProperty('status');
@@ -253,7 +253,7 @@ describe('objects', () => {
 });
 
 describe('versions', () => {
-  test('API-1008: one object in two versions, each with its own schema', async () => {
+  test('API-1008: an object is served in both versions, each pruned by its own schema', async () => {
     const v1 = { type: 'object', properties: { a: { type: 'string' }, old: { type: 'string' } } };
     const v2 = { type: 'object', properties: { a: { type: 'string' }, fresh: { type: 'string' } } };
     const versions = [version(v1), version(v2, { name: 'v2', storage: false })];
@@ -270,7 +270,7 @@ describe('versions', () => {
     expect(items[0]).toMatchObject({ apiVersion: 'example.com/v2', spec: { a: 'z' } });
   });
 
-  test('API-1008, API-303: versions that are not served, and bodies of another one', async () => {
+  test('API-1008, API-303: an unserved version is 404, and a body with another apiVersion is refused', async () => {
     await define(api, {});
     expect((await api.call(`GET ${WIDGETS.replace('/v1/', '/v9/')}`)).code).toBe(404);
     const { message } = await api.fails(`POST ${WIDGETS}`, widget('a', {}, 'example.com/v2'));
@@ -278,7 +278,7 @@ describe('versions', () => {
   });
 });
 
-describe('watches', () => {
+describe('watches of custom objects', () => {
   const DEFINITION = `${DEFINITIONS}/widgets.example.com`;
 
   test('API-1006: end when the definition changes, and not for its status', async () => {
@@ -293,7 +293,7 @@ describe('watches', () => {
     expect([watch.ended, watch.events]).toEqual([true, []]);
   });
 
-  test('API-1007: end with the definition', async () => {
+  test('API-1007: end when the CRD is deleted', async () => {
     await define(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('w'));
     const watch = await api.watch(`${WIDGETS}?watch=true&resourceVersion=0`);

@@ -42,7 +42,7 @@ beforeEach(async () => {
 
 const specOf = async (line: string, body?: object) => (await api.ok<Widget>(line, body)).spec;
 
-test('API-102: created, read, listed and watched', async () => {
+test('API-102: 64-bit integers keep every digit through create, get, list and watch', async () => {
   const watch = await api.watch(`${WIDGETS}?watch=true`);
   const spec = { id: ID, ids: [MAX, -MAX], share: ID, seed: MAX };
   expect(
@@ -54,7 +54,7 @@ test('API-102: created, read, listed and watched', async () => {
   expect(watch.events[0]?.object).toMatchObject({ spec });
 });
 
-test('API-601: changed by patches of each type, by apply and by replacement', async () => {
+test('API-601: 64-bit integers keep every digit through each type of patch, apply and replace', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { id: ID }));
   const patch = async (type: string, body: object, query = '') => {
     const contentType = `application/${type}`;
@@ -93,7 +93,7 @@ test('API-305: writing the same large integer again changes nothing', async () =
   expect(again.metadata.resourceVersion).toBe(metadata.resourceVersion);
 });
 
-test('API-1005: rules see every digit', async () => {
+test('API-1005: validation rules see every digit of a 64-bit integer', async () => {
   const { details } = await api.fails(`POST ${WIDGETS}`, widget('a', { id: MAX - 1n }));
   expect(details?.causes?.[0]).toMatchObject({ field: 'spec.id' });
   expect((await api.call(`POST ${WIDGETS}`, { body: widget('a', { id: MAX - 2n }) })).code).toBe(

@@ -49,7 +49,7 @@ const conditions = async () => {
   return Object.fromEntries((status?.conditions ?? []).map(({ type, status: is }) => [type, is]));
 };
 
-test('API-211: what is established is in every form of discovery, what is deleted in none', async () => {
+test('API-211: a CRD appears in every form of discovery when established, and in none once deleted', async () => {
   const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
   const places = async () => ({
     aggregated: (await call('/apis', { headers: { accept } })).text.includes('"widgets"'),
@@ -161,13 +161,13 @@ describe('API-1002: schemas are structural', () => {
     return (details?.causes ?? []).map(({ field, reason }) => `${field} ${reason}`);
   };
 
-  test('everything has a type', async () => {
+  test('a property without a type is refused', async () => {
     expect(await causesOf({ properties: { a: {} }, type: 'object' })).toEqual([
       `${path}.properties[a].type FieldValueRequired`,
     ]);
   });
 
-  test('what stands inside a combinator only restricts', async () => {
+  test('type, default and description are forbidden inside anyOf', async () => {
     const a = { type: 'string', anyOf: [{ type: 'string', description: 'x', default: 'y' }] };
     const where = `${path}.properties[a].anyOf[0]`;
     const causes = await causesOf({ type: 'object', properties: { a } });
@@ -176,7 +176,7 @@ describe('API-1002: schemas are structural', () => {
     expect(causes).toContain(`${where}.type FieldValueForbidden`);
   });
 
-  test('there are no references, and members are either named or not', async () => {
+  test('$ref is refused, and so is additionalProperties beside properties', async () => {
     const both = { type: 'object', properties: {}, additionalProperties: { type: 'string' } };
     const named = { ...both, properties: { b: { type: 'string' } } };
     expect(await causesOf({ type: 'object', properties: { a: named } })).toEqual([
@@ -199,7 +199,7 @@ test('API-1202: a custom resource in protobuf is 415', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a'));
 });
 
-test('API-236: v2 says of an open kind only that it is an object', async () => {
+test('API-236: OpenAPI v2 shows a kind that preserves unknown fields as a plain object', async () => {
   const schema = { openAPIV3Schema: { type: 'object', [OPEN]: true } };
   await api.ok(`POST ${DEFINITIONS}`, widgets([{ ...version({}), schema }]));
   type Document = { definitions: Record<string, object> };
@@ -210,7 +210,7 @@ test('API-236: v2 says of an open kind only that it is an object', async () => {
   });
 });
 
-test('API-1011: metadata has the usual text, an embedded resource must say what it is', async () => {
+test('API-1011: OpenAPI describes metadata, and requires kind and apiVersion of an embedded resource', async () => {
   const spec = {
     type: 'object',
     properties: { pod: { type: 'object', 'x-kubernetes-embedded-resource': true, [OPEN]: true } },
@@ -226,7 +226,7 @@ test('API-1011: metadata has the usual text, an embedded resource must say what 
   expect(own?.properties.spec.properties.pod).toMatchObject({ required: ['kind', 'apiVersion'] });
 });
 
-test('API-236: v2 says of what may be null, open or either that it is of any type', async () => {
+test('API-236: OpenAPI v2 gives no type to nullable, open and int-or-string fields', async () => {
   const either = {
     'x-kubernetes-int-or-string': true,
     anyOf: [{ type: 'integer' }, { type: 'string' }],

@@ -103,7 +103,7 @@ test('API-1008: objects are written and read in any version', async () => {
   expect((await api.call(`GET ${WIDGETS}/b`)).code).toBe(404);
 });
 
-test('API-1008: what is stored in the version asked for needs no webhook', async () => {
+test('API-1008: reading an object in its storage version does not call the conversion webhook', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 3 }));
   await api.ok(`GET ${WIDGETS}/a`);
   expect(asked).toBe(0);
@@ -120,7 +120,7 @@ test('API-1008: watches show the version they asked for, in order', async () => 
   watch.stop();
 });
 
-test('API-1008: what the webhook refuses is an internal error with its words', async () => {
+test('API-1008: a failed conversion is a 500 with the message of the webhook', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 1 }));
   refusal = 'out of order';
   const { code, message } = await api.fails(`GET ${V2}/a`);
@@ -130,7 +130,7 @@ test('API-1008: what the webhook refuses is an internal error with its words', a
   ]);
 });
 
-test('API-1007: a definition whose webhook has gone can be deleted, and holds up no other', async () => {
+test('API-1007: a CRD whose webhook is gone can be deleted, and blocks no other CRD', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 1 }));
   refusal = 'gone';
   await api.ok(`DELETE ${DEFINITIONS}/${NAME}`);
@@ -138,7 +138,7 @@ test('API-1007: a definition whose webhook has gone can be deleted, and holds up
   expect(asked).toBe(0);
 });
 
-test('API-1007: what only a webhook can read is deleted when that is back', async () => {
+test('API-1007: objects that need conversion are deleted with their CRD once the webhook works again', async () => {
   await api.ok(`POST ${WIDGETS}`, widget('a', { size: 1 }));
   const versions = [{ storage: false }, { storage: true }];
   const { spec } = await api.ok<{ spec: { versions: object[] } }>(`GET ${DEFINITIONS}/${NAME}`);

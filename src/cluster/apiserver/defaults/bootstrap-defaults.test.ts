@@ -39,7 +39,7 @@ async function parents(): Promise<string[]> {
 }
 
 describe('flow control', () => {
-  it('API-314: each default is one that the rules of its kind take, and refers to a level', async () => {
+  it('API-314: each default FlowSchema and priority level is valid, and each schema names a level', async () => {
     const context = ruleContext();
     const levels = await api.ok<{ items: PriorityLevelConfiguration[] } & FlowSchema>(
       `GET ${resourcePath(priorityLevels)}`,
@@ -58,7 +58,7 @@ describe('flow control', () => {
     }
   });
 
-  it('is corrected at the next start, unless somebody has taken it over', async () => {
+  it('a changed default is restored at the next start, unless a user has taken it over', async () => {
     const shares = async (name: string) => {
       const { spec } = await api.ok<PriorityLevelConfiguration>(`GET ${levelPath(name)}`);
       return spec?.limited?.nominalConcurrencyShares;
@@ -79,13 +79,13 @@ describe('flow control', () => {
 });
 
 describe('addresses of Services', () => {
-  it('the range has its object', async () => {
+  it('the Service range has a ServiceCIDR object', async () => {
     const path = '/apis/networking.k8s.io/v1/servicecidrs/kubernetes';
     const { spec } = await api.ok<ServiceCIDR>(`GET ${path}`);
     expect(spec?.cidrs).toEqual([DEFAULT_CLUSTER_IP_RANGE]);
   });
 
-  it('each has an object while a Service has it', async () => {
+  it('an IPAddress object exists for as long as a Service has that cluster IP', async () => {
     const ports = [{ port: 80 }];
     await api.ok(`POST ${SERVICES}`, { metadata: { name: 'a' }, spec: { ports } });
     await api.ok(`POST ${SERVICES}?dryRun=All`, { metadata: { name: 'dry' }, spec: { ports } });
@@ -102,7 +102,7 @@ describe('addresses of Services', () => {
     expect(await parents()).toEqual(['kubernetes']);
   });
 
-  it('one that somebody keeps is not given to a Service', async () => {
+  it('an address with an existing IPAddress object is not allocated to a Service', async () => {
     const parentRef = { resource: 'services', namespace: 'default', name: 'later' };
     await api.ok(`POST ${ADDRESSES}`, { metadata: { name: '10.96.9.9' }, spec: { parentRef } });
     const spec = { clusterIP: '10.96.9.9', ports: [{ port: 80 }] };

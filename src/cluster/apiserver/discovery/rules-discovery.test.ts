@@ -32,12 +32,12 @@ interface Entry {
 
 const entries = (path: string) => (read(path).value as { resources: Entry[] }).resources;
 
-describe('aggregated', () => {
+describe('aggregated discovery', () => {
   test.each([
     ['1.33', `${AGGREGATED},${OLDER},application/json`],
     ['of today', `${AGGREGATED};profile=nopeer,${AGGREGATED},application/json`],
     ['with spaces', 'application/json; v=v2; as=APIGroupDiscoveryList; g=apidiscovery.k8s.io'],
-  ])('API-202: the first contact of a client %s', (_, accept) => {
+  ])('API-202: is returned for the Accept header of a client %s', (_, accept) => {
     for (const path of ['/api', '/apis']) {
       const { contentType, value } = read(path, accept);
       expect(contentType).toBe(AGGREGATED);
@@ -45,7 +45,7 @@ describe('aggregated', () => {
     }
   });
 
-  test('API-203: who knows v2beta1 only gets the plain documents', () => {
+  test('API-203: is not returned to a client that accepts only v2beta1, which gets the plain form', () => {
     const accept = `${OLDER},application/json`;
     expect(read('/api', accept).contentType).toBe('application/json');
     expect(read('/apis', accept).value).toMatchObject({ kind: 'APIGroupList' });
@@ -53,7 +53,7 @@ describe('aggregated', () => {
     expect(only).toThrow('only the following media types are accepted');
   });
 
-  test('API-204, API-209: groups, versions, resources and their subresources', () => {
+  test('API-204, API-209: lists groups, versions, resources and their subresources', () => {
     const core = read('/api', AGGREGATED).value as { items: { metadata: object }[] };
     expect(core).toMatchObject({ apiVersion: 'apidiscovery.k8s.io/v2' });
     expect(core.items[0]?.metadata).toEqual({});
@@ -94,7 +94,7 @@ describe('aggregated', () => {
   });
 });
 
-describe('plain', () => {
+describe('plain discovery', () => {
   test('API-205: versions of the same stored objects have the same hash', () => {
     const hash = (path: string, wanted: string) =>
       entries(path).find(({ name }) => name === wanted)?.storageVersionHash;
@@ -107,7 +107,7 @@ describe('plain', () => {
     expect(hash('/apis/authorization.k8s.io/v1', 'subjectaccessreviews')).toBeUndefined();
   });
 
-  test('API-205: four documents lead to every resource', () => {
+  test('API-205: /api, /apis and their group versions lead to every resource', () => {
     expect(read('/api').value).toEqual({
       kind: 'APIVersions',
       versions: ['v1'],
@@ -155,7 +155,7 @@ describe('plain', () => {
     });
   });
 
-  test('API-208: category all and the short names', () => {
+  test('API-208: lists the resources of the category all, and the short names', () => {
     const paths = ['/api/v1', '/apis/apps/v1', '/apis/batch/v1', '/apis/autoscaling/v2'];
     const all = paths
       .flatMap(entries)
@@ -230,7 +230,7 @@ describe('over HTTPS', () => {
     });
   }
 
-  test('API-201: the version, of texts only', async () => {
+  test('API-201: /version has only string values', async () => {
     for (const path of ['/version', '/version/', '/version?timeout=5s']) {
       const { code, text } = await get(path);
       expect(code).toBe(200);
@@ -257,7 +257,7 @@ describe('over HTTPS', () => {
     expect(versionInfo('1.37')).toMatchObject({ minor: '37' });
   });
 
-  test('API-105: discovery in YAML for who asks for it, the version in JSON only', async () => {
+  test('API-105: discovery is served as YAML on request, but /version only as JSON', async () => {
     const accept = 'application/yaml';
     expect((await get('/apis', { accept })).text).toMatch(/^apiVersion: v1\ngroups:\n- name: /);
     expect((await get('/api/v1', { accept })).text).toMatch(/^groupVersion: v1\nkind: APIRes/);
@@ -266,7 +266,7 @@ describe('over HTTPS', () => {
     expect((await get('/version', { accept })).code).toBe(406);
   });
 
-  test('API-210: a document that is known already is 304', async () => {
+  test('API-210: a request with the current ETag of discovery is answered with 304', async () => {
     const accept = AGGREGATED;
     const first = await get('/apis', { accept });
     expect([first.code, first.etag]).toEqual([200, expect.stringMatching(/^"[0-9A-F]{64}"$/)]);
@@ -276,7 +276,7 @@ describe('over HTTPS', () => {
     expect(other.code).toBe(200);
   });
 
-  test('API-236: and so is the OpenAPI document', async () => {
+  test('API-236: a request with the current ETag of the OpenAPI document is answered with 304', async () => {
     const { etag } = await get('/openapi/v2', {});
     expect(await get('/openapi/v2', { 'if-none-match': etag })).toMatchObject({ code: 304, etag });
   });

@@ -82,7 +82,7 @@ describe('apply', () => {
     expect(again.body).toEqual(first.body);
   });
 
-  test('API-652: nor with the empty time and status that programs in Go send', async () => {
+  test('API-652: a repeated apply writes nothing despite the null time and empty status of Go clients', async () => {
     const empty = { metadata: { name: 'web', creationTimestamp: null }, status: { replicas: 0 } };
     const first = await apply<StatefulSet>(`${SETS}/web`, { ...statefulSet(), ...empty });
     api.clock.advance(5_000);
@@ -90,7 +90,7 @@ describe('apply', () => {
     expect(again.body).toEqual(first.body);
   });
 
-  test('API-644: a field may have the name of what every object of JavaScript has', async () => {
+  test('API-644: a field may be named "constructor"', async () => {
     await apply(`${MAPS}/cm`, configMap({ a: '1' }));
     const { body } = await apply<ConfigMap>(`${MAPS}/cm`, configMap({ a: '1', constructor: 'x' }));
     expect(body.data).toEqual({ a: '1', constructor: 'x' });
@@ -132,7 +132,7 @@ describe('apply', () => {
     expect(body.spec?.replicas).toBe(1);
   });
 
-  test('API-640: what is wrong with the request', async () => {
+  test('API-640: an apply without a field manager, or with a wrong body, is refused', async () => {
     const refused = async (body: object | string, query?: string) => {
       const reply = await apply<Status>(`${MAPS}/cm`, body, query);
       return [reply.code, reply.body.message];
@@ -178,7 +178,7 @@ describe('apply', () => {
     ]);
   });
 
-  test('API-640: resourceVersion is a lock on what exists', async () => {
+  test('API-640: an apply with a stale resourceVersion is a conflict', async () => {
     const { body } = await apply<ConfigMap>(`${MAPS}/cm`, configMap({ a: '1' }));
     const { resourceVersion } = body.metadata;
     expect((await apply(`${MAPS}/cm`, configMap({ a: '2' }, { resourceVersion }))).code).toBe(200);
@@ -192,7 +192,7 @@ describe('apply', () => {
     expect((await api.call(`GET ${MAPS}/cm`)).code).toBe(404);
   });
 
-  test('two appliers that create at once: one creates, the other joins', async () => {
+  test('of two concurrent applies of a new object, one creates it and the other updates it', async () => {
     const replies = await Promise.all([
       apply(`${MAPS}/cm`, configMap({ a: '1' }), 'fieldManager=m1'),
       apply(`${MAPS}/cm`, configMap({ b: '1' }), 'fieldManager=m2'),
@@ -203,7 +203,7 @@ describe('apply', () => {
   });
 });
 
-describe('owners', () => {
+describe('field ownership', () => {
   test('API-641: the manager is the client program unless it is named', async () => {
     const byAgent = await api.ok<ConfigMap>(`POST ${MAPS}`, configMap({ a: '1' }));
     expect(owners(byAgent)).toEqual([{ by: 'Update test', fieldsV1: data('.', 'a') }]);
@@ -214,7 +214,7 @@ describe('owners', () => {
     ]);
   });
 
-  test('API-647: an empty list forgets them', async () => {
+  test('API-647: an empty managedFields list clears all field managers', async () => {
     await api.ok(`POST ${MAPS}`, configMap({ a: '1' }));
     for (const reset of [[], [{}]]) {
       const patched = await api.ok<ConfigMap>(`PATCH ${MAPS}/cm`, {
@@ -236,7 +236,7 @@ describe('owners', () => {
     expect((await apply(`${SETS}/none/status`, body, 'fieldManager=ctl')).code).toBe(404);
   });
 
-  test('SS-743: scaling takes the replicas, and an applier lets go of them', async () => {
+  test('SS-743: scaling takes ownership of replicas, so an apply conflicts until it omits them', async () => {
     await apply(`${SETS}/web`, statefulSet({ replicas: 2 }));
     await api.ok(`PATCH ${SETS}/web/scale?fieldManager=hpa`, { spec: { replicas: 5 } });
     const conflict = await apply<Status>(`${SETS}/web`, statefulSet({ replicas: 2 }));
@@ -248,7 +248,7 @@ describe('owners', () => {
     expect(body.spec?.replicas).toBe(5);
   });
 
-  test('SS-743: an apply on the scale meets the owner of the replicas', async () => {
+  test('SS-743: an apply to the scale subresource conflicts with the manager of replicas', async () => {
     await apply(`${SETS}/web`, statefulSet({ replicas: 2 }));
     const scale = {
       apiVersion: 'autoscaling/v1',
@@ -266,7 +266,7 @@ describe('owners', () => {
     });
   });
 
-  test('API-645: what admission adds belongs to nobody', async () => {
+  test('API-645: fields that admission adds have no manager', async () => {
     const pod = await api.ok<Pod>('POST /api/v1/namespaces/default/pods', {
       metadata: { name: 'p' },
       spec: { containers: [{ name: 'c', image: 'i' }] },

@@ -5,7 +5,7 @@ import { createTestApi } from '../testing/test-api.ts';
 
 const PATH = '/api/v1/componentstatuses';
 
-it('tells how the store and the components beside the server are', async () => {
+it('componentstatuses report the health of the store and of the other components', async () => {
   const api = await createTestApi({ components: new Set(['scheduler'] as const) });
   const { items } = await api.ok<{ items: ComponentStatus[] }>(`GET ${PATH}`);
   expect(

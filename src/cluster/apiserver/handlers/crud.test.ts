@@ -19,7 +19,7 @@ function create(name: string, extra: object = {}): Promise<ConfigMap> {
 }
 
 describe('POST', () => {
-  it('API-401, API-402: fills in what only the server knows', async () => {
+  it('API-401, API-402: sets uid, creationTimestamp and the other server-owned fields', async () => {
     const { code, body } = await api.call<ConfigMap>(`POST ${CMS}`, {
       body: {
         metadata: {
@@ -42,7 +42,7 @@ describe('POST', () => {
     expect(Number(body.metadata.resourceVersion)).toBe(api.store.revision);
   });
 
-  it('API-407, API-643: what only the server says is not taken from a client, nor owned', async () => {
+  it('API-407, API-643: ignores server-owned metadata in the body, and records no manager for it', async () => {
     const sent = { deletionTimestamp: '2020-01-01T00:00:00Z', deletionGracePeriodSeconds: 3 };
     const metadata = { name: 'said', selfLink: '/x', uid: 'u', ...sent };
     const { metadata: made } = await api.ok<ConfigMap>(`POST ${CMS}`, { metadata });
@@ -64,7 +64,7 @@ describe('POST', () => {
     expect((await api.call(path, { body: other })).code).toBe(201);
   });
 
-  it('API-405: generateName gives another name each time', async () => {
+  it('API-405: generateName gives a different name each time', async () => {
     const body = { metadata: { generateName: 'x-' } };
     const first = await api.ok(`POST ${CMS}`, body);
     const second = await api.ok(`POST ${CMS}`, body);
@@ -172,7 +172,7 @@ describe('paths and users', () => {
     }
   });
 
-  it('API-410: a name that could be another place is 400, an escaped slash is a slash', async () => {
+  it('API-410: a name like ".." is 400, and an escaped slash counts as a slash', async () => {
     expect((await api.fails(`GET ${CMS}/%252e`)).message).toBe(
       'Name parameter invalid: "%2e": may not contain \'%\'',
     );
@@ -181,7 +181,7 @@ describe('paths and users', () => {
     );
   });
 
-  it('API-317: a user outside system:masters learns what is forbidden', async () => {
+  it('API-317: a user without permission gets a message that names what is forbidden', async () => {
     const user = { name: 'eve', uid: '', groups: ['system:authenticated'] };
     const eviction = 'POST /api/v1/namespaces/default/pods/p/eviction';
     const { body } = await api.call<Status>(eviction, { user });
@@ -198,7 +198,7 @@ describe('paths and users', () => {
 });
 
 describe('PUT', () => {
-  it('API-304: a stale resourceVersion is 409, none at all the last writer', async () => {
+  it('API-304: a stale resourceVersion is 409, and a PUT without one overwrites', async () => {
     const first = await create('cm');
     const next = await api.ok<ConfigMap>(`PUT ${CMS}/cm`, { ...first, data: { a: '2' } });
     expect(next.data).toEqual({ a: '2' });
@@ -251,7 +251,7 @@ describe('PUT', () => {
     });
   });
 
-  it('API-305: a PUT of what is stored keeps the version', async () => {
+  it('API-305: a PUT of the unchanged object keeps its resourceVersion', async () => {
     const object = await create('cm');
     const { revision } = api.store;
     expect(await api.ok(`PUT ${CMS}/cm`, object)).toEqual(object);
@@ -315,7 +315,7 @@ describe('PATCH', () => {
     expect(Object.keys(data).sort()).toEqual(['a', ...keys].sort());
   });
 
-  it('API-602: a JSON patch; a list is what it must be', async () => {
+  it('API-602: applies a JSON patch, and refuses one that is not a list', async () => {
     await create('cm');
     const contentType = 'application/json-patch+json';
     const body = [{ op: 'add', path: '/data/n', value: 'new' }];

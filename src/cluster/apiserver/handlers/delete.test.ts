@@ -76,7 +76,7 @@ describe('replies', () => {
     expect((await api.ok(`DELETE ${path}/x`)).kind).toBe(kind);
   });
 
-  it('API-905: 202 when what should not orphan is not done yet', async () => {
+  it('API-905: a delete with orphanDependents: false is 202 while a finalizer remains', async () => {
     await set('web', ['example.com/x']);
     const body = { orphanDependents: false };
     expect((await api.call(`DELETE ${SETS}/web`, { body })).code).toBe(202);
@@ -84,7 +84,7 @@ describe('replies', () => {
     expect((await api.call(`DELETE ${SETS}/free`, { body })).code).toBe(200);
   });
 
-  it('API-317: priority classes of the system stay', async () => {
+  it('API-317: the system PriorityClasses cannot be deleted', async () => {
     const path = '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical';
     expect((await api.fails(`DELETE ${path}`)).message).toBe(
       'priorityclasses.scheduling.k8s.io "system-node-critical" is forbidden: ' +
@@ -98,7 +98,7 @@ describe('replies', () => {
 });
 
 describe('options', () => {
-  it('API-903: preconditions', async () => {
+  it('API-903: a delete with a wrong uid or resourceVersion precondition is 409', async () => {
     const { metadata } = await api.ok(`POST ${CMS}`, { metadata: { name: 'cm' } });
     const wrongUid = await api.fails(`DELETE ${CMS}/cm`, { preconditions: { uid: '1111' } });
     expect(wrongUid).toMatchObject({
@@ -148,7 +148,7 @@ describe('options', () => {
     expect(message).toContain(`json: cannot unmarshal ${text}`);
   });
 
-  it('API-903: preconditions of the query; namespaces word their conflicts themselves', async () => {
+  it('API-903: preconditions in the query are checked too, with another message for namespaces', async () => {
     const { metadata } = await set('web');
     expect((await api.fails(`DELETE ${SETS}/web?uid=other`)).code).toBe(409);
     expect((await api.fails(`DELETE ${SETS}/web?resourceVersion=1`)).code).toBe(409);
@@ -176,10 +176,10 @@ describe('options', () => {
   });
 });
 
-describe('grace of pods', () => {
+describe('the grace period of pods', () => {
   const grace = ({ metadata }: Pod) => metadata.deletionGracePeriodSeconds;
 
-  it('API-907, SS-614: spec, option, query; the end lies that far ahead', async () => {
+  it('API-907, SS-614: comes from the spec, the options or the query, and sets deletionTimestamp', async () => {
     await pod('a');
     await pod('b', { nodeName: 'n1', terminationGracePeriodSeconds: 5 });
     await pod('c');
@@ -238,7 +238,7 @@ describe('grace of pods', () => {
     expect(answered).toBeLessThanOrEqual(published);
   });
 
-  it('API-907: what a crash has left between MODIFIED and DELETED goes with the next delete', async () => {
+  it('API-907: a second delete removes a pod whose first delete failed after marking it', async () => {
     await pod('p');
     vi.spyOn(api.store, 'delete').mockRejectedValueOnce(new Error('the disk is gone'));
     await expect(
@@ -264,7 +264,7 @@ describe('finalizers and propagation', () => {
   const finalizersOf = (object: { metadata: { finalizers?: string[] | undefined } }) =>
     object.metadata.finalizers;
 
-  it('API-908: a held object is MODIFIED first; DELETED shows its last state', async () => {
+  it('API-908: an object with a finalizer is MODIFIED first, and DELETED shows its last state', async () => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'cm', finalizers: ['example.com/x'] } });
     const watch = await api.watch(`${CMS}?watch=true&resourceVersion=${api.store.revision}`);
     const held = await api.ok<ConfigMap>(`DELETE ${CMS}/cm`);
@@ -284,7 +284,7 @@ describe('finalizers and propagation', () => {
     );
   });
 
-  it('SS-603, API-404: foreground marks and waits; background later lets go', async () => {
+  it('SS-603, API-404: foreground deletion adds its finalizer, and a later background deletion removes it', async () => {
     await set('web');
     const marked = await api.ok<StatefulSet>(`DELETE ${SETS}/web`, {
       propagationPolicy: 'Foreground',
@@ -317,7 +317,7 @@ describe('finalizers and propagation', () => {
 });
 
 describe('namespaces', () => {
-  it('API-909: turn Terminating, and go when finalized', async () => {
+  it('API-909: become Terminating when deleted, and disappear when finalized', async () => {
     await api.ok('POST /api/v1/namespaces', { metadata: { name: 'a' } });
     const going = await api.ok<Namespace>('DELETE /api/v1/namespaces/a');
     expect(going.status?.phase).toBe('Terminating');
@@ -327,7 +327,7 @@ describe('namespaces', () => {
     expect(await api.fails('GET /api/v1/namespaces/a')).toMatchObject({ code: 404 });
   });
 
-  it('API-909: those of the system are immortal', async () => {
+  it('API-909: default, kube-system and kube-public cannot be deleted', async () => {
     for (const name of ['default', 'kube-system', 'kube-public']) {
       expect((await api.fails(`DELETE /api/v1/namespaces/${name}`)).message).toBe(
         `namespaces "${name}" is forbidden: this namespace may not be deleted`,
@@ -337,7 +337,7 @@ describe('namespaces', () => {
 });
 
 describe('collections', () => {
-  it('API-910: deletes what is selected and shows it', async () => {
+  it('API-910: deletecollection deletes the selected objects and returns them', async () => {
     for (const [name, t] of Object.entries({ a: 'x', b: 'x', c: 'y' })) {
       await api.ok(`POST ${CMS}`, { metadata: { name, labels: { t } } });
     }
@@ -350,14 +350,14 @@ describe('collections', () => {
   });
 });
 
-describe('options that make no sense', () => {
+describe('invalid options', () => {
   it('API-901: a dry run that is no text is refused', async () => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'a' } });
     const status = await api.fails(`DELETE ${CMS}/a`, { dryRun: [{ toString: 'x' }] });
     expect(status).toMatchObject({ code: 400, reason: 'BadRequest' });
   });
 
-  it('API-907: a grace period beyond the end of time ends there', async () => {
+  it('API-907: a huge grace period is capped at the year 9999', async () => {
     const spec = { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] };
     await api.ok('POST /api/v1/namespaces/default/pods', { metadata: { name: 'old' }, spec });
     const going = await api.ok('DELETE /api/v1/namespaces/default/pods/old', {

@@ -64,7 +64,7 @@ describe('list', () => {
     expect(next.metadata.continue).toBeUndefined();
   });
 
-  it('API-515: pages of a selection do not count what remains', async () => {
+  it('API-515: a page of a list with a selector has no remainingItemCount', async () => {
     await three();
     const first = await list('?limit=1&labelSelector=tier%3Dfront');
     expect(first.names).toEqual(['a']);
@@ -83,7 +83,7 @@ describe('list', () => {
     expect([one.names, one.metadata.continue]).toEqual([['a'], undefined]);
   });
 
-  it('API-515: any version will do, so all of it comes at once', async () => {
+  it('API-515: resourceVersion=0 ignores the limit and returns all items', async () => {
     await three();
     const { names, metadata } = await list('?limit=1&resourceVersion=0');
     expect([names, metadata.continue]).toEqual([['a', 'b', 'c'], undefined]);
@@ -126,7 +126,7 @@ describe('list', () => {
     expect((await list(`?continue=${expired.metadata?.continue}`)).names).toEqual(['b', 'c', 'd']);
   });
 
-  it('API-315: a continue token grows old, whatever the store remembers', async () => {
+  it('API-315: a continue token expires with time, even if the store still has that revision', async () => {
     const store = createMemoryStore();
     const pages = expirePages(store);
     api = await createTestApi({ store, pages });
@@ -186,7 +186,7 @@ describe('list', () => {
     expect(message).toContain(text);
   });
 
-  it('API-503: of one object, no number is 500, and an export 400', async () => {
+  it('API-503: a get with a non-numeric resourceVersion is 500, and export=true is 400', async () => {
     await create('a');
     expect(await api.fails(`GET ${CMS}/a?resourceVersion=abc`)).toMatchObject({
       code: 500,
@@ -220,7 +220,7 @@ describe('watch', () => {
     expect(watch.events).toHaveLength(4);
   });
 
-  it('API-505: without a version it starts with what exists', async () => {
+  it('API-505: without a resourceVersion, starts with the existing objects', async () => {
     await three();
     const watch = await api.watch(`${CMS}?watch=true`);
     expect(watch.events.map(({ type, name }) => `${type} ${name}`)).toEqual([
@@ -280,7 +280,7 @@ describe('watch', () => {
   });
 
   it.each(['', '&sendInitialEvents=true&resourceVersionMatch=NotOlderThan'])(
-    'API-503, API-514: a watch%s from the future is silent a while and ends with an ERROR event',
+    'API-503, API-514: a watch%s from a future resourceVersion waits a while, and ends with an ERROR event',
     async (query) => {
       const watch = await api.watch(`${CMS}?watch=true${query}&resourceVersion=99999999`);
       api.clock.advance(2_900);
@@ -305,7 +305,7 @@ describe('watch', () => {
     watch.stop();
   });
 
-  it('API-521: the name of an old watch path is what may be selected by', async () => {
+  it('API-521: a legacy watch path refuses a field selector for another name', async () => {
     const path = '/api/v1/watch/namespaces/default/configmaps/a?fieldSelector=metadata.name%3D';
     (await api.watch(`${path}a`)).stop();
     expect((await api.fails(`GET ${path}b`)).message).toBe(

@@ -49,7 +49,7 @@ describe('jobs and cron jobs', () => {
     expect(job.metadata.labels).toMatchObject({ 'job-name': 'j', 'controller-uid': uid });
   });
 
-  it('API-314: what a job cannot be', async () => {
+  it('API-314: an invalid Job is refused with a cause for each field', async () => {
     const spec = {
       completions: -1,
       completionMode: 'NonIndexed',
@@ -78,7 +78,7 @@ describe('jobs and cron jobs', () => {
     ]);
   });
 
-  it('API-315: the template of a job that runs is fixed', async () => {
+  it('API-315: the pod template of a running Job is immutable', async () => {
     const path = '/apis/batch/v1/namespaces/default/jobs/j';
     const job = await api.ok<Job>(`GET ${path}`);
     const changed = structuredClone(job);
@@ -86,7 +86,7 @@ describe('jobs and cron jobs', () => {
     expect((await causes(`PUT ${path}`, changed))[0]).toMatch(/^spec\.template: .*immutable/);
   });
 
-  it('API-314: schedules of cron jobs', async () => {
+  it('API-314: the schedule and time zone of a CronJob are validated', async () => {
     const cronJobs = 'POST /apis/batch/v1/namespaces/default/cronjobs';
     const jobTemplate = { spec: { template: { spec: podSpec } } };
     const wrong: [string, string][] = [
@@ -153,7 +153,7 @@ describe('one object in two forms', () => {
     watch.stop();
   });
 
-  it('API-314: new events are complete', async () => {
+  it('API-314: a new event of events.k8s.io is refused without its required fields', async () => {
     const body = { metadata: { name: 'f' }, reason: 'R', deprecatedCount: 2 };
     const path = 'POST /apis/events.k8s.io/v1/namespaces/kube-system/events';
     expect(await causes(path, body)).toEqual([
@@ -168,7 +168,7 @@ describe('one object in two forms', () => {
     expect(refused.details).not.toHaveProperty('group');
   });
 
-  it('API-641: what is owned in one version is owned in the other', async () => {
+  it('API-641: fields that are owned in autoscaling/v2 conflict with an apply in v1', async () => {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
     const apply = (version: string, manager: string, maxReplicas: number) => {
       const apiVersion = `autoscaling/${version}`;
@@ -186,7 +186,7 @@ describe('one object in two forms', () => {
     });
   });
 
-  it('API-209: autoscalers of v1 are those of v2', async () => {
+  it('API-209: a HorizontalPodAutoscaler is converted between v1 and v2', async () => {
     const [v1, v2] = ['v1', 'v2'].map(
       (version) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`,
     );
@@ -246,8 +246,8 @@ describe('priorities', () => {
   });
 });
 
-describe('what people write by hand', () => {
-  it('API-314: ingresses', async () => {
+describe('validation of other kinds', () => {
+  it('API-314: an Ingress with an invalid host or path is refused', async () => {
     const line = 'POST /apis/networking.k8s.io/v1/namespaces/default/ingresses';
     const service = { name: 'web', port: { number: 80 } };
     const http = {
@@ -267,7 +267,7 @@ describe('what people write by hand', () => {
     ]);
   });
 
-  it('API-314: network policies', async () => {
+  it('API-314: a NetworkPolicy with an invalid port range or ipBlock is refused', async () => {
     const line = 'POST /apis/networking.k8s.io/v1/namespaces/default/networkpolicies';
     const ipBlock = { cidr: '10.0.0.0/8', except: ['10.1.0.0/16', '11.0.0.0/16'] };
     const spec = {
@@ -283,7 +283,7 @@ describe('what people write by hand', () => {
     ]);
   });
 
-  it('API-314: quotas and limits', async () => {
+  it('API-314: an invalid ResourceQuota or LimitRange is refused', async () => {
     const quota = { hard: { cpu: '-1', foo: '1' }, scopes: ['BestEffort', 'NotBestEffort'] };
     expect(
       await causes(`POST ${NS}/resourcequotas`, { metadata: { name: 'q' }, spec: quota }),
@@ -302,7 +302,7 @@ describe('what people write by hand', () => {
     );
   });
 
-  it('API-314: autoscalers', async () => {
+  it('API-314: an invalid HorizontalPodAutoscaler is refused', async () => {
     const line = 'POST /apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
     const spec = {
       scaleTargetRef: { kind: 'Deployment', name: '' },
@@ -345,7 +345,7 @@ describe('bindings and proxies', () => {
     server.close();
   });
 
-  it('API-704: a binding may be posted to bindings, too', async () => {
+  it('API-704: a Binding can also be posted to the resource bindings', async () => {
     const target = { kind: 'Node', name: 'n' };
     await bound.ok(`POST ${NS}/bindings`, { metadata: { name: 'p' }, target });
     expect((await bound.ok<Pod>(`GET ${NS}/pods/p`)).spec?.nodeName).toBe('n');

@@ -29,7 +29,7 @@ function configMap(name: string, value: string): Buffer {
 const send = <T>(line: string, body: Buffer) => api.call<T>(line, { body, contentType: PROTOBUF });
 
 describe('protobuf bodies', () => {
-  it('API-1205: create and replace', async () => {
+  it('API-1205: are accepted for create and replace', async () => {
     const body = envelope('v1', 'ConfigMap', configMap('cm', '1'));
     const created = await send<ConfigMap>(`POST ${NS}/configmaps`, body);
     expect(created).toMatchObject({ code: 201, body: { kind: 'ConfigMap', data: { a: '1' } } });
@@ -41,7 +41,7 @@ describe('protobuf bodies', () => {
     expect((await send(`POST ${NS}/configmaps`, bare)).code).toBe(201);
   });
 
-  it('API-1205, API-901: the options of a delete', async () => {
+  it('API-1205, API-901: are accepted as the options of a delete', async () => {
     const spec = { containers: [{ name: 'c', image: 'i' }], nodeName: 'n' };
     await api.ok(`POST ${NS}/pods`, { metadata: { name: 'p' }, spec });
     const wrong = field(2, field(1, 'not-its-uid'));
@@ -55,7 +55,7 @@ describe('protobuf bodies', () => {
     });
   });
 
-  it('API-1206: what is no protobuf body', async () => {
+  it('API-1206: are refused with 400 if they are malformed', async () => {
     const line = `POST ${NS}/configmaps`;
     const unrecognized = 'the object provided is unrecognized (must be of type ConfigMap): ';
     const message = async (body: Buffer) => {

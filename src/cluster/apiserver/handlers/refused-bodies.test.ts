@@ -20,7 +20,7 @@ beforeEach(async () => {
 const messages = ({ details }: Status) =>
   (details?.causes ?? []).map(({ field, message }) => `${field}: ${message}`);
 
-test('API-607: an answer of the server is known, and no object', async () => {
+test('API-607: a Status that is posted as a ConfigMap is refused as an unknown conversion', async () => {
   const { message } = await api.fails(`POST ${CONFIG_MAPS}`, { apiVersion: 'v1', kind: 'Status' });
   expect(message).toBe(
     'Status in version "v1" cannot be handled as a ConfigMap: ' +
@@ -47,13 +47,13 @@ test('API-1006: of two versions with one name the second is not stored', async (
   );
 });
 
-test('API-114: a question that has no answer is warned about, too', async () => {
+test('API-114: an invalid access review still gets its warnings about unknown fields', async () => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const { code, warnings } = await api.call(`POST ${path}`, { body: { spec: { a: 1 } } });
   expect([code, warnings]).toEqual([422, ['unknown field "spec.a"']]);
 });
 
-test('API-314: an empty map is shown as one, an absent one as null', async () => {
+test('API-314: a validation error shows an empty map as {} and an absent one as null', async () => {
   const shown = async (labels: object | undefined) => {
     const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
     const spec = { selector: { matchLabels: { a: 'b' } }, serviceName: 's', template };

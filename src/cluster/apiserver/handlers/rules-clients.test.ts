@@ -181,7 +181,7 @@ describe('API-1404: controller-runtime', () => {
     }),
   );
 
-  test('finalizers go by merge patch under a lock', async () => {
+  test('a finalizer is added by a merge patch, which conflicts on a stale resourceVersion', async () => {
     const { metadata } = await api.ok(`GET ${SETS}/web`);
     const patch = (resourceVersion: string | undefined) => ({
       metadata: { finalizers: ['example.com/own'], resourceVersion },
@@ -204,7 +204,7 @@ describe('API-1404: controller-runtime', () => {
   });
 });
 
-test('API-1405: helm keeps releases in labelled Secrets, and patches with three sides', async () => {
+test('API-1405: Helm can store releases in labelled Secrets, and send three-way patches', async () => {
   const labels = { name: 'app', owner: 'helm', status: 'deployed', version: '1' };
   const release = field(2, field(1, 'release'), field(2, 'H4sIAAAAAAAA/w=='));
   const secret = envelope(

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 
 describe('lists', () => {
-  test('API-502: beside a token there is neither version nor match', async () => {
+  test('API-502: a continue token cannot be combined with resourceVersion or resourceVersionMatch', async () => {
     const { metadata } = await api.ok<{ metadata: { continue: string } }>(`GET ${MAPS}?limit=1`);
     const next = `GET ${MAPS}?limit=1&continue=${metadata.continue}`;
     const match = await api.fails(`${next}&resourceVersionMatch=Exact`);

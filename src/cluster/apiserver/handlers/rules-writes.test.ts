@@ -35,7 +35,7 @@ describe('warnings', () => {
   const text = '{"metadata":{"name":"Bad_Name"},"zz":1,"data":{"a":"1","a":"2"}}';
   const both = ['duplicate field "data.a"', 'unknown field "zz"'];
 
-  test('API-114: what the body was warned about is said when the request fails, too', async () => {
+  test('API-114: warnings about the body are also returned when the request fails', async () => {
     const created = await api.call(`POST ${MAPS}`, { body: text });
     expect(created.code).toBe(422);
     expect(created.warnings.toSorted()).toEqual(both);
@@ -76,7 +76,7 @@ describe('warnings', () => {
     }
   });
 
-  test('API-606: a patch may not make something else than texts of what an object is', async () => {
+  test('API-606: a patch that makes kind a number is refused with 422', async () => {
     await api.ok(`POST ${MAPS}`, { metadata: { name: 'cm' } });
     const contentType = 'application/merge-patch+json';
     const { code, body } = await api.call(`PATCH ${MAPS}/cm`, { body: { kind: 3 }, contentType });
@@ -96,7 +96,7 @@ describe('warnings', () => {
     expect(job.metadata?.labels).toMatchObject({ app: 'x', 'job-name': 'j' });
   });
 
-  test('API-308: duplicate and unknown members: warned about, refused or silent', async () => {
+  test('API-308: fieldValidation warns of, refuses or ignores duplicate and unknown fields', async () => {
     const good = text.replace('Bad_Name', 'cm');
     const warn = await api.call<ConfigMap>(`POST ${MAPS}`, { body: good });
     expect(warn.code).toBe(201);
@@ -114,7 +114,7 @@ describe('warnings', () => {
 });
 
 describe('names', () => {
-  test('API-303: apiVersion, kind and namespace are the path’s where they are left out', async () => {
+  test('API-303: apiVersion, kind and namespace default to those of the path, and must match it', async () => {
     const filled = await api.ok(`POST ${MAPS}`, { metadata: { name: 'cm' } });
     expect(filled).toMatchObject({
       apiVersion: 'v1',
@@ -171,7 +171,7 @@ describe('metadata', () => {
     ]);
   });
 
-  test('API-411: no selfLink, and no namespace on what belongs to none', async () => {
+  test('API-411: selfLink is dropped, and so is the namespace of a cluster-scoped object', async () => {
     const metadata = { name: 'n', namespace: '', selfLink: '/x', clusterName: 'here' };
     const node = await api.ok('POST /api/v1/nodes', { metadata });
     expect(node.metadata).not.toHaveProperty('selfLink');
@@ -181,7 +181,7 @@ describe('metadata', () => {
     expect(other.metadata).not.toHaveProperty('namespace');
   });
 
-  test('API-412: an empty list still has items; null, absent and order are all the same', async () => {
+  test('API-412: an empty list has items: [], and null, absent and reordered fields are no change', async () => {
     expect(await api.ok(`GET ${MAPS}`)).toHaveProperty('items', []);
     const first = await api.ok<ConfigMap>(`POST ${MAPS}`, {
       data: { b: '2', a: '1' },
@@ -199,7 +199,7 @@ describe('metadata', () => {
 });
 
 describe('scale', () => {
-  test('API-626: by merge patch, and by PUT of what was read', async () => {
+  test('API-626: the scale subresource can be changed by a merge patch or a PUT', async () => {
     await createSet({ replicas: 1 });
     const patched = await api.ok<Scale>(`PATCH ${SETS}/web/scale`, { spec: { replicas: 3 } });
     expect(patched.spec?.replicas).toBe(3);
@@ -212,7 +212,7 @@ describe('scale', () => {
     expect((await api.ok<StatefulSet>(`GET ${SETS}/web`)).spec?.replicas).toBe(5);
   });
 
-  test('API-649: who scales owns spec.replicas of the parent, by way of the subresource', async () => {
+  test('API-649: the manager that scales owns spec.replicas of the parent through the subresource', async () => {
     await createSet({ replicas: 1 });
     await api.ok(`PATCH ${SETS}/web/scale?fieldManager=hpa`, { spec: { replicas: 3 } });
     const { metadata } = await api.ok<StatefulSet>(`GET ${SETS}/web`);
@@ -245,7 +245,7 @@ describe('scale', () => {
 });
 
 describe('owners', () => {
-  test('API-643: nobody owns what names an object or what the server writes', async () => {
+  test('API-643: name, namespace and server-owned metadata are not in managedFields', async () => {
     const body = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -306,7 +306,7 @@ describe('deletion', () => {
       },
     });
 
-  test('API-904: Background removes, Foreground and Orphan hold by a finalizer', async () => {
+  test('API-904: Background deletes at once, while Foreground and Orphan add a finalizer', async () => {
     await createSet();
     const foreground = await api.ok(`DELETE ${SETS}/web`, { propagationPolicy: 'Foreground' });
     expect(foreground.metadata.finalizers).toEqual(['foregroundDeletion']);
@@ -356,7 +356,7 @@ describe('deletion', () => {
   });
 });
 
-test('API-924: of a set only seven fields of the spec may change', async () => {
+test("API-924: only seven fields of a StatefulSet's spec may be changed", async () => {
   const { spec } = await createSet();
   const allowed = {
     replicas: 2,
@@ -386,7 +386,7 @@ test('API-924: of a set only seven fields of the spec may change', async () => {
 });
 
 describe('API-930: the order of a write', () => {
-  test('decoding before permissions in the namespace, admission before validation', async () => {
+  test('decoding errors come before a missing namespace, and that before validation errors', async () => {
     const wrong = { metadata: { name: 'Bad_Name' }, spec: { containers: [] } };
     const there = await api.fails(`POST ${PODS}`, wrong);
     expect(there).toMatchObject({ code: 422 });

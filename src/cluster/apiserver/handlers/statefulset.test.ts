@@ -101,7 +101,7 @@ describe('updates', () => {
       ),
     ],
   ] as const)(
-    'SS-735: %s has its own words for a change of immutable fields',
+    'SS-735: version %s refuses a change of immutable fields with its own message',
     async (emulatedVersion, causes) => {
       await api.store.stop();
       api = await createTestApi({ emulatedVersion });

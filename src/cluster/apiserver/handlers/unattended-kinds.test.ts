@@ -9,7 +9,7 @@ const door = (name: string) => ({
   spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
 });
 
-it('what nobody acts on says so, where pods run', async () => {
+it('creating a resource that has no controller returns a warning, if the cluster runs pods', async () => {
   const api = await createTestApi({ components: new Set(['scheduler'] as const) });
   const warningsOf = async (path: string, body: object) =>
     (await api.call(`POST ${path}`, { body })).warnings;
@@ -31,7 +31,7 @@ it('what nobody acts on says so, where pods run', async () => {
   ]);
 });
 
-it('a policy says nothing where it is enforced, and else why it is not', async () => {
+it('a new NetworkPolicy gets a warning with the reason only if it is not enforced', async () => {
   const policies = { obstacle: (): string | undefined => undefined };
   const api = await createTestApi({ components: new Set(['scheduler'] as const), policies });
   expect((await api.call(`POST ${POLICIES}`, { body: policy('one') })).warnings).toEqual([]);
@@ -41,7 +41,7 @@ it('a policy says nothing where it is enforced, and else why it is not', async (
   ]);
 });
 
-it('an API server alone leaves that to whoever uses it', async () => {
+it('a cluster with only an API server gives no warning about missing controllers', async () => {
   const api = await createTestApi();
   const { warnings } = await api.call(`POST ${POLICIES}`, { body: policy('one') });
   expect(warnings).toEqual([]);

@@ -49,7 +49,7 @@ const map = (name: string, size = 10) => ({
   data: { text: 'x'.repeat(size) },
 });
 
-test('API-508: what exists comes in slices, then everything since', async () => {
+test('API-508: a slow watcher gets the existing objects in portions, and then all later events', async () => {
   for (const name of ['a', 'b', 'c', 'd']) await api.ok(`POST ${MAPS}`, map(name, 50_000));
   const all = 'sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
   const { state, read, stop } = await slowWatch(all);
@@ -74,7 +74,7 @@ test('API-508: what exists comes in slices, then everything since', async () => 
   expect(state.deliveries).toBe(3);
 });
 
-test('API-508: however fast it reads, a watcher receives the same events as others', async () => {
+test('API-508: a watcher receives the same events as others, however fast it reads', async () => {
   const step = fc.oneof(
     fc.record({ do: fc.constant('put'), name: fc.nat(5), size: fc.constantFrom(10, 40_000) }),
     fc.record({ do: fc.constant('delete'), name: fc.nat(5) }),

@@ -49,7 +49,7 @@ describe('requests', () => {
     expect((await as({ authorization: 'Bearer fixed' }, foreign)).name).toBe('root');
   });
 
-  it('API-1102: a certificate that ends is no good any more, on the same connection', async () => {
+  it('API-1102: an expired client certificate is rejected, also on an open connection', async () => {
     const socket = socketOf({ CN: 'jane' });
     expect((await as({}, socket)).name).toBe('jane');
     clock.advance(61_000);
@@ -93,7 +93,7 @@ describe('a proxy in front of the server', () => {
     'x-remote-extra-example.com%2fscope': 'x',
   };
 
-  it('API-1102: says for whom it asks', async () => {
+  it('API-1102: can name the user, groups and extras in headers', async () => {
     expect(await ask({ headers, socket: socketBy(proxyCa, 'front') })).toEqual({
       name: 'jane',
       uid: 'u1',
@@ -102,7 +102,7 @@ describe('a proxy in front of the server', () => {
     });
   });
 
-  it('API-1102: is nobody itself, and others are not believed', async () => {
+  it('API-1102: is rejected without such headers, and the headers of other clients are not trusted', async () => {
     const refused = { code: 401 };
     const silent = { headers: {}, socket: socketBy(proxyCa, 'front') };
     await expect(ask(silent)).rejects.toMatchObject(refused);

@@ -111,7 +111,7 @@ describe('certificates', () => {
     }
   });
 
-  it('carry the key of clients as Kubernetes own tools write it, also one stored otherwise', async () => {
+  it('store the client key in the EC format of Kubernetes, and convert one in PKCS#8', async () => {
     const files = memoryFiles();
     const clock = new ManualClock();
     const made = await ensureCertificates({ files, clock, names: [] });

@@ -46,12 +46,12 @@ async function give(...rules: object[]): Promise<void> {
   await api.ok(`POST ${RBAC}/clusterrolebindings`, { metadata, roleRef, subjects });
 }
 
-describe('who one becomes', () => {
-  it('API-1107: without headers oneself', () => {
+describe('the impersonated identity', () => {
+  it("API-1107: is the caller's own without impersonation headers", () => {
     expect(become(jane, {})).toBe(jane);
   });
 
-  it('API-1107: a user with the groups and extras that are asked for', () => {
+  it('API-1107: has the user, uid, groups and extras of the headers', () => {
     const headers = {
       'impersonate-user': 'boss',
       'impersonate-uid': 'u1',
@@ -66,7 +66,7 @@ describe('who one becomes', () => {
     });
   });
 
-  it('API-1107: a service account with its groups, a node with its own', () => {
+  it('API-1107: has the usual groups of a ServiceAccount or a node', () => {
     const account = become(root, { 'impersonate-user': 'system:serviceaccount:ns:robot' });
     expect(account.groups).toEqual([
       'system:serviceaccounts',
@@ -83,10 +83,10 @@ describe('who one becomes', () => {
   });
 });
 
-describe('who may', () => {
+describe('the permission to impersonate', () => {
   const boss = { 'impersonate-user': 'boss' };
 
-  it('API-1107: nobody without a right; the text names the first mode that might have served', () => {
+  it('API-1107: is required, and the refusal names the first mode that could have applied', () => {
     const text = (mode: string) =>
       `pods is forbidden: User "jane" cannot impersonate-on:${mode}:list resource "pods" ` +
       'in API group "" in the namespace "default"';
@@ -109,7 +109,7 @@ describe('who may', () => {
     ]);
   });
 
-  it('API-1107: the verb impersonate, for the name and each part', async () => {
+  it('API-1107: needs the verb impersonate for the user and for each group', async () => {
     await give({ apiGroups: [''], resources: ['users'], verbs: ['impersonate'] });
     expect(become(jane, boss).name).toBe('boss');
     expect(refusedAs(jane, { ...boss, 'impersonate-group': 'g' })[0]).toBe(403);
@@ -132,7 +132,7 @@ describe('who may', () => {
     expect(refusedAs(jane, withScope('admin'))[0]).toBe(403);
   });
 
-  it('API-1107: constrained, only for what the right names', async () => {
+  it('API-1107: can be constrained to certain verbs and resources', async () => {
     const authentication = ['authentication.k8s.io'];
     await give(
       { apiGroups: authentication, resources: ['users'], verbs: ['impersonate:user-info'] },

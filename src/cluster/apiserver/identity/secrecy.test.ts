@@ -72,7 +72,7 @@ function expectNoMark(texts: readonly string[]): void {
   expect(found).toEqual([]);
 }
 
-test('API-117: what is written about secrets that are taken', async () => {
+test('API-117: no secret value or token of a successful request appears in the logs', async () => {
   const created = await call(`POST ${SECRETS}`, { body: secret({ data, immutable: true }) });
   expect(created.code).toBe(201);
   const login = { token: MARK };
@@ -151,7 +151,7 @@ test.each<readonly [what: string, line: string, call: Call]>([
       body: secret({ data: { password: btoa(`${MARK}!`) } }),
     },
   ],
-])('API-117: what is answered and written about %s', async (_, line, options) => {
+])('API-117: no secret appears in the response or the logs for %s', async (_, line, options) => {
   written.length = 0;
   const { code, text } = await call(line, options);
   expect(code).toBeGreaterThanOrEqual(400);

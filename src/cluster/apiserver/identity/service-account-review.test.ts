@@ -41,7 +41,7 @@ async function setUp() {
   return { api, review, issue, issueLasting };
 }
 
-it('API-1102: a token is good as long as its account and its pod are there', async () => {
+it('API-1102: a token is valid for as long as its ServiceAccount and its pod exist', async () => {
   const { api, review, issue } = await setUp();
   const pod = await api.ok('POST /api/v1/namespaces/default/pods', {
     metadata: { name: 'p' },
@@ -74,7 +74,7 @@ it('API-1102: a token outlives the deletion of its secret for a minute only', as
   expect(review(token)).toEqual(invalidated);
 });
 
-it('API-1102: a token of a node dies with the node; that of a pod does not', async () => {
+it('API-1102: a node-bound token expires with its node, and a pod-bound token does not', async () => {
   const { api, review, issue } = await setUp();
   const node = await api.ok('POST /api/v1/nodes', { metadata: { name: 'n' } });
   const pod = await api.ok('POST /api/v1/namespaces/default/pods', {

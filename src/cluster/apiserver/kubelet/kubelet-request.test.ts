@@ -15,14 +15,14 @@ test.each([
   ['GET /metricsx', 'get proxy'],
   ['GET /exec/a/b/c', 'create proxy'],
   ['POST /portForward/a/b', 'create proxy'],
-])('%s needs %s', (line, rights) => {
+])('the kubelet request %s needs the permission %s', (line, rights) => {
   const { attributes } = meaning(line);
   expect(attributes.map(({ verb, subresource }) => `${verb} ${subresource}`).join(', ')).toBe(
     rights,
   );
 });
 
-test('exec is that of the pod, with the names of the API for its streams', () => {
+test("a kubelet exec request becomes the pod's exec, with the API's names for the streams", () => {
   const { path, query, pod } = meaning('POST /exec/shop/db-0/main?command=id&output=1&stdin=1');
   expect([path, pod]).toEqual([
     '/api/v1/namespaces/shop/pods/db-0/exec',
@@ -37,6 +37,6 @@ test('exec is that of the pod, with the names of the API for its streams', () =>
 });
 
 test.each(['/metrics/../../../../secrets', '/exec/../secrets/x', '/exec/a/b%2Fc/d'])(
-  '%s stays behind the proxy of the node',
+  'the path %s cannot escape from the proxy of the node',
   (path) => expect(meaning(`GET ${path}`).path).toBe(`/api/v1/nodes/n/proxy${path}`),
 );

@@ -175,7 +175,7 @@ describe('OpenAPI v3', () => {
     );
   });
 
-  it('API-235: fields that take one of a few words tell them', async () => {
+  it('API-235: enum fields list their possible values', async () => {
     const schemas = schemasIn((await document('/openapi/v3/api/v1')).value);
     const pod = at(schemas, 'io.k8s.api.core.v1.PodSpec', 'properties', 'restartPolicy');
     expect(pod['enum']).toEqual(['Always', 'Never', 'OnFailure']);
@@ -252,7 +252,7 @@ describe('OpenAPI v2', () => {
     expect(port['$ref']).toMatch(/IntOrString$/);
   });
 
-  it('API-236: the same as a protobuf message, for old clients', async () => {
+  it('API-236: the document is also served as protobuf, for old clients', async () => {
     const old = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
     const { body, headers } = await whole(old);
     expect(headers['content-type']).toContain('proto-openapi.spec.v2');

@@ -47,7 +47,7 @@ test('an event expires an hour after its last change, and watchers are notified'
   expect(await names()).toEqual([]);
 });
 
-test('of very many only the newest stay', async () => {
+test('only the newest 10,000 events are kept', async () => {
   await create('first');
   const { store } = api;
   const { key, value } = store.list('/registry/core/events/').entries[0]!;

@@ -27,8 +27,8 @@ function refused(spec: object) {
   return api.fails(`POST ${SERVICES}`, { metadata: { name: 'x' }, spec: full });
 }
 
-describe('cluster addresses', () => {
-  it('are given once, also to writes at the same time, until the range is full', async () => {
+describe('cluster IPs', () => {
+  it('are each allocated once, also for concurrent writes, until the range is full', async () => {
     const names = Array.from({ length: 12 }, (_, index) => `s${index}`);
     const made = await Promise.all(names.map((name) => service(name)));
     const addresses = new Set(made.map(({ spec }) => spec?.clusterIP));
@@ -40,7 +40,7 @@ describe('cluster addresses', () => {
     await service('again');
   });
 
-  it('of all services are not looked through at each write', async () => {
+  it('are allocated without listing all Services at each write', async () => {
     await service('a');
     const list = vi.spyOn(api.store, 'list');
     await service('b');
@@ -63,7 +63,7 @@ describe('cluster addresses', () => {
     );
   });
 
-  it('are none for headless services', async () => {
+  it('are not allocated for headless Services', async () => {
     const { spec } = await service('headless', { clusterIP: 'None' });
     expect(spec?.clusterIPs).toEqual(['None']);
     expect(spec).toMatchObject({
@@ -74,7 +74,7 @@ describe('cluster addresses', () => {
     expect(selecting.spec).toMatchObject({ ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' });
   });
 
-  it('are of the one family that there is', async () => {
+  it('are IPv4 only, so IPv6 and RequireDualStack are refused', async () => {
     const ports = [{ port: 80 }];
     const faultOf = async (spec: object) => (await refused({ ports, ...spec })).message;
     expect(await faultOf({ ipFamilies: ['IPv6'] })).toContain('not configured on this cluster');
@@ -83,7 +83,7 @@ describe('cluster addresses', () => {
     );
   });
 
-  it('stay through updates, several at once too', async () => {
+  it('do not change on updates, also concurrent ones', async () => {
     const { spec } = await service('svc');
     const patches = ['a', 'b', 'c'].map((label) =>
       api.ok<Service>(`PATCH ${SERVICES}/svc`, { metadata: { labels: { [label]: 'x' } } }),
@@ -95,7 +95,7 @@ describe('cluster addresses', () => {
 });
 
 describe('node ports', () => {
-  it('come from their range, are unique, and go with the type', async () => {
+  it('are allocated from their range, are unique, and are released when the type changes', async () => {
     const { spec } = await service('np', { type: 'NodePort' });
     const port = spec?.ports?.[0]?.nodePort ?? 0;
     expect(port).toBeGreaterThanOrEqual(30_000);
@@ -148,7 +148,7 @@ describe('node ports', () => {
 });
 
 describe('addresses as numbers', () => {
-  it('reads and writes', () => {
+  it('converts IPv4 addresses and ranges between text and numbers', () => {
     expect(parseRange('10.96.0.0/12')).toEqual({
       base: 0x0a600000,
       size: 2 ** 20,

@@ -36,7 +36,7 @@ async function settled(...volumes: PersistentVolume[]) {
   return Object.fromEntries(found.map((one) => [nameOf(one), one.spec?.local]));
 }
 
-test('volumes of a directory that lay elsewhere are found where it lies now', async () => {
+test('volume paths are rewritten after the data directory has moved', async () => {
   expect(
     await settled(
       volume('pvc-1', '/old/volumes/pvc-1'),
@@ -50,7 +50,7 @@ test('volumes of a directory that lay elsewhere are found where it lies now', as
   });
 });
 
-test('where nothing was moved nothing is written', async () => {
+test('no volume is written if the data directory has not moved', async () => {
   await settled(volume('pvc-1', '/new/volumes/pvc-1'));
   const { revision } = store;
   await settled(volume('disk', '/mnt/disk', false));

@@ -17,7 +17,7 @@ it('readers share one object that none of them can change', () => {
   expect(one).toEqual(JSON.parse(entry.value.toString()));
 });
 
-it('whoever looks before, after or without the others sees the same', () => {
+it('every view of a stored entry is equal and frozen, whenever it is created', () => {
   const entry = entryOf(encodeObject(given(), 7));
   const reply = writtenView(entry);
   const early = viewOf(entry);

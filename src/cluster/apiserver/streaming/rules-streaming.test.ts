@@ -37,7 +37,7 @@ function open(): WebSocket {
   });
 }
 
-test('API-735: a ping is answered while nothing else is said', async () => {
+test('API-735: a WebSocket ping is answered while the streams are idle', async () => {
   const socket = open();
   await once(socket, 'open');
   for (const text of ['one', 'two']) {

@@ -120,7 +120,7 @@ describe('logs over WebSocket', () => {
     await expect.poll(() => log.destroyed).toBe(true);
   });
 
-  it('API-720: what can not be had is said before the switch', async () => {
+  it('API-720: reports errors before the upgrade to WebSocket', async () => {
     const refusal = async (path: string, protocol: string) => {
       const socket = new WebSocket(`wss://127.0.0.1:${edge.port}${path}`, protocol, {
         ca: edge.certificates.ca,
@@ -217,7 +217,7 @@ describe('WebSocket', () => {
     expect(last.killed).toBe(false);
   });
 
-  it('hangs up the terminal of a client that goes', async () => {
+  it('kills the terminal session of a client that disconnects', async () => {
     const { socket } = await open(`${POD}/exec?stdout=true&tty=true`, ['v5.channel.k8s.io']);
     socket.terminate();
     await expect.poll(() => last.killed).toBe(true);
@@ -325,7 +325,7 @@ describe('SPDY', () => {
   });
 });
 
-describe('SPDY of clients that mean no good', () => {
+describe('SPDY with malicious clients', () => {
   it('API-751: a stream that is opened twice ends the connection and its process', async () => {
     const path = `${POD}/exec?command=cat&stdin=true&stdout=true`;
     const { socket } = await upgradeToSpdy(path, 'v4.channel.k8s.io');

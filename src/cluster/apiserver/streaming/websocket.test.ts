@@ -27,7 +27,7 @@ function connect() {
   return { connection: parts as unknown as Connection, socket, far, clock, context };
 }
 
-it('API-735: who does not answer pings is let go, unless we are not listening', async () => {
+it('API-735: a client that does not answer pings is disconnected, unless the socket is paused', async () => {
   const { connection, clock, context } = connect();
   const webSocket = await acceptWebSocket(connection, '', context);
   webSocket.pause();
@@ -38,7 +38,7 @@ it('API-735: who does not answer pings is let go, unless we are not listening', 
   expect(webSocket.readyState).toBe(WebSocket.CLOSING);
 });
 
-it('API-736: a client that went before the switch is found missing', async () => {
+it('API-736: an upgrade fails if the client has already disconnected', async () => {
   const { connection, socket, context } = connect();
   socket.destroy();
   await once(socket, 'close');

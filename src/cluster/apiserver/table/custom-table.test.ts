@@ -29,7 +29,7 @@ test.each<[string, unknown, unknown]>([
   expect(cell(type, { x })).toBe(expected);
 });
 
-test('API-801: what is not there, and the first of many', () => {
+test('API-801: a missing value gives a null cell, and a list gives its first item', () => {
   expect(cell('string', {})).toBeNull();
   const columns = [{ name: 'C', type: 'string', jsonPath: '.spec.l[*]' }];
   const object = { metadata: { name: 'w' }, spec: { l: ['a', 'b'] } };
@@ -37,7 +37,7 @@ test('API-801: what is not there, and the first of many', () => {
   expect(table.cells(object as unknown as KubernetesObject, NOW_MS)).toEqual(['w', 'a']);
 });
 
-test('API-801: the scale of a custom resource', () => {
+test('API-801: the Scale table of a custom resource has Name, Desired, Available and Age', () => {
   expect(customScaleTable.columns.map(({ name }) => name)).toEqual([
     'Name',
     'Desired',

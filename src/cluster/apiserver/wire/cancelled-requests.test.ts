@@ -76,7 +76,7 @@ test('API-101: a watch outlives thousands of requests that are cancelled beside 
   first.session.destroy();
 }, 60_000);
 
-test('API-1105: whoever is in thousands of groups can be impersonated', async () => {
+test('API-1105: a user with 3,000 groups can be impersonated over HTTP/2', async () => {
   const { session, watch } = openSession();
   const groups = Array.from({ length: 3_000 }, (_, index) => `group-${index}`);
   await firstData(watch({ 'impersonate-user': 'jane', 'impersonate-group': groups }));

@@ -11,13 +11,13 @@ const endless = (signal: AbortSignal) =>
     signal.addEventListener('abort', () => reject(new Error('stopped')));
   });
 
-test('work ends when its time is over, and says so as Go does', async () => {
+test('withDeadline() rejects with "context deadline exceeded" at its limit', async () => {
   const work = withDeadline({ clock, limitMs: 1000 }, endless);
   clock.advance(1000);
   await expect(work).rejects.toThrow('context deadline exceeded');
 });
 
-test('work ends when nobody waits for it any more', async () => {
+test('withDeadline() rejects when the caller aborts', async () => {
   const caller = new AbortController();
   const deadline = { clock, limitMs: 1000, signal: caller.signal };
   const work = withDeadline(deadline, endless);
@@ -26,7 +26,7 @@ test('work ends when nobody waits for it any more', async () => {
   await expect(withDeadline(deadline, endless)).rejects.toThrow('stopped');
 });
 
-test('nothing is left of work that is done: callers within the process live as long as it', async () => {
+test('withDeadline() leaves no listener and no timer when the work is done', async () => {
   const { signal } = new AbortController();
   await withDeadline({ clock, limitMs: 1000, signal }, () => Promise.resolve());
   expect(getEventListeners(signal, 'abort')).toEqual([]);

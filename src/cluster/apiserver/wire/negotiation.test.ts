@@ -52,7 +52,7 @@ test('API-324: lists offer their streams, custom resources no protobuf', () => {
   expect(() => form('text/html', { route: 'custom' })).toThrow(ONLY);
 });
 
-test('API-105: documents have no forms; those of groups are negotiated by themselves', () => {
+test('API-105: discovery documents are never served as a Table', () => {
   const table = `application/json;${TABLE}`;
   for (const route of ['document', 'groups'] as const) {
     expect(() => form(table, { route })).toThrow(ONLY);
@@ -62,13 +62,13 @@ test('API-105: documents have no forms; those of groups are negotiated by themse
   expect(form('application/*', { route: 'groups' })).toBe('json');
 });
 
-test('API-105: what is only answered, not stored, has no table', () => {
+test('API-105: a response that is not a stored object is never served as a Table', () => {
   const table = `application/json;${TABLE}`;
   expect(() => form(table, { route: 'answer' })).toThrow(ONLY);
   expect(form(`${table},application/json`, { route: 'answer' })).toBe('json');
 });
 
-test('API-105: an error is YAML for who asks for that', () => {
+test('API-105: an error is sent as YAML only if plain YAML is requested', () => {
   const accepts = ['application/yaml', 'text/html', `application/yaml;${TABLE}`, undefined];
   expect(accepts.map(errorFormat)).toEqual(['yaml', 'json', 'json', 'json']);
 });
@@ -84,7 +84,7 @@ test.each([
   expect(mediaType(header)).toBe(type);
 });
 
-test('API-105: YAML as Go writes it', () => {
+test('API-105: YAML is sorted and quoted as Go writes it', () => {
   const object = {
     kind: 'ConfigMap',
     data: { b: 'true', a: '1', t: '2026-01-01T00:00:00Z', text: 'two\nlines\n', e: '' },
@@ -120,12 +120,12 @@ test('API-105: lists in YAML are written item by item, to the same text', async 
   }
 });
 
-test('API-105: a header of any length is read in proportion', () => {
+test('API-105: a very long Accept header is parsed quickly, and only up to 100 entries', () => {
   expect(parseAccept(`a/b${' '.repeat(900_000)}c`)).toHaveLength(1);
   expect(parseAccept('*/*,'.repeat(100_000) + 'a/b,'.repeat(100_000))).toHaveLength(100);
 });
 
-test('API-114: the headers have room for some warnings', () => {
+test('API-114: Warning headers are limited to 16 KiB in total', () => {
   const headers = warningHeaders(Array.from({ length: 9_000 }, (_, index) => `warning ${index}`));
   expect(headers[0]).toBe('299 - "warning 0"');
   expect(headers.join('').length).toBeLessThan(16_384);

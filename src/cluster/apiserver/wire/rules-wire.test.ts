@@ -138,7 +138,7 @@ describe('forms', () => {
     expect(JSON.parse(text)).toMatchObject({ items: [{ metadata: { name: 'a' } }] });
   });
 
-  test('API-106: what kubectl asks for is a Table of v1; v1beta1 for those who know no more', async () => {
+  test('API-106: a Table is served as v1, or as v1beta1 if the client asks for that', async () => {
     const table = await getTable(`${NS}/configmaps`);
     expect(table).toMatchObject({ kind: 'Table', apiVersion: 'meta.k8s.io/v1' });
     const accept = 'application/json;g=meta.k8s.io;v=v1beta1;as=Table';
@@ -146,7 +146,7 @@ describe('forms', () => {
     expect(tableOf(text).apiVersion).toBe('meta.k8s.io/v1beta1');
   });
 
-  test('API-109: headers of replies', async () => {
+  test('API-109: responses have the Cache-Control, Content-Type and Vary headers of Kubernetes', async () => {
     const object = await call(`${NS}/configmaps/a`);
     expect(object.headers).toMatchObject({
       'cache-control': 'no-cache, private',
@@ -159,7 +159,7 @@ describe('forms', () => {
     });
   });
 
-  test('API-115: the program of User-Agent is the manager; headers of kubectl say nothing', async () => {
+  test('API-115: the field manager defaults to the program in User-Agent', async () => {
     const headers = {
       'user-agent': 'kubectl/v1.33.1 (linux/amd64) kubernetes/8adc0f0',
       'kubectl-command': 'kubectl create',
@@ -204,7 +204,7 @@ describe('refusals', () => {
     });
   });
 
-  test('API-323: unknown types of bodies list those that are known, of patches do not', async () => {
+  test('API-323: a 415 lists the accepted media types for a create, but not for a patch', async () => {
     const text = { 'content-type': 'text/plain' };
     const created = await status(`${NS}/configmaps`, { method: 'POST', headers: text, body: 'x' });
     expect(created.body).toMatchObject({ code: 415, reason: 'UnsupportedMediaType' });
@@ -214,13 +214,13 @@ describe('refusals', () => {
     expect(patched.body).toMatchObject({ code: 415, message: '415: Unsupported Media Type' });
   });
 
-  test('API-110: what is final names no time to come back', async () => {
+  test('API-110: a permanent error has no Retry-After header', async () => {
     for (const path of [`${NS}/configmaps/none`, `${NS}/configmaps?labelSelector=!!`]) {
       expect((await status(path)).headers).not.toHaveProperty('retry-after');
     }
   });
 
-  test('API-325: what a path does not offer', async () => {
+  test('API-325: a method that a path does not support is 405', async () => {
     const { body } = await status(`${NS}/configmaps`, { method: 'PATCH', body: '{}' });
     expect(body).toMatchObject({
       code: 405,
@@ -229,7 +229,7 @@ describe('refusals', () => {
     });
   });
 
-  test('API-326: bodies beyond the limit', async () => {
+  test('API-326: a body over 3 MiB is 413', async () => {
     const body = 'x'.repeat(3 * 1024 * 1024 + 1);
     const refused = await status(`${NS}/configmaps`, { method: 'POST', body });
     expect(refused.body).toMatchObject({
@@ -239,7 +239,7 @@ describe('refusals', () => {
     });
   });
 
-  test('API-328: a Service with nobody behind it is 503', async () => {
+  test('API-328: a proxy request to a Service without endpoints is 503', async () => {
     const spec = { ports: [{ port: 80 }], selector: { app: 'none' } };
     await api.ok(`POST ${NS}/services`, { metadata: { name: 'empty' }, spec });
     const unseen = await status(`${NS}/services/empty/proxy/index.html`);
@@ -386,14 +386,14 @@ describe('tables', () => {
     expect(rows[0]?.cells).toHaveLength(columns.length);
   });
 
-  test('API-804: cells are numbers and texts, ages for people', async () => {
+  test('API-804: cells are numbers and strings, and ages are formatted like 5m', async () => {
     const { rows } = await getTable(`${NS}/configmaps`);
     for (const { cells } of rows) {
       expect(cells).toEqual([expect.any(String), 1, expect.stringMatching(/^(\d+[smhdy])+$/)]);
     }
   });
 
-  test('API-805: who asks for no Table gets the list', async () => {
+  test('API-805: a client that does not ask for a Table gets the plain list', async () => {
     const { text } = await call(`${NS}/configmaps`, { headers: { accept: 'application/json' } });
     expect(JSON.parse(text)).toMatchObject({ kind: 'ConfigMapList', items: [{}, {}] });
   });
@@ -418,7 +418,7 @@ describe('tables', () => {
     });
   });
 
-  test('API-807: a pod that is over says so', async () => {
+  test('API-807: the row of a finished pod has the condition Completed', async () => {
     const { rows } = await getTable(`${NS}/pods/over`);
     const { status } = await api.ok<Pod>(`GET ${NS}/pods/over`);
     expect(rows[0]?.conditions).toEqual([

@@ -94,7 +94,7 @@ test('API-111: headers of more than a mebibyte are refused with 431', async () =
   expect(text()).toMatch(/^HTTP\/1\.1 431 /);
 });
 
-test('a server that stops lets go of who has not finished its handshake', async () => {
+test('a stopping server closes connections that have not finished the TLS handshake', async () => {
   const { server, port } = await startEdgeServer(api.handler, { clock });
   const silent = connectTcp(port, '127.0.0.1');
   await once(silent, 'connect');
@@ -106,7 +106,7 @@ test('a server that stops lets go of who has not finished its handshake', async 
   await closed;
 });
 
-test("API-113: many connections that say nothing are in nobody's way", async () => {
+test('API-113: 200 silent connections do not block other requests', async () => {
   await Promise.all(Array.from({ length: 200 }, open));
   await works();
 });
@@ -126,7 +126,7 @@ test('API-101: large bodies that nobody reads do not fill their connection', asy
   session.destroy();
 });
 
-test("a client that resets many streams of one connection is in nobody's way", async () => {
+test('a client that resets many HTTP/2 streams does not block other requests', async () => {
   const session = connectHttp2(`https://127.0.0.1:${edge.port}`, { ca: edge.certificates.ca });
   session.on('error', () => {});
   const authorization = `Bearer ${edge.certificates.adminToken}`;
@@ -139,7 +139,7 @@ test("a client that resets many streams of one connection is in nobody's way", a
   session.destroy();
 });
 
-test('a large list reaches who reads it late, whole', async () => {
+test('a client that reads slowly still receives a large list completely', async () => {
   const filler = 'x'.repeat(500_000);
   for (const name of Array.from({ length: 40 }, (_, index) => `large-${index}`)) {
     await api.ok(`POST ${CONFIG_MAPS}`, { metadata: { name }, data: { filler } });

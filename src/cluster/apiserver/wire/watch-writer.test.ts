@@ -71,7 +71,7 @@ function watch() {
 }
 
 describe('API-508: a caller that does not read', () => {
-  it('is sent no more than it can be behind, and resumes when it reads', () => {
+  it('is sent no more events until it reads again', () => {
     const { reply, calls } = watch();
     expect(calls.sent).toBe(1);
     reply.read();

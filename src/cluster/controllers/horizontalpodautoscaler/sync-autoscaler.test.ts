@@ -10,7 +10,7 @@ import { syncAutoscaler } from './sync-autoscaler.ts';
 
 const MINUTE_MS = 60_000;
 
-test('after a night asleep the size that was wanted before counts as long as ever', async () => {
+test('time that the machine was suspended does not count for the stabilization window', async () => {
   const clock = new ManualClock();
   const startTime = formatTime(clock.now() - 60 * MINUTE_MS);
   const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: startTime }];

@@ -3,7 +3,7 @@ import { statusError } from '../../../core/api/meta/status-error.ts';
 import { TRACKING } from './plan/job-pod.ts';
 import { letGo } from './sync-job.ts';
 
-test('a pod whose mark stays after a conflict is not let go: it would be counted twice', async () => {
+test("a conflict while removing a pod's finalizer fails the sync, so it is not counted twice", async () => {
   const patch = () => Promise.reject(statusError('Conflict', 'the object has been modified'));
   const context = { client: { resource: () => ({ patch }) } } as never;
   const pod = { metadata: { name: 'p', namespace: 'default', finalizers: [TRACKING] } } as never;

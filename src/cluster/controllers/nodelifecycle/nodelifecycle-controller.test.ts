@@ -128,7 +128,7 @@ describe('a node that starts', () => {
     ]);
   });
 
-  it('SS-941: that never says anything is given up after a minute', async () => {
+  it('SS-941: becomes Unknown and tainted if it posts no status for a minute', async () => {
     const metadata = { name: 'mute' };
     await client.resource(nodes).create({ apiVersion: 'v1', kind: 'Node', metadata });
     await pass(58);
@@ -180,7 +180,7 @@ describe('a node that falls silent', () => {
     expect(podReady('late')).toBe('False');
   });
 
-  it('SS-941, SS-945: is as before when it comes back', async () => {
+  it('SS-941, SS-945: loses its taints when it reports Ready again', async () => {
     await pass(70);
     alive.add('a');
     await pass(20);
@@ -200,7 +200,7 @@ describe('a node that falls silent', () => {
     expect(podReady('on-a')).toBe('False');
   });
 
-  it('a machine that was suspended does not count that time', async () => {
+  it('is not blamed for the time that the machine was suspended', async () => {
     alive.add('a');
     await pass(10);
     suspendedMs += 3_600_000;
@@ -209,7 +209,7 @@ describe('a node that falls silent', () => {
     expect(podReady('on-a')).toBe('True');
   });
 
-  it('and is deleted is forgotten', async () => {
+  it('is forgotten when it is deleted, so that a new node of that name starts healthy', async () => {
     await client.resource(nodes).delete({ name: 'a' });
     await pass(10);
     expect(eventsOf('a')).toContain('RemovingNode: Node a event: Removing Node a from Controller');
@@ -253,7 +253,7 @@ describe('many silent nodes', () => {
     expect(evicted(names)).toBe(2);
   });
 
-  it('SS-941: more than half of a small zone: nobody else is evicted', async () => {
+  it('SS-941: no pod is evicted while more than half of a small zone is down', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'];
     for (const name of names) await createNode(name);
     await pass(10);
@@ -268,7 +268,7 @@ describe('many silent nodes', () => {
     expect(evicted(names)).toBe(2);
   });
 
-  it('SS-941: nobody is ready: nobody is evicted, but no pod is ready', async () => {
+  it('SS-941: if all nodes are down, pods are marked unready but not evicted', async () => {
     for (const name of ['a', 'b']) await createNode(name);
     await createPod('on-a', 'a');
     await pass(10);

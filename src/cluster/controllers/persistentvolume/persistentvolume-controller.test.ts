@@ -237,7 +237,7 @@ describe('growth', () => {
     expect(await reasons()).toContain('Normal VolumeResizeSuccessful');
   });
 
-  it('SS-874: one that waits for its pod says so once, and the claim has what it grew to', async () => {
+  it("SS-874: a resize that waits for a pod is reported once, and then updates the PVC's capacity", async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local', allowVolumeExpansion: true });
     await createClaim();
@@ -260,7 +260,7 @@ describe('growth', () => {
     expect(claimStatus()?.conditions ?? []).toEqual([]);
   });
 
-  it('SS-874: one that can not grow so far says why, and can be taken back', async () => {
+  it('SS-874: a refused expansion is reported and not retried, and a smaller request recovers', async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local', allowVolumeExpansion: true });
     await createClaim();

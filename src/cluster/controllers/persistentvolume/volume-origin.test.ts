@@ -62,7 +62,7 @@ const storeWith = (mode: string, annotations: Record<string, string> = {}) => ({
 const fromSnapshot = { kind: 'VolumeSnapshot', name: 's' };
 const fromClaim = { kind: 'PersistentVolumeClaim', name: 'old' };
 
-test('files come from files, and devices from devices', async () => {
+test('a PVC can be restored or cloned from a source with the same volume mode', async () => {
   for (const volumeMode of ['Filesystem', 'Block']) {
     const store = storeWith(volumeMode);
     const restored = claim('new', { volumeMode, dataSource: fromSnapshot });
@@ -72,7 +72,7 @@ test('files come from files, and devices from devices', async () => {
   }
 });
 
-test('the other way round a snapshot needs the permission of an administrator', async () => {
+test('restoring a snapshot into another volume mode needs the allowing annotation', async () => {
   const restored = claim('new', { volumeMode: 'Block', dataSource: fromSnapshot });
   await expect(originOf(restored, storeWith('Filesystem'))).rejects.toThrow(
     `does not have permission to do so. ${MODE_CHANGE} annotation is not present`,

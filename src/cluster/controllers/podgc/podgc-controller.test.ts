@@ -55,7 +55,7 @@ const createPod = (name: string, nodeName: string): Promise<Pod> =>
 const podNames = () => api.list(pods, 'shop').map(nameOf);
 
 describe('pods of a node that is gone', () => {
-  it('SS-946: are failed and removed after 40 seconds; others stay', async () => {
+  it('SS-946: are failed and deleted after 40 seconds, and other pods stay', async () => {
     await client
       .resource(nodes)
       .create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'here' } });

@@ -83,7 +83,7 @@ const eventsOf = (name: string) =>
     .map(({ reason, message, count }) => `${reason}: ${message} x${count}`);
 
 describe('pods of a node that gets a NoExecute taint', () => {
-  it('SS-943: go at once, after their time, or never', async () => {
+  it('SS-943: are evicted at once, after tolerationSeconds, or never', async () => {
     await createPod('now');
     await createPod('later', 30);
     await createPod('never', 'ever');
@@ -155,7 +155,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(isEvicted('p')).toBe(true);
   });
 
-  it('SS-943, SS-947: another taint that it does not tolerate ends its time', async () => {
+  it('SS-943, SS-947: are evicted at once when a second taint comes that they do not tolerate', async () => {
     await createPod('p', 300);
     await taint(GONE);
     const outOfService = { key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' };
@@ -167,7 +167,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     ]);
   });
 
-  it('SS-943: a new pod of the name is another pod', async () => {
+  it('SS-943: a recreated pod gets its whole tolerationSeconds again', async () => {
     await createPod('p', 30);
     await taint(GONE);
     await pass(20);

@@ -14,7 +14,7 @@ import { createClaimProtectionController } from './claim-protection-controller.t
 const name = { namespace: 'shop', name: 'data' };
 const finalizers = ['kubernetes.io/pvc-protection'];
 
-it('SS-871: pods are asked for live before a claim goes', async () => {
+it("SS-871: the API server, not the cache, is asked for pods before a PVC's finalizer is removed", async () => {
   const clock = new ManualClock();
   const random = seededRandom(1);
   const logger = silentLogger;

@@ -66,7 +66,7 @@ const counts = () => [
   world.disk.taken.size,
 ];
 
-it('all claims that it selects are taken at one moment, each as a snapshot that is ready', async () => {
+it('a group snapshot takes all selected PVCs at one moment, each as a ready snapshot', async () => {
   await createGroup();
   expect(group()?.status).toMatchObject({ readyToUse: true });
   expect(world.disk.moments).toEqual([2]);
@@ -82,7 +82,7 @@ it('all claims that it selects are taken at one moment, each as a snapshot that 
   expect(world.api.list(persistentVolumeClaims).filter(isHeld)).toEqual([]);
 });
 
-it('one of a group goes with the group only', async () => {
+it('a snapshot of a group is deleted only together with the group', async () => {
   await createGroup();
   const [member] = members();
   await world.client.resource(volumeSnapshots).delete({ namespace, name: nameOf(member ?? {}) });

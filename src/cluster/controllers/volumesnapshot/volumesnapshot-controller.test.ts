@@ -46,7 +46,7 @@ const contents = () => world.api.list(volumeSnapshotContents);
 const finalizers = () =>
   world.api.get(persistentVolumeClaims, claimName)?.metadata.finalizers ?? [];
 
-it('a snapshot is ready when its data are there, and its claim may go again', async () => {
+it('a snapshot becomes ready when its data is copied, and then releases its PVC', async () => {
   await createSnapshot();
   const [content] = contents();
   expect(snapshot()?.status).toMatchObject({
@@ -76,15 +76,18 @@ it('a disk that fails is reported, keeps the claim, and is tried again', async (
 it.each([
   ['Delete', 0],
   ['Retain', 1],
-] as const)('%s: of a deleted snapshot %i is left', async (policy, left) => {
-  await createSnapshot(policy);
-  await world.client.resource(volumeSnapshots).delete(name);
-  await world.converge();
-  expect(snapshot()).toBeUndefined();
-  expect([contents().length, world.disk.taken.size]).toEqual([left, left]);
-});
+] as const)(
+  'with the deletion policy %s, a deleted snapshot leaves %i contents',
+  async (policy, left) => {
+    await createSnapshot(policy);
+    await world.client.resource(volumeSnapshots).delete(name);
+    await world.converge();
+    expect(snapshot()).toBeUndefined();
+    expect([contents().length, world.disk.taken.size]).toEqual([left, left]);
+  },
+);
 
-it('a snapshot stays while a claim is made from it, and its content with it', async () => {
+it('a snapshot and its content are kept while a PVC is being restored from it', async () => {
   await createSnapshot();
   const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 's' };
   await world.createClaim('restored', 'Pending', { spec: { dataSource } });
@@ -100,7 +103,7 @@ it('a snapshot stays while a claim is made from it, and its content with it', as
   expect(snapshot()).toBeUndefined();
 });
 
-it('a content that somebody has kept gets a snapshot again', async () => {
+it('a snapshot can bind to a pre-provisioned VolumeSnapshotContent', async () => {
   const volumeSnapshotRef = { namespace, name: 's' };
   const source = { snapshotHandle: 'kept' };
   await world.client.resource(volumeSnapshotContents).create({
@@ -122,7 +125,7 @@ it('a content that somebody has kept gets a snapshot again', async () => {
   });
 });
 
-it('what the controller of other drivers says or has taken is left to it', async () => {
+it("a snapshot that belongs to another driver's controller is left alone", async () => {
   const snapshots = world.client.resource(volumeSnapshots);
   const driver = 'disk.example.com';
   await world.client.resource(volumeSnapshotClasses).create({
@@ -149,7 +152,7 @@ it('what the controller of other drivers says or has taken is left to it', async
   expect(snapshot()?.metadata.finalizers).toEqual(['example.com/theirs', ...OUR_FINALIZERS]);
 });
 
-it('a snapshot names the class that it got, so that nobody else looks for one', async () => {
+it('the default class is written into the spec of a snapshot without one', async () => {
   await world.client.resource(volumeSnapshotClasses).create({
     apiVersion: V1,
     kind: 'VolumeSnapshotClass',

@@ -23,11 +23,11 @@ test.each([
   ['mending', undefined],
   ['refused: no', undefined],
   [undefined, undefined],
-])('what says "%s" is to be broken since %s', (value, sinceMs) => {
+])('the fault annotation "%s" means a fault since %s', (value, sinceMs) => {
   expect(plan(value).sinceMs).toBe(sinceMs);
 });
 
-test('an object that is gone is to be whole', () => {
+test('no fault is planned for an object that no longer exists', () => {
   expect(planBreakage(undefined, 'cut', NOW_MS).sinceMs).toBeUndefined();
 });
 
@@ -40,11 +40,11 @@ test.each([
   ['mending', { isBroken: false }, null],
   ['refused: no', { isBroken: false }, undefined],
   [undefined, { isBroken: false }, undefined],
-])('"%s" with %j becomes %s', (value, outcome, after) => {
+])('the fault annotation "%s" with the outcome %j becomes %s', (value, outcome, after) => {
   expect(annotationAfter(plan(value), outcome)).toBe(after);
 });
 
-test('copies of an object are whole', () => {
+test('fault annotations are stripped from copies, and only active faults are listed', () => {
   const { annotations } = podWith(EARLIER).metadata;
   expect(withoutBreakage({ ...annotations, other: 'stays' })).toEqual({ other: 'stays' });
   expect(breakagesOf(podWith(EARLIER))).toEqual([

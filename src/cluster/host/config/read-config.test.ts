@@ -65,7 +65,7 @@ test("kind's file is read as it is, and what has no effect is named", () => {
   ]);
 });
 
-test("k3d's words", () => {
+test('a k3d file gives the nodes, ports, mounts and registries', () => {
   const { options, registries } = read(`
 servers: 1
 agents: 2
@@ -82,7 +82,7 @@ registries: { create: { hostPort: '5000' }, mirrors: { docker.io: { endpoint: [h
   expect(registries).toContain('https://m.example');
 });
 
-test('the example has an effect in all that it says', () => {
+test('examples/cluster.yaml is read without a note about ignored fields', () => {
   const { options, notes } = read(
     readFileSync(new URL('../../../../examples/cluster.yaml', import.meta.url), 'utf8'),
   );
@@ -139,7 +139,7 @@ test('registries come from a file, and the built-in one answers to its name', ()
   expect(registries).toMatch(/k3d-reg:5000:\s+endpoint:\s+- http:\/\/localhost:5111\s+my.yaml:/);
 });
 
-test('what only containers need is named and ignored', () => {
+test('k3d options that only concern containers are ignored with a note', () => {
   expect(k3d('subnet: 172.28.0.0/16\ntoken: a\nfiles: []\nhostAliases: []').notes).toHaveLength(4);
 });
 

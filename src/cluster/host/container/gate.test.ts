@@ -38,7 +38,7 @@ test.each([
   ['[::1]:6443', 'https://[::1]:6443\n'],
   ['cluster:6443', 'https://cluster:6443\n    tls-server-name: kubernetes\n'],
   ['localhost', 'https://localhost:80\n'],
-])('the kubeconfig names %s, by which it was asked', async (host, server) => {
+])('the served kubeconfig has the address %s that the request used', async (host, server) => {
   expect(await ask('POST /kubeconfig', { host })).toEqual([200, `    server: ${server}`]);
 });
 

@@ -44,7 +44,7 @@ test('listeners on the loopback are found, and nothing else', () => {
   expect(loopbackListeners(table)).toEqual(['127.0.0.1:30080', '127.0.1.2:80']);
 });
 
-test('changes of the ports are reported, of the loopback only', async () => {
+test('changes of the listening ports are reported, for loopback only', async () => {
   const ports = ['127.0.0.1:1'];
   const { told } = tunnelWith(ports);
   await expect.poll(() => told).toEqual([['127.0.0.1:1']]);
@@ -52,7 +52,7 @@ test('changes of the ports are reported, of the loopback only', async () => {
   await expect.poll(() => told.at(-1)).toEqual(['127.0.0.1:1', '127.0.0.1:2']);
 });
 
-test('the answer comes whole to a client that has ended its side', async () => {
+test('a client that has half-closed its connection receives the whole response', async () => {
   const bytes = randomBytes(8_000_000);
   const client = await clientOf((socket) => {
     const chunks: Buffer[] = [];

@@ -22,7 +22,7 @@ afterEach(() => {
   rmSync(home, { recursive: true });
 });
 
-test('what was written is read again, until it is replaced', () => {
+test('a cached file is read back until it is replaced', () => {
   expect(readCache('a')).toBeUndefined();
   writeCache('a', 'one');
   writeCache('a', 'two');
@@ -30,7 +30,7 @@ test('what was written is read again, until it is replaced', () => {
   expect(readdirSync(join(home, 'ordinal'))).toEqual(['a']);
 });
 
-test('a file that is damaged counts as none', () => {
+test('a damaged cache file counts as missing', () => {
   writeCache('a', 'one');
   appendFileSync(join(home, 'ordinal', 'a'), 'x');
   expect(readCache('a')).toBeUndefined();
@@ -44,7 +44,7 @@ test('a file that others may write is not trusted', () => {
   expect(readCache('a')).toBeUndefined();
 });
 
-test('the oldest files go when there are too many', () => {
+test('the oldest cache files are deleted when there are too many', () => {
   writeCache('old', '');
   const before = new Date(Date.now() - 10_000);
   utimesSync(join(home, 'ordinal', 'old'), before, before);
@@ -55,7 +55,7 @@ test('the oldest files go when there are too many', () => {
   expect([left.length, left.includes('old'), left.includes('new')]).toEqual([64, false, true]);
 });
 
-test('a folder that cannot be made is no reason to fail', () => {
+test('a cache folder that cannot be created causes no error', () => {
   vi.stubEnv('XDG_CACHE_HOME', '/dev/null');
   writeCache('a', 'x');
   expect(readCache('a')).toBeUndefined();

@@ -25,14 +25,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory.root, { recursive: true, force: true }));
 
-describe('where the data are', () => {
-  test('in the data home of the user, beside each other', () => {
+describe('the default data directory', () => {
+  test('is in XDG_DATA_HOME, with a suffix for a named cluster', () => {
     const environment = { XDG_DATA_HOME: '/data' };
     expect(defaultDataDirectory(environment)).toBe('/data/ordinal');
     expect(defaultDataDirectory(environment, 'two')).toBe('/data/ordinal-two');
   });
 
-  test('never in the current folder, which an empty variable would mean', () => {
+  test('is not relative to the current folder if a variable is empty or relative', () => {
     const usual = join(homedir(), '.local', 'share', 'ordinal');
     for (const home of [undefined, '', 'relative']) {
       expect(defaultDataDirectory({ XDG_DATA_HOME: home })).toBe(usual);
@@ -49,7 +49,7 @@ describe('where the data are', () => {
 
 const FORMAT_1 = new URL('../../storage/testing/format-1.mdb.gz', import.meta.url);
 
-describe('whose a directory is', () => {
+describe('recognizing a data directory', () => {
   const signs: [string, () => Promise<void> | void][] = [
     [
       'its mark',
@@ -90,14 +90,14 @@ describe('whose a directory is', () => {
     ],
   ];
 
-  test.each(signs)('ours, by %s', async (_name, leave) => {
+  test.each(signs)('it counts as ours by %s', async (_name, leave) => {
     expect(isOurs(directory)).toBe(false);
     await leave();
     expect(isOurs(directory)).toBe(true);
     expect(() => assertUsable(directory)).not.toThrow();
   });
 
-  test('one that has its own things under our names is refused', () => {
+  test('a folder with foreign files under the names that we use is refused', () => {
     mkdirSync(directory.pki);
     writeFileSync(join(directory.root, 'notes.txt'), 'mine');
     expect(() => assertUsable(directory)).not.toThrow();
@@ -112,10 +112,10 @@ describe('whose a directory is', () => {
   });
 });
 
-describe('who may look into it', () => {
+describe('the file modes of a data directory', () => {
   const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
-  test('its owner only, whatever was there before', () => {
+  test('allow only the owner, whatever they were before', () => {
     chmodSync(directory.root, 0o755);
     mkdirSync(directory.store, { mode: 0o755 });
     writeFileSync(directory.logFile, '', { mode: 0o644 });
@@ -125,7 +125,7 @@ describe('who may look into it', () => {
     expect(mode(logFile)).toBe('600');
   });
 
-  test('plain processes of other users pass on the way to their volumes', () => {
+  test('let plain processes of other users traverse the path to their volumes', () => {
     chmodSync(directory.root, 0o755);
     protectDirectory(directory, true);
     const { root, store, pki, nodes, runtime, volumes } = directory;
@@ -139,7 +139,7 @@ describe('who may look into it', () => {
     expect([root, nodes, runtime, volumes].map(mode)).toEqual(['711', '700', '700', '700']);
   });
 
-  test('a folder with other things keeps its own mode', () => {
+  test('stay unchanged on a root folder that also has other files', () => {
     chmodSync(directory.root, 0o755);
     writeFileSync(join(directory.root, 'storefront.html'), '');
     protectDirectory(directory, false);

@@ -61,7 +61,7 @@ const inUse = expect.objectContaining({
   message: expect.stringMatching(/in use by a server on far \(process \d+\)/) as string,
 }) as Error;
 
-test('a directory has one owner, until that lets go or dies', async () => {
+test('a data directory has one owner until that releases it or dies', async () => {
   const held = await acquire();
   if (!held) throw new Error('not free');
   expect(readOwner(directory.ownerFile)).toMatchObject({ id: 'me', isLocked: true });
@@ -74,7 +74,7 @@ test('a directory has one owner, until that lets go or dies', async () => {
   expect(readdirSync(directory.root)).toEqual(['owner.json']);
 });
 
-test('an owner that gives no sign of life for 15 s has lost a shared disk', async () => {
+test('an owner without a heartbeat for 15 s loses a directory on a shared disk', async () => {
   writeStranger();
   const clock = new ManualClock();
   const startMs = clock.now();
@@ -88,7 +88,7 @@ test('an owner that gives no sign of life for 15 s has lost a shared disk', asyn
   expect(held && ownerState(held.ownership)).toBe('ours');
 });
 
-test('one that gives a sign of life keeps it, whatever its clock says', async () => {
+test('an owner with a heartbeat keeps the directory, whatever its clock says', async () => {
   const owner = writeStranger({ beat: 1 });
   const clock = new ManualClock();
   let looks = 0;
@@ -109,32 +109,35 @@ test('--take-over does not wait for a sign of life', async () => {
   expect(held?.ownership.id).toBe('me');
 });
 
-test.each([true, false])('the former owner notices, on a disk that is local: %s', async (local) => {
-  const disk = local ? undefined : shared;
-  const first = await acquire(disk && { disk });
-  if (!first) throw new Error('not free');
-  const clock = new ManualClock();
-  const lost: (OwnerRecord | undefined)[] = [];
-  const keeper = keepDirectory(first.ownership, { clock, onLost: (next) => lost.push(next) });
-  const [one, two] = [0, 1].map(() => {
-    clock.advance(3000);
-    return readOwner(directory.ownerFile)?.beat ?? 0;
-  });
-  expect(two).toBeGreaterThan(one ?? 0);
-  keeper.assertOurs();
+test.each([true, false])(
+  'the former owner notices that the directory was taken over (local disk: %s)',
+  async (local) => {
+    const disk = local ? undefined : shared;
+    const first = await acquire(disk && { disk });
+    if (!first) throw new Error('not free');
+    const clock = new ManualClock();
+    const lost: (OwnerRecord | undefined)[] = [];
+    const keeper = keepDirectory(first.ownership, { clock, onLost: (next) => lost.push(next) });
+    const [one, two] = [0, 1].map(() => {
+      clock.advance(3000);
+      return readOwner(directory.ownerFile)?.beat ?? 0;
+    });
+    expect(two).toBeGreaterThan(one ?? 0);
+    keeper.assertOurs();
 
-  // As after a pause of this process: nothing happened here in between.
-  rmSync(directory.ownerFile);
-  writeStranger();
-  expect(() => keeper.assertOurs()).toThrow(
-    expect.objectContaining({ code: 'ORD_DATA_DIR_LOST' }) as Error,
-  );
-  expect(lost).toEqual([expect.objectContaining({ id: 'stranger' })]);
-  clock.advance(60_000);
-  keeper.release();
-  expect(readOwner(directory.ownerFile)).toMatchObject({ id: 'stranger' });
-  expect(lost).toHaveLength(1);
-});
+    // As after a pause of this process: nothing happened here in between.
+    rmSync(directory.ownerFile);
+    writeStranger();
+    expect(() => keeper.assertOurs()).toThrow(
+      expect.objectContaining({ code: 'ORD_DATA_DIR_LOST' }) as Error,
+    );
+    expect(lost).toEqual([expect.objectContaining({ id: 'stranger' })]);
+    clock.advance(60_000);
+    keeper.release();
+    expect(readOwner(directory.ownerFile)).toMatchObject({ id: 'stranger' });
+    expect(lost).toHaveLength(1);
+  },
+);
 
 test('a directory that was removed is lost too', async () => {
   const held = await acquire();

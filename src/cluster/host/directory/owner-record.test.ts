@@ -53,7 +53,7 @@ test('a lock through another mount of a shared disk proves nothing', () => {
   expect(judge(true)).toBe('free');
 });
 
-test('a record always takes the same space, and a torn one is none', () => {
+test('an owner record has a fixed size, and a torn one reads as absent', () => {
   const bytes = encodeOwner(here);
   expect(bytes).toHaveLength(RECORD_BYTES);
   expect(encodeOwner({ application: 'ordinal' })).toHaveLength(RECORD_BYTES);
@@ -63,7 +63,7 @@ test('a record always takes the same space, and a torn one is none', () => {
   }
 });
 
-test('an owner elsewhere is one whose process we can not look for', () => {
+test('an owner on another host or in another PID namespace counts as remote', () => {
   expect(isElsewhere(undefined)).toBe(false);
   expect(isElsewhere({ ...here, process: dead })).toBe(false);
   expect(isElsewhere(otherSpace)).toBe(true);

@@ -54,7 +54,7 @@ test('images of version 0.1.0 become the shared ones, or stay where they are', (
   expect(lstatSync(second.images).isDirectory()).toBe(true);
 });
 
-test('a link of the user stays; that of another user or machine is recreated', () => {
+test("a user's own images link is kept, and one from another user or machine is recreated", () => {
   const [own, copied] = [dataDirectory(join(home, 'own')), dataDirectory(join(home, 'copied'))];
   for (const { root } of [own, copied]) mkdirSync(root);
   mkdirSync(join(home, 'disk'));

@@ -60,7 +60,7 @@ contexts: []
 current-context: ""
 # the end`;
 
-test('the others stay as they are, letter for letter', () => {
+test('adding our kubeconfig entry leaves every other line unchanged', () => {
   const added = add(KUBECTL);
   const lines = added.split('\n');
   const ours = lines.filter((line) => !KUBECTL.split('\n').includes(line));
@@ -73,7 +73,7 @@ test('the others stay as they are, letter for letter', () => {
   expect(remove(added)).toBe(KUBECTL);
 });
 
-test('comments, quotes, anchors and indentation of people stay too', () => {
+test('comments, quotes, anchors and indentation of a hand-written kubeconfig are kept', () => {
   const added = add(BY_HAND);
   const config = parse(added) as Record<string, unknown>;
   expect(config).toMatchObject({
@@ -89,7 +89,7 @@ test('comments, quotes, anchors and indentation of people stay too', () => {
   expect(remove(added)).toBe(BY_HAND.replace('clusters:\n', 'clusters: []\n'));
 });
 
-test('CRLF, JSON and a missing last line end', () => {
+test('a kubeconfig with CRLF, in JSON or without a final newline keeps its format', () => {
   const windows = KUBECTL.replaceAll('\n', '\r\n');
   const added = add(windows);
   expect(added.replaceAll('\r\n', '')).not.toContain('\n');
@@ -100,7 +100,7 @@ test('CRLF, JSON and a missing last line end', () => {
   expect(remove(add(json))).toBe(json);
 });
 
-test('an entry that is there is replaced; a context keeps its namespace', () => {
+test('an existing entry is replaced, and its context keeps its namespace', () => {
   const used = add(KUBECTL).replace('user: ordinal', 'user: ordinal\n    namespace: mine');
   const changed = { ...entry, cluster: { ...entry.cluster, server: 'https://127.0.0.1:7' } };
   const text = addEntry(parseKubeconfig(used, path), changed, { mayBeCurrent: true, path });
@@ -108,7 +108,7 @@ test('an entry that is there is replaced; a context keeps its namespace', () => 
   expect(addEntry(parseKubeconfig(text, path), changed, { mayBeCurrent: true, path })).toBe(text);
 });
 
-test('nobody is moved off a cluster', () => {
+test('current-context is set only if there is none', () => {
   expect(parse(add(KUBECTL))).toMatchObject({ 'current-context': 'prod' });
   const none = KUBECTL.replace('current-context: prod\n', '');
   expect(parse(add(none))).toMatchObject({ 'current-context': 'ordinal' });
@@ -129,7 +129,7 @@ test.each([
   expect(() => add(text)).toThrow(expect.objectContaining({ code: 'ORD_KUBECONFIG' }) as Error);
 });
 
-test('whatever else is in the file: it stays, and ours goes without a trace', () => {
+test('adding and removing our entry preserves any other content of the kubeconfig', () => {
   const name = fc.constantFrom('a', 'b', 'true', '1', 'x: y', '# z', 'ö');
   const items = (field: string) =>
     fc.option(
@@ -174,7 +174,7 @@ test('whatever else is in the file: it stays, and ours goes without a trace', ()
   );
 });
 
-describe('whose an entry is', () => {
+describe('the owner of a kubeconfig entry', () => {
   const authority = Buffer.from(makeAuthority(0, 'ordinal-ca').certificate).toString('base64');
   const other = Buffer.from(makeAuthority(0, 'other').certificate).toString('base64');
   const config = (cluster: object) => ({ clusters: [{ name: 'ordinal', cluster }] });

@@ -74,7 +74,7 @@ const refusal = (text: string) =>
     message: expect.stringContaining(text) as string,
   }) as Error;
 
-test('a second name comes and goes with the first, unless another cluster has it', async () => {
+test('an alias context is added and removed with ours, unless another cluster has that name', async () => {
   writeOwn('ordinal', 6443, true);
   const named = { context: { cluster: 'k3d-ordinal' } };
   writeFileSync(file, PROD);
@@ -98,7 +98,7 @@ test('a second name comes and goes with the first, unless another cluster has it
   expect(existsSync(file)).toBe(false);
 });
 
-test('a file that was not there is made for its owner only, and goes with the context', async () => {
+test('a new kubeconfig is readable only by its owner, and is deleted with the context', async () => {
   file = join(folder, '.kube', 'config');
   expect(await add()).toEqual({ file, name: 'ordinal', isCurrent: true });
   expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -117,7 +117,7 @@ test('a file that got other clusters meanwhile stays', async () => {
   expect(read()).toMatchObject({ clusters: [{ name: 'new' }], contexts: [], users: [] });
 });
 
-test('others in the file, its mode and its link stay', async () => {
+test('the other entries, the file mode and a symlink of the kubeconfig are preserved', async () => {
   const real = join(folder, 'dotfiles');
   writeFileSync(real, PROD);
   chmodSync(real, 0o640);
@@ -214,7 +214,7 @@ test('KUBECONFIG: the first file that exists gets it, else the last; one current
   expect(readFileSync(second, 'utf8')).toBe(PROD);
 });
 
-test('the kubeconfigs of a user are not those of our data directories', () => {
+test("the kubeconfig of a data directory does not count as one of the user's", () => {
   const config = join(folder, 'config');
   expect(userKubeconfigs({ KUBECONFIG: `${config}::${config}` })).toEqual([config]);
   writeFileSync(directory.ownerFile, '');

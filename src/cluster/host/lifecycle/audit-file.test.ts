@@ -43,7 +43,7 @@ it('API-117: reports what it could not write, and continues', async () => {
   expect(errors).toEqual(['cannot write to the audit log, so audit events were lost']);
 });
 
-it('API-117: what cannot be written down is no fault of the server', async () => {
+it('API-117: an event that cannot be serialized is skipped without an error', async () => {
   const path = join(folder, 'audit.log');
   const file = createAuditFile({ path, logger: silentLogger });
   const endless: Record<string, unknown> = {};

@@ -18,7 +18,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('a full log is put aside once', () => {
+test('a full log is rotated into a single old file', () => {
   const write = createLogSink({ path, descriptor, bytesMax: 25 });
   for (let line = 0; line < 10; line++) write(`line ${line} ...\n`);
   expect(readdirSync(folder)).toEqual(['server.log', 'server.log.1']);
@@ -26,7 +26,7 @@ test('a full log is put aside once', () => {
   expect(both).toBe('line 6 ...\nline 7 ...\nline 8 ...\nline 9 ...\n');
 });
 
-test('what can not be written is lost, and said so when it can again', () => {
+test('lines that cannot be written are dropped, and counted in the next line that can', () => {
   const full = openSync('/dev/full', 'a');
   const write = createLogSink({ path, descriptor: full });
   write('one\n');

@@ -11,7 +11,7 @@ const options: LoginServiceOptions = {
   program: ['/usr/bin/node', '/opt/ordinal/bin/ordinal.js'],
 };
 
-test('a systemd unit has the words of the command as they are, and what it needs to know', () => {
+test("the systemd unit quotes the command's arguments and sets its environment", () => {
   const { name, path, text } = loginService(options);
   expect(name).toMatch(/^ordinal\.[0-9a-f]{8}\.service$/);
   expect(path).toBe(`/home/ann/.config/systemd/user/${name}`);

@@ -36,14 +36,14 @@ const differing = (options: Record<string, unknown>, running = record) =>
     given: new Set(Object.keys(options)),
   });
 
-test('what was not given, or any server fits, makes no difference', () => {
+test('omitted and automatic options do not differ from those of the running server', () => {
   expect(differing({})).toEqual([]);
   expect(differing({ port: 0, dnsPort: 0, runtime: 'auto', nodes: 1 })).toEqual([]);
   expect(differing({ port: 7000, dnsPort: 5353, runtime: 'sandbox' })).toEqual([]);
   expect(differing({ detach: true, output: 'json', kubeconfig: '/other' })).toEqual([]);
 });
 
-test('other options are named with what the server has, as they are typed', () => {
+test('differing options are reported as flags with the values of the running server', () => {
   const gates = { A: true, B: false };
   const running = { ...record, options: { ...record.options, featureGates: gates } };
   expect(differing({ nodes: 2, port: 6443, controllers: '' })).toEqual([
@@ -60,7 +60,7 @@ test('other options are named with what the server has, as they are typed', () =
   );
 });
 
-test('a server of version 0.1.0 is compared by what it says of itself', () => {
+test('a server of version 0.1.0, which records no options, is compared by its other fields', () => {
   const { options: _, ...old } = record;
   expect(differing({ nodes: 2, controllers: '' }, old)).toEqual(['--nodes 1']);
 });

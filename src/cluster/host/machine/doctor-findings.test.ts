@@ -36,7 +36,7 @@ const refused = { ...sandbox, refusal: 'the kernel refuses namespaces' };
 const remediesOf = (facts: Partial<MachineFacts>) =>
   findings({ ...fine, ...facts }).flatMap(({ remedies }) => remedies);
 
-test('where all is well there is nothing to do', () => {
+test('doctor has no findings on a machine that meets all requirements', () => {
   expect(findings(fine)).toEqual([]);
 });
 
@@ -52,26 +52,26 @@ test('AppArmor refuses user namespaces: a profile for our programs allows them',
 test.each([
   ['kernel.unprivileged_userns_clone', '0', '1'],
   ['user.max_user_namespaces', '0', '15000'],
-])('user namespaces refused by %s', (name, value, allow) => {
+])('doctor advises a sysctl if %s disables user namespaces', (name, value, allow) => {
   const [remedy, ...others] = remediesOf({ sandbox: refused, settings: { [name]: value } });
   expect(remedy).toMatch(new RegExp(`^echo ${name}=${allow} \\| sudo tee /etc/sysctl.d/`));
   expect(others).toEqual([]);
   expect(remediesOf({ settings: { [name]: value } })).toEqual([]);
 });
 
-test('an unprivileged container', () => {
+test('doctor advises capabilities for an unprivileged container', () => {
   const facts = { ...fine, sandbox: refused, isContainer: true, isRoot: true };
   expect(mainFinding(facts)?.remedies[0]).toMatch(
     /^docker run --cap-add SYS_ADMIN .*--privileged$/,
   );
 });
 
-test('Services without the kernel’s help, where there are any', () => {
+test('doctor advises nftables if nft is missing and sandboxes work', () => {
   expect(remediesOf({ hasNft: false })).toEqual(['sudo apt install nftables']);
   expect(remediesOf({ hasNft: false, sandbox: refused })).toEqual([]);
 });
 
-test('too few watchers of files, for many pods or already now', () => {
+test('doctor advises more inotify instances if the limit is low or used up', () => {
   const allowed = (watches: MachineFacts['watches']) =>
     remediesOf({ watches }).map((text) => /^echo (\S+) \| sudo tee .* sysctl -p /.exec(text)?.[1]);
   const raised = ['fs.inotify.max_user_instances=1024'];
@@ -82,7 +82,7 @@ test('too few watchers of files, for many pods or already now', () => {
   ]);
 });
 
-test('missing programs, by their packages', () => {
+test("doctor names the packages of missing programs, for the machine's package manager", () => {
   const missing = { ...refused, missingTools: ['ip', 'unshare', 'setpriv'] };
   expect(remediesOf({ sandbox: missing })).toEqual(['sudo apt install iproute2 util-linux']);
   expect(remediesOf({ sandbox: missing, packageManager: 'dnf', isRoot: true })).toEqual([
@@ -90,14 +90,14 @@ test('missing programs, by their packages', () => {
   ]);
 });
 
-test('no cgroups in version 2', () => {
+test('doctor advises a delegated systemd scope if cgroups v2 are not usable', () => {
   const cgroups = { version: undefined, memory: undefined, cpu: undefined };
   const [remedy] = remediesOf({ sandbox: { ...sandbox, cgroups } });
   expect(remedy).toMatch(/^systemd-run --user --scope -p Delegate=yes .* up$/);
   expect(remediesOf({ sandbox: { ...sandbox, cgroups }, hasUnifiedCgroups: false })).toEqual([]);
 });
 
-test('no further user ids', () => {
+test('doctor advises uidmap and subordinate IDs if the user has none', () => {
   expect(remediesOf({ missingIdTools: ['newuidmap'], hasIdRange: false })).toEqual([
     'sudo apt install uidmap',
     'sudo usermod --add-subuids 165536-231071 --add-subgids 165536-231071 jane',

@@ -61,7 +61,7 @@ async function connectedLink(
   return server;
 }
 
-test('a network process of another build has to retire', async () => {
+test('a network process of another build is told to exit', async () => {
   const server = await connectedLink({
     isCurrent: (build) => build === 'new',
     onMachineDns: () => expect.unreachable(),
@@ -71,7 +71,7 @@ test('a network process of another build has to retire', async () => {
   expect(await said).toEqual({ kind: 'retire' });
 });
 
-test('the server hears of the network that the machine has joined', async () => {
+test('the network process reports changed DNS settings of the machine to the server', async () => {
   const dns = { searches: ['office.test'], options: [] };
   const heard = new Promise<MachineDns>((onMachineDns) => {
     void connectedLink({ isCurrent: () => true, onMachineDns }).then((server) =>
@@ -81,7 +81,7 @@ test('the server hears of the network that the machine has joined', async () => 
   expect(await heard).toEqual(dns);
 });
 
-test('programMark() names what would be started now', () => {
+test("a program's mark matches only that program of the current build", () => {
   const mark = programMark('network-process');
   expect(isCurrentProgram('network-process', mark)).toBe(true);
   expect(isCurrentProgram('image-program', mark)).toBe(false);

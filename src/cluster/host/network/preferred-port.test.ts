@@ -23,18 +23,18 @@ beforeAll(async () => {
 });
 afterAll(() => close(busy));
 
-test('the first that is free; the last one has to do', async () => {
+test('preferredPort() takes the first free port, or else the last candidate', async () => {
   expect(await preferredPort([busyPort, freePort, 1], { host, last: undefined })).toBe(freePort);
   expect(await preferredPort([busyPort], { host, last: undefined })).toBe(busyPort);
   expect(await preferredPort([busyPort, 0], { host, last: undefined })).toBe(0);
 });
 
-test('any port is that of before, if it is to be had', async () => {
+test('for port 0, the previous port is reused if it is free', async () => {
   expect(await preferredPort([0], { host, last: freePort })).toBe(freePort);
   expect(await preferredPort([0], { host, last: busyPort })).toBe(0);
 });
 
-test('the last port of DNS is not taken again when UDP has it', async () => {
+test('the previous DNS port is not reused if it is busy for UDP', async () => {
   const socket = createSocket('udp4').bind(0, '127.0.0.1');
   await new Promise((resolve) => socket.once('listening', resolve));
   const last = socket.address().port;

@@ -10,6 +10,9 @@ test('another process at its port is not taken for it', () => {
   expect(askWitness({ ...ownWitness(), token: 'of-a-former-one' })).toEqual({ state: 'gone' });
 });
 
-test.each([0, NaN, 70_000])('nobody is at the port %d of a damaged record', (port) => {
-  expect(askWitness({ ...ownWitness(), port })).toEqual({ state: 'gone' });
-});
+test.each([0, NaN, 70_000])(
+  'a record with the invalid port %d counts as a process that is gone',
+  (port) => {
+    expect(askWitness({ ...ownWitness(), port })).toEqual({ state: 'gone' });
+  },
+);

@@ -42,7 +42,7 @@ async function push(tag: string, text: string) {
   );
 }
 
-test('a blob comes in chunks, each at the end of the last, and goes in ranges', async () => {
+test('a blob is uploaded in consecutive chunks, and can be downloaded in ranges', async () => {
   const place = (await call('POST /v2/app/blobs/uploads/')).headers.get('location');
   expect((await call(`PATCH ${place}`, 'abc')).headers.get('range')).toBe('0-2');
   expect((await call(`PATCH ${place}`, 'x', { 'content-range': '9-9' })).status).toBe(416);
@@ -84,7 +84,7 @@ test('web pages are not served', async () => {
   ).toBe('DENIED');
 });
 
-test('pruning takes what has lost its tag, once it is old; with all what no pod uses', async () => {
+test('pruning removes old untagged images, and with "all" every image that no pod uses', async () => {
   for (const text of ['old', 'new']) await push('dev', text);
   await push('used', 'used');
   const left = async (all: boolean, nowMs: number) => {

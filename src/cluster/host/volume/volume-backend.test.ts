@@ -68,7 +68,7 @@ it('says why there can be no raw block volume', async () => {
   await expect(made).rejects.toThrow('raw block volumes need root and loop devices');
 });
 
-it('SS-874: a directory grows to what volumes here can have, and no further', async () => {
+it('SS-874: a directory volume can be expanded up to the maximum size, and no further', async () => {
   const backend = createVolumeBackend({ directory: root });
   const volume = buildVolume({ local: { path: join(root, 'pvc-1') } });
   expect(await backend.grow(volume, '2Ti')).toBe(true);

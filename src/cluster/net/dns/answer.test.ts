@@ -33,7 +33,7 @@ it('external names are not answered, even if they look like ours', () => {
   expect(answerFrom(zone, query)).toBeUndefined();
 });
 
-it('SS-913, SS-1016: an address and its absence may both be kept for one second', () => {
+it('SS-913, SS-1016: positive and negative answers both have a TTL of one second', () => {
   const zone = new Zone('cluster.local');
   zone.replace('shop/nginx', [addressRecord('web-0.nginx.shop.svc.cluster.local', '10.0.0.1')]);
   const found = ask(zone, 'web-0.nginx.shop.svc.cluster.local');

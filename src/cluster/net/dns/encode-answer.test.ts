@@ -35,7 +35,7 @@ test('a larger answer is truncated, and marked so', () => {
   expect(answers).toMatchObject(some(answers.length));
 });
 
-test('names that share their end do so, and additional records go without a word', () => {
+test('names are compressed, and additional records are dropped without the truncation flag', () => {
   const target = `web-0.${name}`;
   const service: Answer = { type: 'CNAME', name: `a.${name}`, ttl: 1, data: target };
   const more = [target, `web-1.${name}`, 'other.test'].map((owner, index) => ({

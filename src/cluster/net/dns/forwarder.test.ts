@@ -103,8 +103,8 @@ async function startServer(resolvers: readonly Resolver[], own: readonly DnsReco
   return { client, state };
 }
 
-describe('names that are not ours', () => {
-  test('are asked of the machine’s resolvers, as they are now', async () => {
+describe('names outside the cluster', () => {
+  test('are forwarded to the current resolvers of the machine', async () => {
     const [home, work] = [
       await startResolver(() => ['192.0.2.1']),
       await startResolver(() => ['192.0.2.2']),
@@ -124,7 +124,7 @@ describe('names that are not ours', () => {
     expect(second.asked).toEqual(['A hers.test']);
   });
 
-  test('what all refuse is refused, at once', async () => {
+  test('are refused at once if all resolvers refuse them', async () => {
     const refusing = await startResolver(() => REFUSED);
     const { client } = await startServer([refusing, refusing]);
     await expect(client.resolve4('web.test')).rejects.toMatchObject({ code: 'EREFUSED' });
@@ -136,7 +136,7 @@ describe('names that are not ours', () => {
     expect(await client.resolve4('web.test')).toHaveLength(100);
   });
 
-  test('a resolver that ignores questions for IPv6 keeps nobody waiting', async () => {
+  test('a resolver that ignores AAAA queries does not delay the answer', async () => {
     const resolver = await startResolver((_, type) => (type === 'A' ? ['192.0.2.1'] : undefined));
     const { client } = await startServer([resolver]);
     const both = [client.resolve4('web.test'), client.resolve6('web.test')];
@@ -166,7 +166,7 @@ describe('names that are not ours', () => {
     expect(await client.resolve4(name('circle'))).toEqual([]);
   });
 
-  test('the machine’s hosts file comes first; what it has on loopback is on the machine', async () => {
+  test("the machine's hosts file comes first, and its loopback names lead to the machine", async () => {
     const resolver = await startResolver(() => 3);
     const { client, state } = await startServer([resolver]);
     state.hosts = [
@@ -220,26 +220,33 @@ test.each([
   ['meanwhile', 200, 'NOERROR', 1000],
   ['only by the next resolver', 1600, 'NOERROR', 2000],
   ['long ago', -5000, 'SERVFAIL', 6000],
-])('IPv6 is ignored, and another question answered %s', async (_, otherMs, rcode, afterMs) => {
-  const clock = new ManualClock();
-  const askedMs = steadyMs(clock);
-  const forwarder: Forwarder = {
-    forward: () => new Promise((end) => clock.schedule(6000, () => end(undefined))),
-    get answeredMs() {
-      return steadyMs(clock) >= askedMs + otherMs ? askedMs + otherMs : -Infinity;
-    },
-    stop: () => {},
-  };
-  const message = encode({ type: 'query', id: 5, questions: [{ name: 'web.test', type: 'AAAA' }] });
-  const options = { zone: new Zone('cluster.local'), forwarder, clock };
-  let answer: Buffer | undefined;
-  void answerTo(options, readQuery(message) as Query, { message, transport: 'udp' }).then(
-    (bytes) => (answer = bytes),
-  );
-  for (let step = 0; step < 100 && answer === undefined; step++) {
-    clock.advance(100);
-    await new Promise(setImmediate);
-  }
-  expect(steadyMs(clock) - askedMs).toBe(afterMs);
-  expect(decode(answer as Buffer)).toMatchObject({ rcode, answers: [] });
-});
+])(
+  'an ignored AAAA query gets an empty answer if another query is answered %s',
+  async (_, otherMs, rcode, afterMs) => {
+    const clock = new ManualClock();
+    const askedMs = steadyMs(clock);
+    const forwarder: Forwarder = {
+      forward: () => new Promise((end) => clock.schedule(6000, () => end(undefined))),
+      get answeredMs() {
+        return steadyMs(clock) >= askedMs + otherMs ? askedMs + otherMs : -Infinity;
+      },
+      stop: () => {},
+    };
+    const message = encode({
+      type: 'query',
+      id: 5,
+      questions: [{ name: 'web.test', type: 'AAAA' }],
+    });
+    const options = { zone: new Zone('cluster.local'), forwarder, clock };
+    let answer: Buffer | undefined;
+    void answerTo(options, readQuery(message) as Query, { message, transport: 'udp' }).then(
+      (bytes) => (answer = bytes),
+    );
+    for (let step = 0; step < 100 && answer === undefined; step++) {
+      clock.advance(100);
+      await new Promise(setImmediate);
+    }
+    expect(steadyMs(clock) - askedMs).toBe(afterMs);
+    expect(decode(answer as Buffer)).toMatchObject({ rcode, answers: [] });
+  },
+);

@@ -19,7 +19,7 @@ function machine(taken: number) {
   return { listen, bind, open: () => servers.map(({ listening }) => listening) };
 }
 
-test('any port is one that UDP has free, too', async () => {
+test('port 0 gives a port that is free for both TCP and UDP', async () => {
   const openers = machine(2);
   const { tcp, udp, port } = await listenOnBoth(0, openers);
   expect(udp).toEqual({ port });

@@ -71,7 +71,7 @@ function addresses(name: string): string | string[] {
 }
 
 describe('a headless Service', () => {
-  it('SS-906: is no name while none of its endpoints is ready', async () => {
+  it('SS-906: is NXDOMAIN while none of its endpoints is ready', async () => {
     await createService();
     expect(addresses(NAME)).toBe('no-name');
     await createSlice(endpoint('10.0.0.1', false, 'web-0'), endpoint('10.0.0.2', false, 'web-1'));
@@ -93,7 +93,7 @@ describe('a headless Service', () => {
     expect(addresses(WEB_0)).toBe('no-name');
   });
 
-  it('SS-913: the name moves with the pod, and nothing of the old place is left', async () => {
+  it("SS-913: a pod's name follows its new address, and the old PTR record is removed", async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', true, 'web-0'));
     await changeSlice();
@@ -111,7 +111,7 @@ describe('a headless Service', () => {
     expect(addresses(WEB_0)).toBe('no-name');
   });
 
-  it('has an address once that two slices have, until both are without it', async () => {
+  it('lists an address in two slices once, and keeps it until both drop it', async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', true, 'web-0'));
     const other = (...endpoints: Endpoint[]) => sliceOf(endpoints, 'nginx-2');
@@ -125,7 +125,7 @@ describe('a headless Service', () => {
     expect(addresses(WEB_0)).toBe('no-name');
   });
 
-  it('takes its records along when it goes', async () => {
+  it('loses its records when it is deleted', async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', true, 'web-0'));
     await client.resource(services).delete({ namespace, name: 'nginx' });

@@ -90,7 +90,7 @@ describe('TCP', () => {
     return { pod: pod.on('error', () => {}), socket };
   }
 
-  test('the pod is let in when somebody outside has accepted', async () => {
+  test("a pod's connection is accepted only after the destination has accepted ours", async () => {
     const { gateway, wire, port, outside, state } = await start();
     const first = read(firstPacket({ destinationPort: port }));
     gateway.onFirst(first);
@@ -109,7 +109,7 @@ describe('TCP', () => {
     await expect.poll(() => gateway.size).toBe(0);
   });
 
-  test('"refused" and "closed" are what the pod hears', async () => {
+  test('a refused connection gives the pod a reset, and a forbidden one an ICMP error', async () => {
     const { gateway, wire, port, server, state } = await start();
     await new Promise((resolve) => server.close(resolve));
     gateway.onFirst(read(firstPacket({ destinationPort: port })));
@@ -120,7 +120,7 @@ describe('TCP', () => {
     expect(gateway.size).toBe(0);
   });
 
-  test('a pod that gave up costs nothing, and one that nobody asked for is refused', async () => {
+  test('an abandoned connection is cleaned up, and an unexpected one is closed', async () => {
     const { gateway, wire, clock, port, outside } = await start();
     gateway.onFirst(read(firstPacket({ destinationPort: port })));
     await wire.next();
@@ -134,7 +134,7 @@ describe('TCP', () => {
     await closed(pod);
   });
 
-  test('what is forbidden later is broken', async () => {
+  test('an open connection is closed when its destination becomes forbidden', async () => {
     const { gateway, wire, port, state } = await start();
     gateway.onFirst(read(firstPacket({ destinationPort: port })));
     await wire.next();
@@ -173,7 +173,7 @@ describe('UDP', () => {
     return { wire, clock, state, gateway };
   }
 
-  test('answers come from whom the pod has asked, and from nobody else', async () => {
+  test('a pod receives datagrams only from the address that it has sent to', async () => {
     const { gateway, wire } = start();
     const [friend, stranger] = [await socketOnLoopback(), await socketOnLoopback()];
     gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: friend.port })));
@@ -206,7 +206,7 @@ describe('UDP', () => {
     expect([gateway.size, open, clock.nextDueMs()]).toEqual([0, 0, undefined]);
   });
 
-  test('a closed destination says so, also when it was open before', async () => {
+  test('a forbidden destination gives an ICMP error, also if it was allowed before', async () => {
     const { gateway, wire, state } = start();
     const { port } = await socketOnLoopback();
     gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: port })));

@@ -43,7 +43,7 @@ describe('packets', () => {
     expect([isSummed(answer.subarray(0, 20)), isSummed(answer.subarray(20))]).toEqual([true, true]);
   });
 
-  test('a sum that the sender left out is added', () => {
+  test('finishChecksum() adds a TCP checksum that the sender has left out', () => {
     const packet = read(firstPacket());
     expect(isTcpSummed(packet.bytes)).toBe(false);
     finishChecksum(packet);
@@ -108,7 +108,7 @@ describe('fragments', () => {
     }
   });
 
-  test('what never becomes whole gives way to what comes later', () => {
+  test('incomplete datagrams are dropped when too many newer ones arrive', () => {
     const fragments = new Fragments();
     const half = (id: number) => cut(datagram(Buffer.alloc(100)), id, 64)[0] ?? Buffer.alloc(0);
     const [first = Buffer.alloc(0), second = Buffer.alloc(0)] = cut(

@@ -20,7 +20,7 @@ function machine(asked: AskedPorts, taken: readonly number[] = []) {
   return { listeners, open, claimed };
 }
 
-test('no port is opened before somebody needs one; then the first that is free', async () => {
+test('no ingress port is opened until one is needed, and then the first free one', async () => {
   const { listeners, open } = machine({}, [80, 443, 8443]);
   await listeners.openAsked();
   await listeners.settleShared(false);
@@ -29,7 +29,7 @@ test('no port is opened before somebody needs one; then the first that is free',
   expect(listeners.ports).toEqual({ http: 8080, https: ANY + 1 });
 });
 
-test('a port is left to a pod that wants it, unless it was asked for', async () => {
+test('a default ingress port is given up for a pod that wants it, but not an explicit one', async () => {
   const { listeners, open, claimed } = machine({ https: [443] });
   await listeners.openAsked();
   await listeners.settleShared(true);
@@ -38,7 +38,7 @@ test('a port is left to a pod that wants it, unless it was asked for', async () 
   expect([...open]).toEqual([443, 8080]);
 });
 
-test('a port that was asked for is had, or its flag is named', async () => {
+test('an explicit ingress port that is in use is an error that names its flag', async () => {
   await expect(machine({ http: [81] }, [81]).listeners.openAsked()).rejects.toMatchObject({
     message: '127.0.0.1:81 is in use',
     action: expect.stringContaining('--http-port'),

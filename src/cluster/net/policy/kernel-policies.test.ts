@@ -57,7 +57,7 @@ const openAt = (ports: number[], members = MEMBERS) => {
 };
 const nothing = () => undefined;
 
-describe('rules', () => {
+describe('the nftables rules of NetworkPolicies', () => {
   let texts: string[];
   let stderr: string;
   beforeEach(() => {
@@ -72,27 +72,27 @@ describe('rules', () => {
     },
   };
 
-  test('cost no process without a plan, or where they are refused', async () => {
+  test('start no nft process if there are no policies, or if nft is unavailable', async () => {
     await createKernel(runner).enforce(nothing);
     await createKernel(runner, 'there is no nft').enforce(openAt([80]));
     expect(texts).toEqual([]);
   });
 
-  test('are written once for changes that come together, and not for none', async () => {
+  test('are written once for concurrent changes, and not at all without a change', async () => {
     const kernel = createKernel(runner);
     await Promise.all([80, 81].map((port) => kernel.enforce(openAt([port]))));
     await kernel.enforce(openAt([81]));
     expect(texts).toEqual([expect.stringContaining('dport 81 ')]);
   });
 
-  test('of an earlier server are removed, once', async () => {
+  test('are removed once if an earlier server has left them', async () => {
     await createKernel(runner).enforce(openAt([80]));
     await createKernel(runner).enforce(nothing);
     await createKernel(runner).enforce(nothing);
     expect(texts.slice(1)).toEqual([NO_POLICY_RULES]);
   });
 
-  test('that fail are an obstacle until they are taken', async () => {
+  test('are reported as rejected until a retry succeeds', async () => {
     const kernel = createKernel(runner);
     stderr = 'Error: no memory\nadd rule';
     await kernel.enforce(openAt([80]));
@@ -153,7 +153,7 @@ describe.skipIf(isSkipped)('in the kernel (needs namespaces and nft)', () => {
     return { lines, said, send };
   };
 
-  test('no gap opens while they are replaced, strangers are closed, flows stay', async () => {
+  test('replacing the rules never admits a forbidden client, and keeps open connections', async () => {
     const options = { stateDir: join(dir, 'ns'), rootless, argv: ['true'], cwd: '/' };
     const { command, args } = clusterNamespaceCommand(options);
     expect(spawnSync(command, args, { encoding: 'utf8' }).stderr).toBe('');

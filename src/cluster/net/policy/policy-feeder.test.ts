@@ -71,12 +71,12 @@ async function createWall(...from: object[]): Promise<void> {
 const admitted = () =>
   plans.at(-1)?.ingress.allowRules.flatMap(({ from }) => from.map(([first]) => ipv4Text(first)));
 
-it('without policies pods wait for nothing, and nothing is planned for them', async () => {
+it('without NetworkPolicies, a starting pod does not wait and no rules are planned', async () => {
   expect((await startPod('x/a', '10.244.0.2')).guarded).toBeUndefined();
   expect(plans).toEqual([undefined]);
 });
 
-it('a pod waits for the rules that have its address, before its status has', async () => {
+it('a starting pod waits until the rules have its address, even before its status has it', async () => {
   await createWall({ podSelector: {} });
   const { pod, guarded } = await startPod('x/a', '10.244.0.2');
   expect(guarded).toBe(written);

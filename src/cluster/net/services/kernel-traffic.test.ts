@@ -84,7 +84,7 @@ const port = (changes: Partial<PortTraffic>): PortTraffic => ({
 });
 
 describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
-  'the kernel’s way',
+  'Service traffic through nftables',
   () => {
     let dir = '';
     let runner: CommandRunner;
@@ -140,13 +140,13 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       rmSync(dir, { recursive: true });
     });
 
-    test('leads to every target, itself included, and says who asks', async () => {
+    test('reaches every endpoint, including the client itself, and keeps the source address', async () => {
       await carry([port({})]);
       expect(await ask(2, { times: 40 })).toBe('pod-2 for 10.244.0.1,pod-3 for 10.244.0.2');
       expect(await ask(0, { times: 40 })).toBe('pod-2 for 10.244.0.1,pod-3 for 10.244.0.1');
     });
 
-    test('leads from loopback to pods, and no pod to loopback', async () => {
+    test("leads from the machine's loopback to pods, but never from a pod to loopback", async () => {
       const address = '127.0.0.1';
       await carry([port({ inside: [{ address, port: 80 }] })]);
       expect(await ask(0, { address })).toBe('pod-2 for 10.244.0.1,pod-3 for 10.244.0.1');
@@ -161,13 +161,13 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2, { address, at: 8080, times: 1 })).toBe('silence');
     });
 
-    test('UDP', async () => {
+    test('carries UDP to an endpoint', async () => {
       const targets = [{ address: '10.244.0.3', port: 5353 }];
       await carry([port({ protocol: 'udp', targets })]);
       expect(await ask(2, { times: 1, protocol: 'udp' })).toBe('pod-3 for 10.244.0.2');
     });
 
-    test('a socket that keeps sending finds another target when its own has gone', async () => {
+    test('moves a UDP socket to another endpoint when its own is removed', async () => {
       const to = (number: number) => [{ address: `10.244.0.${number}`, port: 5353 }];
       await carry([port({ protocol: 'udp', targets: to(3) })]);
       const argv = [...enter(2), process.execPath, '--eval', SENDER, VIRTUAL];
@@ -181,7 +181,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       await expect.poll(() => answers, { timeout: 5000 }).toContain('pod-2');
     });
 
-    test('a socket that asks a node too early finds a target that comes later', async () => {
+    test("gives a UDP socket on a node's port an endpoint that appears later", async () => {
       const inside = [{ address: '10.244.0.1', port: 80 }];
       await carry([port({ protocol: 'udp', inside, targets: [] })]);
       const argv = [...enter(2), process.execPath, '--eval', SENDER, '10.244.0.1'];
@@ -195,7 +195,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       await expect.poll(() => output, { timeout: 5000 }).toContain('pod-3');
     });
 
-    test('refuses at once where nobody is', async () => {
+    test('refuses connections at once if there is no endpoint', async () => {
       await carry([port({ targets: [] })]);
       const beforeMs = performance.now();
       expect(await ask(2, { times: 100 })).toBe('ECONNREFUSED');
@@ -203,7 +203,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2, { at: 81, times: 1 })).toBe('ECONNREFUSED');
     });
 
-    test('a client keeps its target, also when another process rewrites the rules', async () => {
+    test("keeps a client's session affinity when another process rewrites the rules", async () => {
       await carry([port({ affinitySeconds: 60 })]);
       const [first = ''] = (await ask(2)).split(',');
       expect(first).toMatch(/^pod-\d/);
@@ -217,7 +217,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
       expect(await ask(2)).not.toBe(first);
     });
 
-    test('stays on the node where that is specified', async () => {
+    test("reaches only endpoints on the client's node under a Local traffic policy", async () => {
       const near = [
         { from: '10.244.0.0/24', targets: [{ address: '10.244.0.3', port: 8080 }] },
         { from: '10.244.1.0/24', targets: [] },

@@ -87,7 +87,7 @@ async function say(socket: Socket, word: string): Promise<string> {
   return answer.toString();
 }
 
-test('a connection goes to a pod, and outlives every change', async () => {
+test('a proxied connection reaches a pod, and survives changes of the Service', async () => {
   const port = await freePort();
   services.serve([[OWNER, at(port)]]);
   await expect.poll(() => reports).toEqual([[]]);
@@ -102,7 +102,7 @@ test('a connection goes to a pod, and outlives every change', async () => {
   await expect.poll(() => services.size).toBe(0);
 });
 
-test('where the kernel does not lead, ports answer at the node’s own address, too', async () => {
+test("without nftables, the proxy also listens on the node's own address", async () => {
   const port = await freePort();
   const inside = [
     { address: '10.96.5.5', port: 80 },
@@ -142,7 +142,7 @@ test('pods with the same port of several nodes share it, and it stays open for t
   expect(await ask(port)).toBe('hi');
 });
 
-test('datagrams find their way there and back', async () => {
+test('a UDP datagram reaches the pod, and its reply reaches the client', async () => {
   const port = await freePort();
   services.redirect(OWNER, at(port, { protocol: 'udp' }));
   await expect.poll(() => reports).toEqual([[]]);

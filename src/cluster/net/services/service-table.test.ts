@@ -36,7 +36,7 @@ const given = (client = '10.244.0.9', times = 50) => {
   return [...new Set(all)].sort();
 };
 
-it('gives every target, and forgets what is gone', () => {
+it('the table returns each endpoint in turn, and forgets a removed Service', () => {
   serve();
   expect(given()).toEqual(['10.244.0.2', '10.244.0.3', '10.244.0.4']);
   expect([table.find('udp', DOOR), table.has(DOOR.address)]).toEqual([undefined, true]);
@@ -44,7 +44,7 @@ it('gives every target, and forgets what is gone', () => {
   expect([table.find('tcp', DOOR), table.has(DOOR.address)]).toEqual([undefined, false]);
 });
 
-it('a client keeps its target until it stays away too long, or the target goes', () => {
+it('a client keeps its endpoint until the affinity times out or the endpoint is removed', () => {
   serve({ affinitySeconds: 60 });
   const [first] = given();
   expect(given()).toEqual([first]);

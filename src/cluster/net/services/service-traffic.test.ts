@@ -50,7 +50,7 @@ async function createService(): Promise<void> {
 const read = (): Promise<Service> =>
   client.resource(services).get({ namespace: 'shop', name: 'web' });
 
-it('tells of what changes, and of nothing else', async () => {
+it('listeners are notified only of changes that affect the traffic of a Service', async () => {
   expect(changes).toEqual([OWNER]);
   expect(content().map(([owner]) => owner)).toEqual([OWNER]);
   const service = await read();

@@ -45,7 +45,7 @@ const toName = (name: string, port: number, command = 1) =>
     Buffer.from([port >> 8, port & 255]),
   ]);
 
-test('connects to a name, and passes on what is said', async () => {
+test('the SOCKS server connects to a host name, and relays data both ways', async () => {
   for (const byte of GREETING.slice(0, -1)) client.write(Buffer.from([byte]));
   expect([...(await say(GREETING.slice(-1)))]).toEqual([5, 0]);
   expect((await say(toName('pg-0.pg', 5432)))[1]).toBe(0);
@@ -65,7 +65,7 @@ test.each([
   expect((await say(request))[1]).toBe(code);
 });
 
-test('who speaks something else is sent away', async () => {
+test('a client that does not speak SOCKS is disconnected', async () => {
   client.write('GET / HTTP/1.1\r\n\r\n');
   await once(client, 'close');
   expect(asked).toEqual([]);

@@ -53,7 +53,7 @@ test('many connections at once keep their bytes apart, to the last one', async (
   await expect.poll(() => open).toBe(0);
 });
 
-test('who does not read holds up the sender, not the memory', async () => {
+test('a receiver that does not read slows the sender, instead of filling memory', async () => {
   const socket = pod();
   await once(socket, 'connect');
   const chunk = Buffer.alloc(1024 * 1024);
@@ -74,7 +74,7 @@ async function isDrained(socket: Socket): Promise<boolean> {
   return drained;
 }
 
-test('a break on one side is one on the other', async () => {
+test('a reset on one side of the relay resets the other side', async () => {
   const broken = pod();
   broken.write(BREAK);
   const [error] = (await once(broken, 'error')) as [Error];

@@ -198,7 +198,7 @@ test('a raw block volume is a device, for which the driver has other places', as
   expect(existsSync(join(harness.stateDir, place, 'publish/pv'))).toBe(false);
 });
 
-test('a volume to be attached waits for that, and is in use until it is taken away', async () => {
+test('a pod waits until its volume is attached, which counts as in use until it is unmounted', async () => {
   await install({}, []);
   await createVolume();
   await createPod('web');

@@ -147,7 +147,7 @@ describe('any name', () => {
     );
   });
 
-  test('long names take no longer than they are', () => {
+  test('very long invalid names are refused without catastrophic backtracking', () => {
     const nasty = [
       'a'.repeat(200_000),
       'a-'.repeat(100_000),

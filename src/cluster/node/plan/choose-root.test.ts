@@ -15,12 +15,12 @@ const facts = (container: Partial<Container>, more: Partial<RootFacts> = {}): Ro
 const command = ['node', '-e', ''];
 
 describe('chooseRoot()', () => {
-  test('image: host is the machine, whatever else is said', () => {
+  test("image: host always uses the machine's root file system", () => {
     const host = facts({ image: 'host', imagePullPolicy: 'Always' }, { isPresent: true });
     expect(chooseRoot(host)).toEqual({ from: 'machine', because: undefined });
   });
 
-  test('pull policies', () => {
+  test('imagePullPolicy decides between the local image and the registry', () => {
     const from = (policy: string, isPresent: boolean) =>
       chooseRoot(facts({ imagePullPolicy: policy as 'Always' }, { isPresent })).from;
     expect(from('IfNotPresent', false)).toBe('registry');
@@ -38,13 +38,16 @@ describe('chooseRoot()', () => {
     ['unreachable', 'machine'],
     ['failing', 'nowhere'],
     ['name', 'nowhere'],
-  ] as const)('a command, and the image is %s: %s', ([pull, from]) => {
-    expect(chooseRoot(facts({ command }, { pull })).from).toBe(from);
-    // Without a command there is no host program to fall back to.
-    expect(chooseRoot(facts({}, { pull })).from).toBe('nowhere');
-    // A container that has run from an image never falls back.
-    expect(chooseRoot(facts({ command }, { pull, hasRun: true })).from).toBe('nowhere');
-  });
+  ] as const)(
+    'for a container with a command whose pull result is %s, the root is: %s',
+    ([pull, from]) => {
+      expect(chooseRoot(facts({ command }, { pull })).from).toBe(from);
+      // Without a command there is no host program to fall back to.
+      expect(chooseRoot(facts({}, { pull })).from).toBe('nowhere');
+      // A container that has run from an image never falls back.
+      expect(chooseRoot(facts({ command }, { pull, hasRun: true })).from).toBe('nowhere');
+    },
+  );
 
   test('without a network what is here is used, also with policy Always', () => {
     const here = facts({ imagePullPolicy: 'Always' }, { isPresent: true, pull: 'unreachable' });
@@ -52,7 +55,7 @@ describe('chooseRoot()', () => {
     expect(chooseRoot({ ...here, pull: 'failing' }).from).toBe('nowhere');
   });
 
-  test('a node without images', () => {
+  test("a node without image support uses the machine's root file system", () => {
     const because = 'plain processes';
     expect(chooseRoot(facts({}, { noImages: because }))).toEqual({ from: 'machine', because });
     const asked = chooseRoot(facts({}, { noImages: 'asked' }));
@@ -76,7 +79,7 @@ describe('imageUser()', () => {
     expect(imageUser(user, files)).toEqual(expected);
   });
 
-  test('a name that the image lacks', () => {
+  test('throws for a user or a group that the image lacks', () => {
     expect(() => imageUser('app', files)).toThrow('unable to find user app');
     expect(() => imageUser('0:app', files)).toThrow('unable to find group app');
   });

@@ -9,12 +9,12 @@ it.each([
   ['of a group of the user', { uid: 0, gid: 50, mode: 0o40775 }, true],
   ['that is closed to its own user', { uid: 1000, gid: 50, mode: 0o40577 }, false],
   ['for everybody', { uid: 0, gid: 0, mode: 0o41777 }, true],
-])('a folder %s', (_, folder, expected) => {
+])('mayWrite() judges a folder %s', (_, folder, expected) => {
   expect(mayWrite(folder, user)).toBe(expected);
   expect(mayWrite(folder, { ...user, uid: 0 })).toBe(true);
 });
 
-it('only mounts to write to count, and only folders of the machine', () => {
+it('writtenHostPaths() lists only writable mounts of hostPath volumes', () => {
   const hostPath = { path: '/src' };
   const volumes = [{ name: 'a', hostPath }, { name: 'b', hostPath }, { name: 'c' }];
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { volumes } };

@@ -67,12 +67,12 @@ const stopped = (input: PodSnapshot) =>
   computePodActions(input).stop.map(({ containerId }) => containerId);
 
 describe('sandbox', () => {
-  test('none: one is made first, and nothing is started yet', () => {
+  test('a pod without a sandbox gets one before any container starts', () => {
     const actions = computePodActions(snapshot({ sandboxes: [] }));
     expect(actions).toMatchObject({ createSandbox: true, start: [] });
   });
 
-  test('lost: what runs in it is killed before a new one is made', () => {
+  test('the containers of a lost sandbox are killed before a new one is created', () => {
     const sandboxes = [{ ...UP, ready: false }];
     const input = snapshot({ sandboxes, containers: [view('main')] });
     expect(computePodActions(input)).toMatchObject({ createSandbox: false });
@@ -81,7 +81,7 @@ describe('sandbox', () => {
     expect(computePodActions(later).createSandbox).toBe(true);
   });
 
-  test('lost with restartPolicy Never: the pod is over', () => {
+  test('a pod with restartPolicy Never ends when its sandbox is lost', () => {
     const input = snapshot({
       pod: pod({ restartPolicy: 'Never' }),
       sandboxes: [{ ...UP, ready: false }],
@@ -90,7 +90,7 @@ describe('sandbox', () => {
     expect(computePodActions(input)).toMatchObject({ createSandbox: false, ended: true });
   });
 
-  test('lost with restartPolicy OnFailure: only what has not succeeded runs again', () => {
+  test('with restartPolicy OnFailure, only unsuccessful containers restart in a new sandbox', () => {
     const containers = [container('done'), container('main')];
     const input = snapshot({
       pod: pod({ restartPolicy: 'OnFailure', containers }),
@@ -103,7 +103,7 @@ describe('sandbox', () => {
     expect(started(input)).toEqual(['main#5']);
   });
 
-  test('new: init containers run again from the first', () => {
+  test('init containers run again from the first in a new sandbox', () => {
     const input = snapshot({
       pod: pod({ initContainers: [container('init')] }),
       containers: [
@@ -297,10 +297,10 @@ describe('faults', () => {
   });
 });
 
-describe('the end', () => {
+describe('the termination of a pod', () => {
   const deleted = pod({}, { deletionTimestamp: '2026-01-01T00:00:00Z' });
 
-  test('deletion stops the containers, then the sandbox, then nothing is left', () => {
+  test('deletion stops the containers first, and then the sandbox', () => {
     const running = snapshot({ pod: deleted, containers: [view('main')] });
     expect(computePodActions(running)).toMatchObject({ ending: true, ended: false });
     expect(computePodActions(running).stop[0]?.message).toBe('Stopping container main');
@@ -310,11 +310,11 @@ describe('the end', () => {
     expect(computePodActions(over)).toMatchObject({ stopSandboxes: [], ended: true });
   });
 
-  test('a deleted pod that never ran is over at once', () => {
+  test('a deleted pod that never ran ends at once', () => {
     expect(computePodActions(snapshot({ pod: deleted, sandboxes: [] })).ended).toBe(true);
   });
 
-  test('an object that is gone means no grace, for sidecars too', () => {
+  test('containers and sidecars get no grace period if the pod object is gone', () => {
     const initContainers = [sidecar('side')];
     const input = snapshot({
       pod: pod({ initContainers }),
@@ -325,7 +325,7 @@ describe('the end', () => {
     expect(stop.map(({ graceSeconds }) => graceSeconds)).toEqual([0, 0]);
   });
 
-  test('a verdict ends the pod; a final phase is final', () => {
+  test('a pod that the kubelet fails is stopped, and a Failed pod never starts again', () => {
     const verdict = { reason: 'DeadlineExceeded', message: 'late' };
     expect(stopped(snapshot({ containers: [view('main')], verdict }))).toEqual(['main-0']);
     const failed = { ...pod(), status: { phase: 'Failed' } };

@@ -30,7 +30,7 @@ test.each([
   expect(userOf(user, context)).toEqual({ uid: 1000, gid, supplementalGroups: [50, 44] });
 });
 
-test('they are left out where the pod says Strict, and for users that the image lacks', () => {
+test("the image's groups are omitted under the policy Strict, and for a user that it lacks", () => {
   const supplementalGroupsPolicy = 'Strict';
   expect(userOf('app', { supplementalGroupsPolicy }).supplementalGroups).toEqual([]);
   expect(userOf('app', { runAsUser: 5 }).supplementalGroups).toEqual([]);

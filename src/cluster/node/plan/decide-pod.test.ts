@@ -81,7 +81,7 @@ describe('a pod that is new to the node', () => {
   });
 });
 
-test('a pod past its deadline is given up', () => {
+test('a pod past activeDeadlineSeconds fails and is stopped', () => {
   const own = pod('1', { activeDeadlineSeconds: 10 });
   const startTime = new Date(NOW - 10_000).toISOString();
   const { grant, actions } = decidePod(view({ pod: own, status: { startTime } }));
@@ -93,7 +93,7 @@ describe('a pod that asks for more while it runs', () => {
   const { grant } = view();
   const asked = { pod: pod('2'), grant };
 
-  test('gets it', () => {
+  test('gets the new resources if the node has capacity', () => {
     const decision = decidePod(view(asked));
     expect(decision.pod.spec?.containers[0]?.resources).toEqual({ requests: { cpu: '2' } });
   });
@@ -109,7 +109,7 @@ describe('a pod that asks for more while it runs', () => {
   });
 });
 
-test('what runs is probed, but not what is stopped while the pod keeps running', () => {
+test('running containers are probed, except one that is being stopped in a live pod', () => {
   expect(decidePod(view()).probed).toMatchObject([{ containerId: 'main-0' }]);
   const { snapshot } = view();
   const stopping = { ...snapshot, stopping: new Set(['main-0']) };

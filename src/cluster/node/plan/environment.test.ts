@@ -273,7 +273,7 @@ describe('DNS', () => {
     expect(parseResolvConf('search lan. corp\n').searches).toEqual(['lan', 'corp']);
   });
 
-  test('Default, host network and None', () => {
+  test("dnsPolicy Default and hostNetwork use the host's settings, and None only dnsConfig", () => {
     expect(podDns(withSpec({ dnsPolicy: 'Default' }), context)).toEqual(host);
     expect(podDns(withSpec({ hostNetwork: true }), context)).toEqual(host);
     const dnsConfig = { nameservers: ['9.9.9.9'], options: [{ name: 'ndots', value: '1' }] };
@@ -284,7 +284,7 @@ describe('DNS', () => {
     });
   });
 
-  test('SS-901: short host name and full name', () => {
+  test('SS-901: a pod has a short hostname and a fully qualified one', () => {
     expect(podHostname(pod, 'cluster.local')).toEqual({
       hostname: 'web-0',
       fullyQualifiedName: 'web-0.nginx.shop.svc.cluster.local',
@@ -323,7 +323,7 @@ describe('admitPod()', () => {
     expect(admitPod(one, others, allocatable)?.reason).toBe(reason);
   });
 
-  test('settings of the kernel that are the pod’s own are allowed, no others', () => {
+  test('admits safe sysctls, and rejects others with SysctlForbidden', () => {
     const verdict = (name: string) => {
       const securityContext = { sysctls: [{ name, value: '1' }] };
       return admitPod({ ...pod, spec: { containers: [], securityContext } }, [], allocatable);

@@ -16,7 +16,7 @@ const abilities = {
   notes: [],
 };
 
-test('a disk or a memory that is nearly full is a condition until there is clearly room again', () => {
+test('DiskPressure and MemoryPressure stay true until there is clearly enough space again', () => {
   let previous: NodeCondition[] = [];
   const pressure = (freeMiB: number, totalMiB = 1_000_000) => {
     const room = { freeBytes: freeMiB * MIB, totalBytes: totalMiB * MIB };

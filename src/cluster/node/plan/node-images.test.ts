@@ -8,7 +8,7 @@ const image = (name: string, sizeBytes: number) => ({
   sizeBytes,
 });
 
-test('the largest images with digest and tag, largest first', () => {
+test('the node status lists the 50 largest images with digest and tag, largest first', () => {
   const many = Array.from({ length: 60 }, (_, index) => image(`i${index}`, index));
   const listed = nodeImages(many);
   expect(listed).toHaveLength(50);
@@ -16,7 +16,7 @@ test('the largest images with digest and tag, largest first', () => {
   expect(listed.at(-1)?.sizeBytes).toBe(10);
 });
 
-test('an image that has lost its name is not listed, one with many only by some', () => {
+test('the node status omits an image without a name, and lists at most five names', () => {
   const names = Array.from({ length: 9 }, (_, index) => `a:${index}`);
   expect(
     nodeImages([
@@ -30,9 +30,12 @@ test.each([
   { availableBytes: 160, free: 0 },
   { availableBytes: 150, free: 50 },
   { availableBytes: 0, free: 200 },
-])('of 1000 bytes $availableBytes are left: $free must go', ({ availableBytes, free }) => {
-  expect(bytesToFree({ capacityBytes: 1000, availableBytes })).toBe(free);
-});
+])(
+  'with $availableBytes of 1000 bytes available, $free must be freed',
+  ({ availableBytes, free }) => {
+    expect(bytesToFree({ capacityBytes: 1000, availableBytes })).toBe(free);
+  },
+);
 
 test('a file system that does not tell its size is not full', () => {
   expect(bytesToFree({ capacityBytes: 0, availableBytes: 0 })).toBe(0);

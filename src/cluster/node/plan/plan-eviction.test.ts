@@ -30,22 +30,22 @@ interface UseParts {
 const plan = (freeMiB: number, uses: PodUse<string>[], resource: ScarceResource = 'memory') =>
   planEviction(resource, { freeBytes: freeMiB * MIB, totalBytes: 8000 * MIB }, uses);
 
-test('nobody goes while there is room', () => {
+test('evicts no pod while the node is above the threshold', () => {
   expect(plan(101, [use('greedy', 5000)])).toBeUndefined();
 });
 
-test('nobody goes whose end would not help: others fill the machine', () => {
+test('evicts no pod if other programs cause the pressure and no eviction would end it', () => {
   expect(plan(60, [use('small', 80), use('smaller', 70)])).toBeUndefined();
   expect(plan(60, [use('small', 80), use('large', 90)])?.owner).toBe('large');
 });
 
-test('who keeps to what he has asked for stays', () => {
+test('does not evict a pod whose usage is within its requests', () => {
   const modest = use('modest', 900, { requests: { memory: '1Gi' } });
   expect(plan(60, [modest])).toBeUndefined();
   expect(plan(60, [modest, use('greedy', 200)])?.owner).toBe('greedy');
 });
 
-test('the lowest priority first, then the most above its request; never what is critical', () => {
+test('evicts by lowest priority, then by usage above the request, and never a critical pod', () => {
   const uses = [
     use('asked', 900, { requests: { memory: '500Mi' } }),
     use('most', 500),
@@ -57,7 +57,7 @@ test('the lowest priority first, then the most above its request; never what is 
   expect(plan(60, uses.slice(3))).toBeUndefined();
 });
 
-test('it is reported in a kubelet’s words', () => {
+test('an eviction has the reason and message that a kubelet gives', () => {
   const one = use('a', 200, { requests: { 'ephemeral-storage': '10Mi' }, scratchMiB: 30 });
   expect(plan(60, [one], 'ephemeral-storage')?.verdict).toEqual({
     reason: 'Evicted',

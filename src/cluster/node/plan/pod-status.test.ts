@@ -104,13 +104,13 @@ describe('phase', () => {
 });
 
 describe('container states', () => {
-  test('ContainerCreating, or PodInitializing with init containers', () => {
+  test('a container waits with ContainerCreating, or PodInitializing if there are init containers', () => {
     expect(main(status())?.state?.waiting).toEqual({ reason: 'ContainerCreating' });
     const withInit = pod({ initContainers: [{ name: 'init' }] });
     expect(main(status({ pod: withInit }))?.state?.waiting?.reason).toBe('PodInitializing');
   });
 
-  test('running', () => {
+  test('a running container has the state running', () => {
     const shown = main(status({ containers: [view('main', { attempt: 2 })] }));
     expect(shown).toMatchObject({
       containerID: 'sandbox://main-2',
@@ -121,7 +121,7 @@ describe('container states', () => {
     });
   });
 
-  test('ended and started again: lastState tells how it ended', () => {
+  test('a restarted container has its previous termination in lastState', () => {
     const containers = [exited('main', 3, { message: 'bye' }), view('main', { attempt: 1 })];
     expect(main(status({ containers }))?.lastState).toEqual({
       terminated: {
@@ -135,7 +135,7 @@ describe('container states', () => {
     });
   });
 
-  test('in back-off: waiting, with the end in lastState', () => {
+  test('a container in back-off is waiting, with its termination in lastState', () => {
     const wait = { container: { name: 'main' }, containerId: 'main-0', message: 'm', untilMs: 0 };
     const shown = main(status({ containers: [exited('main', 1)], waits: [wait] }));
     expect(shown?.state?.waiting).toEqual({ reason: 'CrashLoopBackOff', message: 'm' });
@@ -190,7 +190,7 @@ describe('container states', () => {
     expect(at({ ...up, readiness: true as never })).toMatchObject({ started: true, ready: true });
   });
 
-  test('a postStart hook that runs: not yet running', () => {
+  test('a container is not yet running while its postStart hook runs', () => {
     const shown = main(status({ containers: [view('main')], hooking: new Set(['main-0']) }));
     expect(shown).toMatchObject({
       ready: false,
@@ -200,7 +200,7 @@ describe('container states', () => {
 });
 
 describe('conditions', () => {
-  test('not ready: which containers, and since when', () => {
+  test('ContainersReady=False names the unready containers and the transition time', () => {
     const one = status();
     expect(condition(one, 'ContainersReady')).toEqual({
       type: 'ContainersReady',
@@ -257,14 +257,14 @@ describe('conditions', () => {
   });
 });
 
-test('a pod that was refused has no containers, after a new start of the node neither', () => {
+test('a rejected pod has no container statuses, also after the node restarts', () => {
   const verdict = { reason: 'OutOfcpu', message: 'm' };
   const refused = status({ verdict, sandboxes: [] });
   expect(refused).toEqual({ phase: 'Failed', ...verdict, startTime: expect.any(String) });
   expect(status({ previous: refused, sandboxes: [], ended: true })).toEqual(refused);
 });
 
-test('addresses, start time and generation', () => {
+test('the status has the IP addresses, the start time and observedGeneration', () => {
   expect(status({ previous: { qosClass: 'BestEffort' } })).toMatchObject({
     hostIP: '10.1.1.1',
     hostIPs: [{ ip: '10.1.1.1' }],

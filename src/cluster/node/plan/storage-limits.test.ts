@@ -30,7 +30,7 @@ test('only pods with limits are measured', () => {
   expect(hasStorageLimits(pod(['1Mi']))).toBe(true);
 });
 
-test('an emptyDir, then the whole pod, then a container may be too large', () => {
+test('the limits of an emptyDir, of the pod and of a container are checked in this order', () => {
   expect(verdict(pod([undefined], '2Mi'), [2, 9])).toBeUndefined();
   expect(verdict(pod(['1Mi'], '2Mi'), [3, 9])).toBe(
     'Usage of EmptyDir volume "tmp" exceeds the limit "2Mi". ',

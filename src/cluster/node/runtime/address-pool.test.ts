@@ -14,7 +14,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 const pool = () =>
   addressPool({ file: join(dir, 'a.json'), address: (n: number) => podAddress(3, n) });
 
-test('all 253 addresses are given before one comes again', () => {
+test('all 253 addresses are used before one is reused', () => {
   const allocate = pool();
   const given = Array.from({ length: 253 }, () => allocate(new Set()));
   expect(given[0]).toBe('10.244.3.2');
@@ -23,7 +23,7 @@ test('all 253 addresses are given before one comes again', () => {
   expect(allocate(new Set(['10.244.3.2']))).toBe('10.244.3.3');
 });
 
-test('after a restart none is given that was given lately', () => {
+test('recently used addresses are not reused after a restart', () => {
   const given = [1, 2, 3].flatMap((pods) => {
     const allocate = pool();
     return Array.from({ length: pods * 10 }, () => allocate(new Set()));
@@ -31,12 +31,12 @@ test('after a restart none is given that was given lately', () => {
   expect(new Set(given).size).toBe(60);
 });
 
-test('says when none is left', () => {
+test('an exhausted address pool is reported', () => {
   const all = new Set(Array.from({ length: 256 }, (_, number) => podAddress(3, number)));
   expect(() => pool()(all)).toThrow('all 253 pod addresses are in use');
 });
 
-test('the address plan', () => {
+test("a node's pod network and a pod's MAC address are derived from their numbers", () => {
   expect(nodePodNetwork(2)).toBe('10.244.2.0/24');
   expect(macOfAddress('10.244.0.17')).toBe('0a:58:0a:f4:00:11');
   expect(() => podAddress(256, 2)).toThrow('fits the plan');

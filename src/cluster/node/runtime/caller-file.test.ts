@@ -7,7 +7,7 @@ import { temporaryDirectory } from './testing/runtime-test-kit.ts';
 const dir = temporaryDirectory();
 afterAll(() => rmSync(dir, { recursive: true }));
 
-test('the program is replaced by another one, and stays when it is the same', () => {
+test('the system call program is rewritten only if it differs from the installed one', () => {
   const path = installCaller(dir);
   const { ino } = statSync(path);
   expect(statSync(installCaller(dir)).ino).toBe(ino);

@@ -55,7 +55,7 @@ describe('ContainerLog', () => {
     expect(text()).toBe(`${stamp} stdout P tail\n`);
   });
 
-  test('others have their turn while the rest of a long output is written', async () => {
+  test('writing a long output yields to the event loop', async () => {
     const log = open();
     write('out', 'y\n'.repeat(100_000));
     let turns = 0;

@@ -14,14 +14,14 @@ function install(place: string): string {
   return join(home, place, 'bin/node');
 }
 
-test('the Node.js of a version manager, unless the usual folders have one', () => {
+test("a version manager's Node.js is mounted, unless the usual folders have one", () => {
   const program = install('.nvm/versions/node/v22.0.0');
   const found = (folders: string[]) => nodeInstallation(program, { folders, home });
   expect(found(['/nowhere'])).toBe(join(home, '.nvm/versions/node/v22.0.0'));
   expect(found(['/nowhere', join(program, '..')])).toBeUndefined();
 });
 
-test('a home is never shown for the sake of a node in it', () => {
+test('the home folder is never mounted just because Node.js is installed in it', () => {
   const folders: string[] = [];
   expect(nodeInstallation(install('.'), { folders, home })).toBeUndefined();
   mkdirSync(join(home, 'tools/bin'), { recursive: true });

@@ -10,7 +10,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 
 const outcome = { exitCode: 3, reason: 'Error', message: undefined, finishedAtMs: 7 };
 
-test('an end is known from a file of its own, or from the record where servers put it before', () => {
+test("a container's outcome is read from its own file, or from the record of an older version", () => {
   writeRecord(`${dir}/container.json`, { id: 'c' });
   expect(readContainerRecord(dir)?.outcome).toBeUndefined();
   recordOutcome(dir, outcome);
@@ -19,7 +19,7 @@ test('an end is known from a file of its own, or from the record where servers p
   expect(readContainerRecord(dir)?.outcome?.exitCode).toBe(4);
 });
 
-test('so is the end of a pod', () => {
+test('recordStop() marks the record of a pod as stopped', () => {
   expect(readPodRecord(dir)).toBeUndefined();
   writeRecord(`${dir}/pod.json`, { id: 'p', phase: 'ready' });
   expect(readPodRecord(dir)?.phase).toBe('ready');

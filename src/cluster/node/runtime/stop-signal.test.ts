@@ -19,7 +19,7 @@ test.each([
   ['SIGNONSENSE', 15],
 ])('the stop signal %s is %i', (text, number) => expect(stopSignalNumber(text)).toBe(number));
 
-test('every signal that a pod may name has a number of its own', () => {
+test('every stop signal that a pod may name has its own number', () => {
   const others = LINUX_SIGNALS.filter((name) => name !== 'SIGTERM');
   expect(others.filter((name) => stopSignalNumber(name) === 15)).toEqual([]);
 });

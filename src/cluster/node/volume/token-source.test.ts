@@ -6,7 +6,7 @@ import { AgentHarness, isTrue, testPod } from '../testing/agent-harness.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { createTokenSource } from './token-source.ts';
 
-test('only a token that the server has issued just now says that it has the pod', async () => {
+test('only a freshly issued token proves that the API server still has the pod', async () => {
   const clock = new ManualClock();
   const reader = { token: async () => ({ status: { token: 't' } }) } as unknown as ObjectReader;
   const tokens = createTokenSource(reader, clock);
@@ -19,7 +19,7 @@ test('only a token that the server has issued just now says that it has the pod'
   expect(tokens.vouchesFor('u')).toBe(false);
 });
 
-test('only of a pod that got no token is it asked whether it is still there', async () => {
+test('the kubelet checks that a pod still exists only if it got no token for it', async () => {
   const harness = new AgentHarness({});
   onTestFinished(() => harness.close());
   await harness.startAgent();

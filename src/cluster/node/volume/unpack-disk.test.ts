@@ -16,7 +16,7 @@ const runner = commandRunner();
 const missing = missingTools(['mkfs.ext4', 'debugfs', 'e2fsck']);
 
 test.skipIf(missing.length > 0 && process.env['CI'] !== 'true')(
-  'it becomes a directory, and is kept',
+  'a disk image is unpacked into a directory, and the image is kept',
   async () => {
     const path = join(folder, 'pvc-1');
     mkdirSync(join(folder, 'content', 'below'), { recursive: true });
@@ -34,7 +34,7 @@ test.skipIf(missing.length > 0 && process.env['CI'] !== 'true')(
   },
 );
 
-test('what is no disk of ours stays as it is', async () => {
+test('a file that is no disk image is refused and left unchanged', async () => {
   const path = join(folder, 'pvc-2');
   writeFileSync(`${path}.disk`, 'something else');
   await expect(unpackDisk(runner, path)).rejects.toMatchObject({ code: 'ORD_VOLUME_DISK' });

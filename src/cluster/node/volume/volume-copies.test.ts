@@ -33,18 +33,18 @@ const pair = (from: string, to = `copy-of-${from}`): VolumeCopy => ({
   to: join(root, to),
 });
 
-test('copies are there together', async () => {
+test('several volumes are copied in one operation', async () => {
   expect((await copy([pair('one'), pair('two')])).frozenMs).toBeGreaterThanOrEqual(0);
   expect([read('copy-of-one'), read('copy-of-two')]).toEqual(['new', 'new']);
 });
 
-test('one that fails leaves none, and nothing half-made', async () => {
+test('if one copy fails, no copy and no partial file remains', async () => {
   const gone = pair('two', 'no/such/place');
   await expect(copy([pair('one'), gone])).rejects.toThrow('cannot copy the volume');
   expect(readdirSync(root).toSorted()).toEqual(['one', 'two']);
 });
 
-test('none is begun that would fill the disk', async () => {
+test('no copy starts if the copies would fill the disk', async () => {
   const tools = join(root, 'tools');
   const tool = (name: string, script: string) =>
     writeFileSync(join(tools, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -60,24 +60,24 @@ test('none is begun that would fill the disk', async () => {
   expect(readdirSync(root).toSorted()).toEqual(['copy-of-one', 'one', 'tools', 'two']);
 });
 
-test('what is gone is an error, not an empty copy', async () => {
+test('a missing source is an error, not an empty copy', async () => {
   await expect(copy([pair('three')])).rejects.toThrow('no volume or snapshot exists');
   expect(existsSync(join(root, 'three'))).toBe(false);
 });
 
-test('a part of an earlier attempt is of another moment: it is taken again', async () => {
+test('an incomplete set of copies from an earlier attempt is copied again', async () => {
   write('copy-of-one', 'old');
   await copy([pair('one'), pair('two')]);
   expect(read('copy-of-one')).toBe('new');
 });
 
-test('whole copies stay what they are', async () => {
+test('a complete set of copies is not overwritten', async () => {
   for (const name of ['copy-of-one', 'copy-of-two']) write(name, 'old');
   await copy([pair('one'), pair('two')]);
   expect([read('copy-of-one'), read('copy-of-two')]).toEqual(['old', 'old']);
 });
 
-test('several at once wait for each other, in whatever order they name their volumes', async () => {
+test('concurrent copies of the same volumes do not deadlock, in whatever order they name them', async () => {
   await Promise.all([
     copy([pair('one', 'a'), pair('two', 'b')]),
     copy([pair('two', 'c'), pair('one', 'd')]),

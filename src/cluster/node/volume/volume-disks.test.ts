@@ -155,7 +155,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     await disks.remove(path);
   });
 
-  test('a copy of one that was still to grow has its whole size', async () => {
+  test('a copy of a disk with a pending expansion gets the full size', async () => {
     const [path, copy] = [join(root, 'f'), join(root, 'g')];
     await disks.create(path, 16 * MIB);
     copyFileSync(diskFile(path), diskFile(copy));
@@ -186,7 +186,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   });
 
   test.for(['ext4', ...(hasXfs ? ['xfs'] : [])])(
-    '%s: who only reads has the disk of the copy, which stays as it is',
+    "with %s, a read-only PVC mounts the snapshot's disk without changing it",
     async (format) => {
       const [path, copy, reader] = [join(root, 'i'), join(root, 'j'), join(root, 'k')];
       const own = createVolumeDisks({
@@ -239,7 +239,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  test('what has turned read-only is well again for the same pod', async () => {
+  test('a disk that has turned read-only is writable again after the next attach', async () => {
     const path = join(root, 'e');
     await disks.create(path, 16 * MIB);
     await disks.attach(path, 'ext4', 'one');

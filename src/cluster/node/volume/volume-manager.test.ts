@@ -298,7 +298,7 @@ describe('claims', () => {
     expect(modeOf(join(path, 'row'))).toBe(0o600);
   });
 
-  test('a disk is let go with its pod, by the next server too', async () => {
+  test('a disk is released with its pod, also by a restarted server', async () => {
     const path = join(directory, 'volume');
     const metadata = { name: 'x', annotations: { [PROVISIONED_BY]: LOCAL_PROVISIONER } };
     objects.claim = bound;

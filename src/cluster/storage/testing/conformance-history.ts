@@ -77,7 +77,7 @@ export function sinkTests(open: OpenStore): void {
     expect([...sink.ends, ...other.ends]).toEqual([]);
   });
 
-  test('a watch that a sink starts misses and repeats nothing', async () => {
+  test('a watch that is started inside an event handler misses and repeats no event', async () => {
     const { store } = await open();
     const late = recordingSink();
     const watch = store.watch('/', 0, {

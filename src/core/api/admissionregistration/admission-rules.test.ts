@@ -121,7 +121,7 @@ it.each<[string, JsonObject, string[]]>([
         'headers serves no purpose)',
     ],
   ],
-])('API-314: a new object of %s: %j', (kind, body, errors) => {
+])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
   expect(create(kind, body).errors).toEqual(errors);
 });
 

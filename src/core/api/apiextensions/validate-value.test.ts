@@ -71,7 +71,7 @@ describe('API-1005: values', () => {
     expect(causes(schema, value)).toEqual(expected);
   }); // prettier-ignore
 
-  test('what has not changed passes, item by item in map lists', () => {
+  test('unchanged invalid values pass, matched by key in map lists', () => {
     const schema: Schema = {
       type: 'array',
       items: {
@@ -102,7 +102,7 @@ test('API-1003: pruning changes nothing that is known, and is the same object th
   expect(prune(odd, schema, false)).toEqual({ value: fine, unknown: ['c', 'list[0].b'] });
 });
 
-test('API-1004: defaults fill what is absent, at any depth, and leave the rest the same', () => {
+test('API-1004: defaults fill absent fields at any depth, and a complete object is not copied', () => {
   const inner: Schema = { type: 'object', properties: { x: { type: 'integer', default: 1 } } };
   const schema: Schema = {
     type: 'object',
@@ -123,7 +123,7 @@ test('API-209: versions in the order of preference', () => {
   ]); // prettier-ignore
 });
 
-test('API-1005: items of a long map list find what they were by their keys', () => {
+test('API-1005: the items of a long map list are matched with their old values by key', () => {
   const items: Schema = { type: 'object', properties: { k: { type: 'integer', maximum: 0 } } };
   const schema: Schema = {
     type: 'array',
@@ -164,7 +164,7 @@ describe('API-801: JSON paths', () => {
   });
 });
 
-test('API-1005: a long list against a long enumeration is no work without end', () => {
+test('API-1005: validating a long list against a long enum has bounded cost', () => {
   const names = Array.from({ length: 20_000 }, (_, index) => `name-${index}`);
   const schema: Schema = { type: 'array', items: { type: 'string', enum: names } };
   expect(causes(schema, [...names, ...names, ...names])).toEqual([]);

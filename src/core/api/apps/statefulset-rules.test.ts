@@ -45,12 +45,12 @@ describe('defaults of StatefulSets', () => {
     expect(object.spec?.updateStrategy?.rollingUpdate).toEqual({ partition: 0, maxUnavailable: 1 });
   });
 
-  test('SS-423, SS-703: a type without a block gets no block', () => {
+  test('SS-423, SS-703: type RollingUpdate without a rollingUpdate block gets no default block', () => {
     const { object } = made({ updateStrategy: { type: 'RollingUpdate' } });
     expect(object.spec?.updateStrategy).toEqual({ type: 'RollingUpdate' });
   });
 
-  test('SS-703: a block that is given is completed', () => {
+  test('SS-703: a given rollingUpdate block gets defaults for its missing fields', () => {
     const blockOf = (rollingUpdate: JsonObject, ...gates: string[]) =>
       made({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }, ...gates).object.spec
         ?.updateStrategy?.rollingUpdate;
@@ -63,7 +63,7 @@ describe('defaults of StatefulSets', () => {
     });
   });
 
-  test('SS-704: a policy of one field is completed', () => {
+  test('SS-704: a retention policy with one field gets Retain for the other', () => {
     const policy = { whenDeleted: 'Delete' };
     const { object } = made({ persistentVolumeClaimRetentionPolicy: policy });
     expect(object.spec?.persistentVolumeClaimRetentionPolicy).toEqual({
@@ -127,7 +127,7 @@ describe('validation of new StatefulSets', () => {
     expect(named('Web')[0]).toMatch(/a lowercase RFC 1123 label must consist of/);
   });
 
-  test('SS-712: pod management policy', () => {
+  test('SS-712: an unknown podManagementPolicy is refused', () => {
     expect(errorsOf({ podManagementPolicy: 'Sometimes' })).toEqual([
       'spec.podManagementPolicy: Invalid value: "Sometimes": ' +
         "must be 'OrderedReady' or 'Parallel'",
@@ -158,7 +158,7 @@ describe('validation of new StatefulSets', () => {
     expect(object.spec?.updateStrategy?.rollingUpdate).toEqual({ partition: 0, maxUnavailable: 1 });
   });
 
-  test('SS-714: a block is only for RollingUpdate', () => {
+  test('SS-714: a rollingUpdate block is refused with OnDelete', () => {
     const updateStrategy = { type: 'OnDelete', rollingUpdate: { partition: 1 } };
     expect(errorsOf({ updateStrategy })).toEqual([
       'spec.updateStrategy.rollingUpdate: Invalid value: ' +
@@ -207,7 +207,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-717: retention policy', () => {
+  test('SS-717: an unknown value in the retention policy is refused', () => {
     expect(errorsOf({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Keep' } })).toEqual([
       'spec.persistentVolumeClaimRetentionPolicy.whenScaled: Unsupported value: "Keep": ' +
         'supported values: "Retain", "Delete"',
@@ -271,7 +271,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-722, SS-723: a missing template', () => {
+  test('SS-722, SS-723: an empty pod template is refused', () => {
     expect(errorsOf({ template: {} })).toEqual([
       'spec.template.metadata.labels: Invalid value: null: ' +
         '`selector` does not match template `labels`',
@@ -314,7 +314,7 @@ describe('validation of new StatefulSets', () => {
     );
   });
 
-  test('SS-724, SS-725: pods of a set run always', () => {
+  test('SS-724, SS-725: restartPolicy must be Always, and activeDeadlineSeconds is forbidden', () => {
     const template = {
       metadata: { labels: { app: 'web' } },
       spec: {
@@ -346,7 +346,7 @@ describe('updates of StatefulSets', () => {
       if (set.spec) edit(set.spec);
     });
 
-  test('SS-731: what may change bumps the generation', () => {
+  test('SS-731: a change of a mutable field is accepted and increments the generation', () => {
     const { errors, object } = change((spec) => {
       spec.replicas = 3;
       spec.ordinals = { start: 2 };
@@ -360,7 +360,7 @@ describe('updates of StatefulSets', () => {
     expect(object.metadata.generation).toBe(2);
   });
 
-  test('SS-216, SS-344, SS-731, SS-1007: anything else is forbidden at spec', () => {
+  test('SS-216, SS-344, SS-731, SS-1007: a change of any other field of the spec is forbidden', () => {
     const forbidden = [
       "spec: Forbidden: updates to statefulset spec for fields other than 'replicas', " +
         "'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', " +
@@ -396,7 +396,7 @@ describe('updates of StatefulSets', () => {
     expect(errors).toEqual([]);
   });
 
-  test('SS-714: a block is not for Recreate', () => {
+  test('SS-714: a rollingUpdate block is refused with Recreate', () => {
     const context = {
       ...ruleContext('StatefulSetRecreateStrategy'),
       emulatedVersion: '1.37' as const,
@@ -428,7 +428,7 @@ describe('updates of StatefulSets', () => {
     expect(errors).toEqual([]);
   });
 
-  test('SS-734: to and from Recreate, with the gate and without', () => {
+  test('SS-734: changing the strategy to Recreate needs the feature gate, and changing from it does not', () => {
     const change = (from: string, to: string, ...gates: string[]) =>
       update<StatefulSet>(SETS, base(), (set) => (set.spec!.updateStrategy = { type: to }), {
         context: { ...ruleContext(...gates), emulatedVersion: '1.37' },

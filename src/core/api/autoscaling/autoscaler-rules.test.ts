@@ -63,11 +63,11 @@ it.each<[JsonObject, string[]]>([
         'must be greater than or equal to 0',
     ],
   ],
-])('API-314: a new autoscaler %j', (body, errors) => {
+])('API-314: validates a new HorizontalPodAutoscaler %j', (body, errors) => {
   expect(create(KIND, body).errors).toEqual(errors);
 });
 
-it('API-314: what is scaled may stay as it is', () => {
+it('API-314: an update may keep a stored scaleTargetRef that a new object could not have', () => {
   const old = ({ spec }: HorizontalPodAutoscaler) => {
     spec!.scaleTargetRef.apiVersion = 'v1';
     spec!.minReplicas = 0;

@@ -32,7 +32,7 @@ test.each([
   expect(timesOf(schedule, '2026-01-01T12:00:00Z', { count: 2 })).toEqual(expected);
 });
 
-test('a time that summer leaves out is not due, one that comes twice is due twice', () => {
+test('a time that daylight saving skips is not due, and a repeated one is due twice', () => {
   const zone = 'Europe/Berlin';
   expect(timesOf('30 2 * * *', '2026-03-28T12:00:00Z', { zone })).toEqual(['2026-03-30T00:30']);
   expect(timesOf('30 2 * * *', '2026-10-24T12:00:00Z', { zone, count: 2 })).toEqual([

@@ -63,7 +63,7 @@ describe('the status of a job', () => {
     ]);
   });
 
-  test('API-314: what was reached is not taken back', () => {
+  test('API-314: counters cannot decrease, and start and completion times cannot change', () => {
     expect(faults({ startTime: END, failed: 1 }, { startTime: START, failed: 2 })).toEqual([
       'status.failed: Invalid value: 1: cannot decrease the failed counter',
       `status.startTime: Invalid value: "${END}": field is immutable for unsuspended job once set`,

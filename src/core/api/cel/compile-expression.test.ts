@@ -93,7 +93,7 @@ describe('API-1010: functions of Kubernetes', () => {
 });
 
 describe('API-1010: schemas as types', () => {
-  test('names that are words of the language or no names are escaped', () => {
+  test('field names that are keywords or contain dashes are escaped', () => {
     expect(valueOf('self.__if__ == "x" && self.x__dash__y == 1', { if: 'x', 'x-y': 1 })).toBe(true);
   });
 
@@ -104,7 +104,7 @@ describe('API-1010: schemas as types', () => {
     expect(valueOf('has(self.if)', {})).toBe(false);
   });
 
-  test('numbers, texts, times and maps have types; a number or a text is either', () => {
+  test('int-or-string, date-time and map fields have their CEL types', () => {
     expect(valueOf('self.either == "5%"', { either: '5%' })).toBe(true);
     expect(valueOf('self.either == 5', { either: 5 })).toBe(true);
     const when = '2024-05-06T00:00:00Z';
@@ -112,7 +112,7 @@ describe('API-1010: schemas as types', () => {
     expect(valueOf('self.labels.all(k, self.labels[k] != "")', { labels: { a: 'b' } })).toBe(true);
   });
 
-  test('the order of sets and of lists as maps says nothing; they are added by their keys', () => {
+  test('sets and map lists compare without order, and are concatenated by key', () => {
     const entry: Schema = {
       type: 'object',
       properties: { k: { type: 'string' }, v: { type: 'integer' } },
@@ -149,7 +149,7 @@ describe('API-1010: schemas as types', () => {
     }
   });
 
-  test('what runs costs what it costs the reference', () => {
+  test('the runtime cost of an expression equals that in Kubernetes', () => {
     const cost = (text: string) => {
       const { expression } = compileExpression(text, { variables });
       return expression?.evaluate({ self: { name: 'abc', list: ['x', 'y'] } }).cost;
@@ -161,7 +161,7 @@ describe('API-1010: schemas as types', () => {
     expect(cost('self.list.all(x, x != "")')).toBe(11);
   });
 
-  test('optional variables are empty for what was not there', () => {
+  test('an optional oldSelf is empty when there is no old object', () => {
     const optional = { self: { schema }, oldSelf: { schema, optional: true } };
     const text = 'oldSelf.hasValue() ? oldSelf.value().a < self.a : true';
     const { expression } = compileExpression(text, { variables: optional });
@@ -219,7 +219,7 @@ describe('API-1010: faults', () => {
     expect(valueOf('dyn([1.5, 2.0]).sum() == 3.5 && dyn([]).sum() == 0')).toBe(true);
   });
 
-  test('what is too deep or too large is refused before it is looked at', () => {
+  test('an expression that is too deep or too large is refused before type checking', () => {
     const many = (part: string, count: number) => part.repeat(count);
     const folds = `optional.of(1)${many('.optMap(x, x)', 40)}`;
     expect(errorOf(`${many('(', 5_000)}1`)).toContain('expression recursion limit exceeded: 250');
@@ -235,13 +235,13 @@ describe('API-1010: faults', () => {
     expect(errorOf('1 / self.a == 1', { a: 0 })).toBe('division by zero');
   });
 
-  test('an expression of another type than is wanted', () => {
+  test('an expression with the wrong result type is refused', () => {
     const options = { variables, returns: ['bool'] };
     expect(compileExpression('self.a', options).error).toBe('must evaluate to bool but got int');
     expect(compileExpression('self.a > 1', options).error).toBeUndefined();
   });
 
-  test('what costs too much is stopped', () => {
+  test('an evaluation stops when it exceeds the cost limit', () => {
     const list = Array.from({ length: 2_000 }, () => 'x');
     const text = 'self.list.all(x, self.list.all(y, x == y))';
     expect(errorOf(text, { list })).toBe('operation cancelled: actual cost limit exceeded');

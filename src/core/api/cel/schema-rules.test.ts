@@ -52,21 +52,21 @@ describe('API-1010: evaluation', () => {
     expect(causes(schema, { child: { metadata: { namespace: 'a' } } })).toHaveLength(1);
   });
 
-  test('what fails while it runs is a cause', () => {
+  test('a runtime error of a rule is reported as a validation cause', () => {
     const schema = schemaOf([{ rule: 'self.a > 1' }], { a: integer });
     expect(causes(schema, {})).toEqual([
       'spec: Invalid value: "object": no such key: a evaluating rule: self.a > 1',
     ]);
   });
 
-  test('transition rules say nothing about what is new', () => {
+  test('transition rules are skipped for a new object', () => {
     const rules = [{ rule: 'self.a >= oldSelf.a', message: 'shrinks' }];
     const schema = schemaOf(rules, { a: integer });
     expect(causes(schema, { a: 1 })).toEqual([]);
     expect(causes(schema, { a: 1 }, { a: 2 })).toEqual(['spec: Invalid value: shrinks']);
   });
 
-  test('with optionalOldSelf they see that there was nothing', () => {
+  test('with optionalOldSelf, a transition rule also runs for a new object', () => {
     const rule = 'oldSelf.hasValue() || self.a == 0';
     const schema = schemaOf([{ rule, message: 'starts at 0', optionalOldSelf: true }], {
       a: integer,
@@ -115,13 +115,13 @@ describe('API-1010: evaluation', () => {
     ]);
   });
 
-  test('what was wrong before and is unchanged passes', () => {
+  test('an unchanged value passes even if it violates a rule', () => {
     const schema = schemaOf([{ rule: 'self.a > 1' }], { a: integer });
     expect(causes(schema, { a: 0 }, { a: 0 })).toEqual([]);
     expect(causes(schema, { a: 0 }, { a: 1 })).toHaveLength(1);
   });
 
-  test('reasons, paths and messages of expressions', () => {
+  test('a rule can set reason, fieldPath and messageExpression', () => {
     const rule: Rule = {
       rule: 'self.a > 1',
       reason: 'FieldValueRequired',
@@ -134,7 +134,7 @@ describe('API-1010: evaluation', () => {
 });
 
 describe('API-1010: checks of a definition', () => {
-  test('oldSelf in lists without keys, and optionalOldSelf for nothing', () => {
+  test('oldSelf is refused in a list without keys, and optionalOldSelf without oldSelf', () => {
     const items: Schema = {
       type: 'integer',
       'x-kubernetes-validations': [{ rule: 'self == oldSelf' }],
@@ -192,7 +192,7 @@ describe('API-1010: checks of a definition', () => {
     expect(faults(schemaOf([], { list }))).toEqual([]);
   });
 
-  test('rules about values of no type', () => {
+  test('a rule on a field without a type is refused', () => {
     const any = { 'x-kubernetes-preserve-unknown-fields': true };
     const rules = { 'x-kubernetes-validations': [{ rule: 'true' }] };
     const found = faults(schemaOf([], { any: { ...any, ...rules } }));

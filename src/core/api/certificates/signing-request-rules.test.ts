@@ -62,7 +62,7 @@ it('a certificate request with any byte changed is read or refused, never more',
 });
 
 describe('CertificateSigningRequest', () => {
-  it('API-709: tells who asked, whatever the body says', () => {
+  it('API-709: records the requesting user, whatever the body says', () => {
     const requestor = { name: 'joe', uid: 'u1', groups: ['g'], extra: { k: ['v'] } };
     const context = { ...ruleContext(), requestor };
     const asked = body({ username: 'root', groups: ['system:masters'], uid: 'x' });

@@ -9,7 +9,7 @@ import { validateOnlyAddedTolerations } from './pod/toleration-validation.ts';
 const PATH = fieldPath('x');
 const named = (count: number) => Array.from({ length: count }, (_, index) => `n${index}`);
 
-test('API-925: tolerations that were there before', () => {
+test('API-925: validating added tolerations scales linearly with their number', () => {
   const make = (count: number): Toleration[] =>
     named(count).map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' }));
   const run = (all: Toleration[]) => validateOnlyAddedTolerations(all, all, PATH);
@@ -17,7 +17,7 @@ test('API-925: tolerations that were there before', () => {
   expect(growth(2_000, { make, run })).toBeLessThan(GROWTH_MAX);
 });
 
-test('resource claims of a container', () => {
+test("validating a container's resource claims scales linearly with their number", () => {
   const make = (count: number) => named(count).map((name) => ({ name }));
   const run = (claims: { name: string }[]) =>
     validateContainerResources({ claims }, PATH, new Set(claims.map(({ name }) => name)));

@@ -16,7 +16,7 @@ import { create, update } from '../kind-rules.fixture.ts';
 import type { JsonObject } from '../meta/object.ts';
 
 describe('namespaces', () => {
-  test('API-909: a new one is active, labelled with its name and held by kubernetes', () => {
+  test('API-909: a new one is Active, and has its name label and the finalizer kubernetes', () => {
     const { object, errors } = create<Namespace>('namespaces', { metadata: { name: 'n' } });
     expect(errors).toEqual([]);
     expect(object).toMatchObject({
@@ -105,7 +105,7 @@ describe('endpoints and slices', () => {
 describe('events', () => {
   const event = (fields: JsonObject) => create('events', fields).errors;
 
-  test('an event is in the namespace of what it is about', () => {
+  test('an event must be in the namespace of its involved object', () => {
     expect(event({ involvedObject: { namespace: 'ns' } })).toEqual([]);
     expect(event({ involvedObject: { namespace: 'other' } })).toEqual([
       'involvedObject.namespace: Invalid value: "other": does not match event.namespace',
@@ -114,7 +114,7 @@ describe('events', () => {
     expect(event({ metadata, involvedObject: { kind: 'Node' } })).toEqual([]);
   });
 
-  test('an event with eventTime says who reports what', () => {
+  test('an event with eventTime needs reportingInstance and action', () => {
     const involvedObject = { namespace: 'ns' };
     const eventTime = '2026-01-02T03:04:05.000000Z';
     const reportingComponent = 'example.com/x';
@@ -134,7 +134,7 @@ describe('leases, classes, budgets and revisions', () => {
     ]);
   });
 
-  test('storage classes: defaults, modes and what never changes', () => {
+  test('a StorageClass gets defaults, needs a valid binding mode, and has immutable fields', () => {
     const CLASSES = 'storageclasses.storage.k8s.io';
     const { object } = create<StorageClass>(CLASSES, { provisioner: 'local' });
     expect(object).toMatchObject({ reclaimPolicy: 'Delete', volumeBindingMode: 'Immediate' });
@@ -154,7 +154,7 @@ describe('leases, classes, budgets and revisions', () => {
     ]);
   });
 
-  test('budgets: one bound, a number or a percentage', () => {
+  test('a PDB has minAvailable or maxUnavailable, as a number or a percentage', () => {
     const errorsOf = (spec: JsonObject) =>
       create<PodDisruptionBudget>('poddisruptionbudgets.policy', { spec }).errors;
     expect(errorsOf({ minAvailable: 1, maxUnavailable: 1 })).toEqual([
@@ -201,7 +201,7 @@ describe('deployments', () => {
   });
   const errorsOf = (spec: JsonObject) => create<Deployment>(DEPLOYMENTS, body(spec)).errors;
 
-  test('API-923: strategy, deadline and history', () => {
+  test('API-923: get defaults for strategy, progress deadline and history limit', () => {
     expect(create<Deployment>(DEPLOYMENTS, body()).object.spec).toMatchObject({
       replicas: 1,
       strategy: {
@@ -213,7 +213,7 @@ describe('deployments', () => {
     });
   });
 
-  test('strategy and deadline', () => {
+  test('are refused with an invalid strategy or progress deadline', () => {
     expect(errorsOf({ strategy: { type: 'Recreate', rollingUpdate: {} } })).toEqual([
       'spec.strategy.rollingUpdate: Forbidden: ' +
         "may not be specified when strategy `type` is 'Recreate'",

@@ -26,7 +26,7 @@ describe('config maps', () => {
     ]);
   });
 
-  test('API-925: what is immutable stays', () => {
+  test('API-925: an immutable one accepts changes of its metadata only', () => {
     const body = { data: { a: '1' }, immutable: true };
     const change = (edit: (configMap: ConfigMap) => void) =>
       update<ConfigMap>('configmaps', body, edit).errors;
@@ -49,7 +49,7 @@ describe('secrets', () => {
     expect(object).not.toHaveProperty('stringData');
   });
 
-  test('types have their keys', () => {
+  test('each type requires its keys', () => {
     expect(errorsOf({ type: 'kubernetes.io/tls' })).toEqual([
       'data[tls.crt]: Required value',
       'data[tls.key]: Required value',

@@ -68,11 +68,11 @@ it.each<[string, JsonObject, string[]]>([
         'deckSize 1024 and handSize 10 should not be greater than 60',
     ],
   ],
-])('API-314: a new object of %s: %j', (kind, body, errors) => {
+])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
   expect(create(kind, body).errors).toEqual(errors);
 });
 
-it('a rule for no namespaces says so', () => {
+it('a cluster-scoped resource rule is stored with namespaces: null', () => {
   const resourceRules = [{ verbs: ['get'], apiGroups: [''], resources: ['a'], clusterScope: true }];
   const { object } = create(SCHEMAS, schemaOf({ subjects: [user], resourceRules }));
   const shown = [{ resourceRules: [{ ...resourceRules[0], namespaces: null }] }];

@@ -20,7 +20,7 @@ describe('API-314: causes', () => {
 });
 
 describe('API-314: causes of a list', () => {
-  it('many that show all of it are written out a few times', () => {
+  it('are limited to a few if each of them prints the whole list', () => {
     const references = Array.from({ length: 20_000 }, (_, index) => ({
       apiVersion: 'v1', kind: 'Pod', name: 'a', uid: `${index}`, controller: true,
     })); // prettier-ignore
@@ -29,19 +29,19 @@ describe('API-314: causes of a list', () => {
   });
 });
 
-describe('API-921: complaints about members', () => {
+describe('API-921: warnings about unknown and duplicate fields', () => {
   const members = (count: number) =>
     Array.from({ length: count }, (_, index) => `{"a":${index}}`).join(',');
   const deep = (count: number) =>
     `{"x":${'{"a":'.repeat(900)}[${members(count)}]${'}'.repeat(900)},"kind":"a","kind":"a"}`;
 
-  it('what is below an unknown member is passed over', () => {
+  it('skip everything below an unknown field, in linear time', () => {
     const run = (text: string) => decodeObject(JSON.parse(text), { type: 'Pod', text });
     expect(run(deep(3)).problems).toEqual(['unknown field "x"', 'duplicate field "kind"']);
     expect(growth(10_000, { make: deep, run })).toBeLessThan(GROWTH_MAX);
   });
 
-  it('a hundred are reported', () => {
+  it('are limited to 100', () => {
     const twice = Array.from({ length: 500 }, (_, index) => `"k${index}":"","k${index}":""`);
     const text = `{"data":{${twice.join(',')}}}`;
     const { problems } = decodeObject(JSON.parse(text), { type: 'ConfigMap', text });
@@ -49,14 +49,14 @@ describe('API-921: complaints about members', () => {
   });
 });
 
-describe('texts that patterns could go back and forth in', () => {
-  it('API-319: quantities', () => {
+describe('input that could cause catastrophic backtracking', () => {
+  it('API-319: a very long quantity is refused quickly', () => {
     expect(() => parseQuantity(`${'0'.repeat(900)}!`)).toThrow('quantities must match');
     expect(() => parseQuantity('1'.repeat(3_000_000))).toThrow('quantities must match');
     expect(['007', '00.5', '1', '0e3'].map(canonicalQuantity)).toEqual(['007', '500m', '1', '0']);
   });
 
-  it('API-517: selectors of symbols alone', () => {
+  it('API-517: a selector of only parentheses is refused quickly', () => {
     expect(() => parseRequirements('('.repeat(900_000))).toThrow("found '('");
   });
 });

@@ -20,7 +20,7 @@ describe('canonicalJson', () => {
     expect(canonicalJson([1.5, 1e21, 1e-7, -0])).toBe('[1.5,1e+21,1e-7,-0]');
   });
 
-  it('SS-514: the vector of the specification', () => {
+  it('SS-514: gives the text and the hash of the example in the specification', () => {
     const data = canonicalJson({
       spec: {
         template: {
@@ -43,7 +43,7 @@ describe('canonicalJson', () => {
     expect(fnv128a('a').toString(16)).toBe('d228cb696f1a8caf78912b704e4a8964');
   });
 
-  it('SS-513: the ten digits of a name', () => {
+  it('SS-513: safeEncode() maps the ten digits to the letters of a revision name', () => {
     expect(safeEncode('0123456789')).toBe('456789bcdf');
   });
 });

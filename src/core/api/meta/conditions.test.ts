@@ -32,7 +32,7 @@ describe('conditions', () => {
 });
 
 describe('equality', () => {
-  it('API-305: nothing equals nothing, order of members is ignored', () => {
+  it('API-305: jsonEqual() treats null as absent, and ignores the order of keys', () => {
     expect(jsonEqual({ a: 1, b: undefined, c: null }, { a: 1 })).toBe(true);
     expect(jsonEqual({ a: 1, b: [1, 2] }, { b: [1, 2], a: 1 })).toBe(true);
     expect(jsonEqual({ a: [] }, {})).toBe(false);

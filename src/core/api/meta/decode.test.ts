@@ -83,7 +83,7 @@ describe('wrong types (recorded)', () => {
     expect(refusal(value)).toBe(message);
   });
 
-  it('API-922: maps and bytes', () => {
+  it('API-922: wrong types in maps and invalid base64 have the messages of Go', () => {
     expect(refusal({ data: { a: 5 } }, 'ConfigMap')).toBe(
       'json: cannot unmarshal number into Go struct field ConfigMap.data of type string',
     );
@@ -94,7 +94,7 @@ describe('wrong types (recorded)', () => {
     expect(refusal({ data: { a: 'AAA?' } }, 'Secret')).toBe('illegal base64 data at input byte 3');
   });
 
-  it('API-606: after a strategic patch the words are those of the converter', () => {
+  it("API-606: after a strategic patch, the messages are those of Go's unstructured converter", () => {
     expect(refusal({ data: 'x' }, 'ConfigMap', 'converter')).toBe('cannot restore map from string');
     expect(refusal({ data: { a: 5 } }, 'ConfigMap', 'converter')).toBe(
       'cannot convert int64 to string',
@@ -177,7 +177,7 @@ describe('the stored form', () => {
     });
   });
 
-  it('SS-512: zero values that mean nothing are dropped, those that count stay', () => {
+  it('SS-512: zero values of omitempty fields are dropped, and those of pointer fields stay', () => {
     const spec = {
       hostNetwork: false,
       hostUsers: false,
@@ -196,7 +196,7 @@ describe('the stored form', () => {
     });
   });
 
-  it('API-307: members the reference always writes are there', () => {
+  it('API-307: fields that Kubernetes always serializes are filled in', () => {
     expect(decodeObject({ kind: 'StatefulSet' }, { type: 'StatefulSet' }).object).toEqual({
       kind: 'StatefulSet',
       metadata: {},

@@ -22,14 +22,14 @@ describe('integers of 64 bits', () => {
     ['9223372036854775808', 9223372036854775808],
     ['1e17', 1e17],
     ['0.1234567890123456789', 0.12345678901234568],
-  ])('API-102: %s is read by everyone as %s', (text, expected) => {
+  ])('API-102: every JSON and YAML parser reads %s as %s', (text, expected) => {
     expect(parseJson(`{"a":[${text}]}`)).toEqual({ a: [expected] });
     expect(parseExact(text)).toBe(expected);
     expect(parseFrozen(`[${text}]`)).toEqual([expected]);
     expect(parseYaml(`a: ${text}`).value).toEqual({ a: expected });
   });
 
-  it('API-102: what is no number keeps its digits anyway', () => {
+  it('API-102: long digit strings in keys and strings are left unchanged', () => {
     const text = '{"12345678901234567890":"\\"12345678901234567890\\\\","b":[[],{}, true ,null]}';
     const value = { '12345678901234567890': '"12345678901234567890\\', b: [[], {}, true, null] };
     expect(parseExact(text)).toEqual(value);
@@ -39,13 +39,13 @@ describe('integers of 64 bits', () => {
     });
   });
 
-  it('signs and zeros in front say nothing', () => {
+  it('integerOf() accepts a sign and leading zeros', () => {
     expect(integerOf('+0009223372036854775807')).toBe(9223372036854775807n);
     expect(integerOf('-0')).toBe(-0);
   });
 });
 
-it('API-102: every text comes back as it was', () => {
+it('API-102: any JSON text survives parsing and serializing unchanged', () => {
   fc.assert(
     fc.property(texts, (text) => {
       expect(jsonText(parseExact(text))).toBe(text);
@@ -64,7 +64,7 @@ it('a value with large integers is written as JSON.stringify writes other values
   }
 });
 
-it('a value that holds itself is refused as ever', () => {
+it('serializing a circular value throws', () => {
   const circle: Record<string, unknown> = {};
   circle['self'] = circle;
   expect(() => jsonText(circle)).toThrow(/circular/);

@@ -21,7 +21,7 @@ import { invalid } from './status-error.ts';
 const path = fieldPath('spec', 'containers').index(0).child('env').key('x');
 
 describe('FieldPath', () => {
-  it('API-314: members, indexes and keys', () => {
+  it('API-314: prints fields, indexes and map keys as Kubernetes does', () => {
     expect(path.toString()).toBe('spec.containers[0].env[x]');
     expect(fieldPath('data').key('a.b').toString()).toBe('data[a.b]');
     expect(fieldPath('spec').child('a', 'b').toString()).toBe('spec.a.b');

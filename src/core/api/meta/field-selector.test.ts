@@ -45,7 +45,7 @@ describe('field selectors', () => {
     expect(() => parseFieldSelector(text)).toThrow(expect.objectContaining({ message, code: 400 }));
   });
 
-  it('API-518: fields that no kind, or not this kind, can be selected by (recorded)', () => {
+  it('API-518: a field that the kind does not support is refused with the recorded message', () => {
     const selector = parseFieldSelector('spec.x=1');
     const plain = { extra: undefined, namespaced: true };
     expect(() => checkFieldSelector(selector, plain)).toThrow(

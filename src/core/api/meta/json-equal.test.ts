@@ -8,7 +8,10 @@ test.each([
   [undefined, [], true, true],
   [undefined, {}, true, false],
   [{ a: {} }, { a: {} }, true, true],
-])('API-305: what is set but empty: %j and %j', (left, right, semantic, decoded) => {
-  expect([semanticEqual(left, right), decodedEqual(left, right)]).toEqual([semantic, decoded]);
-  expect([semanticEqual(right, left), decodedEqual(right, left)]).toEqual([semantic, decoded]);
-});
+])(
+  'API-305: semantic and decoded equality of empty values: %j and %j',
+  (left, right, semantic, decoded) => {
+    expect([semanticEqual(left, right), decodedEqual(left, right)]).toEqual([semantic, decoded]);
+    expect([semanticEqual(right, left), decodedEqual(right, left)]).toEqual([semantic, decoded]);
+  },
+);

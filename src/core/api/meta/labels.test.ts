@@ -130,7 +130,7 @@ describe('selectors without requirements', () => {
 describe('validateLabelSelector', () => {
   const path = fieldPath('spec', 'selector');
 
-  it('API-314: operators and values as recorded', () => {
+  it('API-314: refuses invalid operators and values with the recorded messages', () => {
     const errors = validateLabelSelector(
       {
         matchExpressions: [

@@ -27,7 +27,7 @@ const QUALIFIED =
   "name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";
 
 describe('DNS names', () => {
-  it('API-410: subdomains', () => {
+  it('API-410: validates DNS subdomains', () => {
     expect(validateDns1123Subdomain('web-0.example')).toEqual([]);
     for (const name of ['ABC', 'a/b', 'a%b', '-a', 'a-', 'a..b', '', 'a\n']) {
       expect(validateDns1123Subdomain(name), name).toEqual([SUBDOMAIN]);
@@ -41,7 +41,7 @@ describe('DNS names', () => {
     expect(validateWildcardDns1123Subdomain('a.*')).toHaveLength(1);
   });
 
-  it('API-410: labels', () => {
+  it('API-410: validates DNS labels', () => {
     expect(validateDns1123Label('123-abc')).toEqual([]);
     expect(validateDns1123Label('C_1')).toEqual([LABEL]);
     expect(validateDns1123Label('a.b')).toEqual(['must not contain dots']);
@@ -54,7 +54,7 @@ describe('DNS names', () => {
 });
 
 describe('label keys and values', () => {
-  it('API-410: qualified names', () => {
+  it('API-410: validates qualified names', () => {
     for (const name of ['a', 'A.b_c-d', 'example.com/x', 'x'.repeat(63)]) {
       expect(validateQualifiedName(name), name).toEqual([]);
     }
@@ -70,15 +70,15 @@ describe('label keys and values', () => {
     );
   });
 
-  it('API-410: label values', () => {
+  it('API-410: validates label values', () => {
     expect(validateLabelValue('')).toEqual([]);
     expect(validateLabelValue('v'.repeat(64))).toEqual(['must be no more than 63 bytes']);
     expect(validateLabelValue('not ok')[0]).toMatch(/^a valid label must be an empty string or/);
   });
 });
 
-describe('smaller names', () => {
-  it('API-314: environment variables', () => {
+describe('other names', () => {
+  it('API-314: validates the names of environment variables', () => {
     expect(validateRelaxedEnvVarName('9 a')).toEqual([]);
     expect(validateRelaxedEnvVarName('a=b')).toEqual([
       "a valid environment variable name must consist only of printable ASCII characters other than '='",
@@ -89,7 +89,7 @@ describe('smaller names', () => {
     expect(validateEnvVarName('..')).toEqual(["must not be '..'"]);
   });
 
-  it('API-314: port names and numbers', () => {
+  it('API-314: validates port names and numbers', () => {
     expect(validatePortName('http-1')).toEqual([]);
     expect(validatePortName('averyverylongname')).toEqual(['must be no more than 15 characters']);
     expect(validatePortName('-A--')).toEqual([
@@ -102,7 +102,7 @@ describe('smaller names', () => {
     expect(validateId(-1)).toEqual(['must be between 0 and 2147483647, inclusive']);
   });
 
-  it('API-314: config keys, percentages, headers, identifiers, path segments', () => {
+  it('API-314: validates ConfigMap keys, percentages, headers, identifiers and path segments', () => {
     expect(validateConfigMapKey('a.b_C-1')).toEqual([]);
     expect(validateConfigMapKey('..x')).toEqual(["must not start with '..'"]);
     expect(validateConfigMapKey('a/b')).toHaveLength(1);

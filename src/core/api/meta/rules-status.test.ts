@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { isExpired, isNotFound, statusError } from './status-error.ts';
 import type { StatusReason } from './status-error.ts';
 
-test('API-316: Gone is 410 as Expired is, and means the same: list again', () => {
+test('API-316: Gone and Expired are both 410, and isExpired() accepts both', () => {
   for (const reason of ['Gone', 'Expired'] as const) {
     const error = statusError(reason, 'too old');
     expect(error.code).toBe(410);
@@ -13,7 +13,7 @@ test('API-316: Gone is 410 as Expired is, and means the same: list again', () =>
   expect(isExpired(statusError('NotFound', 'gone'))).toBe(false);
 });
 
-test('API-322, API-321, API-328: codes of failures that may be tried again', () => {
+test('API-322, API-321, API-328: retryable reasons have the status codes 500, 504, 503 and 429', () => {
   const codes = (...reasons: StatusReason[]) =>
     reasons.map(
       (reason) => statusError(reason, 'later', { details: { retryAfterSeconds: 1 } }).code,

@@ -16,6 +16,6 @@ test.each([
       status: { replicas: 0, availableReplicas: 0 },
     },
   ],
-])('API-509: a %s of which nothing is known', (type, members) => {
+])('API-509: an empty %s has the zero values that Go serializes', (type, members) => {
   expect(zeroMembers(type)).toEqual(members);
 });

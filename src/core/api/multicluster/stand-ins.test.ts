@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { carriedOver, isPodNetwork } from '../core/node/pod-network.ts';
 import { placeLinkedPods } from './stand-ins.ts';
 
-test('linked pods keep their addresses, unless this cluster or an earlier link has them', () => {
+test("a linked pod network keeps its addresses, unless it overlaps ours or an earlier link's", () => {
   const networks = new Map([
     [4, '10.245.0.0/16'],
     [1, '10.244.0.0/16'],
@@ -16,13 +16,13 @@ test('linked pods keep their addresses, unless this cluster or an earlier link h
   ]);
 });
 
-test('only an address of the network has a place in another', () => {
+test('carriedOver() translates only valid addresses inside the source network', () => {
   const addresses = ['10.24.1.7', '10.244.1.7', '10.24.1', '10.24.1.7.1', '10.24.1.x'];
   const carried = addresses.map((one) => carriedOver(one, '10.24.0.0/16', '242.3.0.0/16'));
   expect(carried).toEqual(['242.3.1.7', undefined, undefined, undefined, undefined]);
 });
 
-test('a network of pods is private, has 16 bits, and leaves Services theirs', () => {
+test('a pod network must be a private /16 outside the Service range', () => {
   const good = ['10.0', '10.95', '10.112', '10.255', '172.16', '172.31', '192.168'];
   const bad = ['10.96', '10.111', '10.256', '10.045', '172.15', '172.32', '192.169', '127.244'];
   const fits = (prefix: string) => isPodNetwork(`${prefix}.0.0/16`);

@@ -55,7 +55,7 @@ it.each<[string, JsonObject, string[]]>([
         'for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
     ],
   ],
-])('API-314: a new object of %s: %j', (kind, body, errors) => {
+])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
   expect(create(kind, body).errors).toEqual(errors);
 });
 

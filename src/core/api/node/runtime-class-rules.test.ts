@@ -19,7 +19,7 @@ it.each<[JsonObject, string[]]>([
         '"Effect":"","TolerationSeconds":null}',
     ],
   ],
-])('API-314: a new runtime class %j', (body, errors) => {
+])('API-314: validates a new RuntimeClass %j', (body, errors) => {
   expect(create(KIND, body).errors).toEqual(errors);
 });
 

@@ -26,7 +26,7 @@ it.each([
     ['nonResourceURLs'],
   ],
   [ROLE, { verbs: ['get'], apiGroups: [''], resources: ['pods'] }, []],
-])('API-1105: %s with the rule %j', (kind, rule, fields) => {
+])('API-1105: validates a %s with the rule %j', (kind, rule, fields) => {
   const wanted = fields.map((field) => `rules[0].${field}`);
   expect(fieldsOf(kind, { rules: [rule] })).toEqual(wanted);
 });
@@ -39,7 +39,7 @@ it('API-1105: an aggregation needs well-formed selectors', () => {
   expect(aggregate([{ matchLabels: { 'a b': 'c' } }])).toHaveLength(2);
 });
 
-it('API-1105: a binding names a role of a kind it may bind, and subjects that can be', () => {
+it('API-1105: a binding needs a permitted kind of role and valid subjects', () => {
   const roleRef = { kind: 'Role', name: 'r' };
   expect(fieldsOf(BINDING, { roleRef })).toEqual([]);
   expect(fieldsOf(CLUSTER_BINDING, { roleRef })).toEqual(['roleRef.kind']);

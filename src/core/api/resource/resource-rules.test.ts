@@ -22,7 +22,7 @@ const deviceOf = (more: JsonObject) => sliceOf({ devices: [{ name: 'd', ...more 
 const capacityOf = (requestPolicy: JsonObject) =>
   deviceOf({ allowMultipleAllocations: true, capacity: { m: { value: '10', requestPolicy } } });
 
-it('API-923: what a claim does not say has defaults', () => {
+it('API-923: a ResourceClaim gets defaults for allocationMode, count and tolerations', () => {
   const tolerations = [{ key: 'x' }];
   const { object, errors } = create<ResourceClaim>(
     CLAIMS,
@@ -37,7 +37,7 @@ it('API-923: what a claim does not say has defaults', () => {
   });
 });
 
-it('API-923: taints of devices have a time; what is behind gates is dropped', () => {
+it('API-923: device taints get timeAdded, and fields behind disabled feature gates are dropped', () => {
   const taints = [{ key: 'broken', effect: 'NoSchedule' }];
   const attributes = { a: { int: 0, ints: [1] } };
   const { object, errors } = create<ResourceSlice>(SLICES, deviceOf({ taints, attributes }));
@@ -61,7 +61,7 @@ it.each<[string, JsonObject, string[]]>([
       '[1]: Duplicate value: "gpu"',
     ],
   ],
-])('API-314: requests of a new %s: %j', (kind, body, errors) => {
+])('API-314: validates the device requests of a new %s: %j', (kind, body, errors) => {
   const prefix = 'spec.devices.requests';
   expect(create(kind, body).errors).toEqual(errors.map((error) => prefix + error));
 });
@@ -131,7 +131,7 @@ it.each<[string, JsonObject, string[]]>([
         'are required to use bindingConditions',
     ],
   ],
-])('API-314: a new object of %s: %j', (kind, body, errors) => {
+])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
   expect(create(kind, body).errors).toEqual(errors);
 });
 
@@ -153,12 +153,12 @@ it.each<[JsonObject, string[]]>([
       'validRange.step: Invalid value: "5": value is not a multiple of a given step (2) from (2)',
     ],
   ],
-])('API-314: how much of a shared device a claim may have: %j', (policy, errors) => {
+])('API-314: validates the requestPolicy of a shared device: %j', (policy, errors) => {
   const prefix = 'spec.devices[0].capacity[m].requestPolicy.';
   expect(create(SLICES, capacityOf(policy)).errors).toEqual(errors.map((error) => prefix + error));
 });
 
-describe('the status of a claim', () => {
+describe('the status of a ResourceClaim', () => {
   const device = { driver: 'x.com', pool: 'p', device: 'd' };
   const allocation = { devices: { results: [{ request: 'gpu', ...device }] } };
   const body = claimOf({ requests: [gpu()] });
@@ -168,7 +168,7 @@ describe('the status of a claim', () => {
       old: (claim) => (claim.status = before),
     });
 
-  it('API-314: only devices that the claim got have a status, only claims with devices users', () => {
+  it('API-314: may list only allocated devices, and has reservedFor only with an allocation', () => {
     expect(write({ allocation, devices: [device] }).errors).toEqual([]);
     const reservedFor = [{ resource: 'pods', name: 'x', uid: 'u' }];
     expect(write({ reservedFor, devices: [device] }).errors).toEqual([
@@ -178,7 +178,7 @@ describe('the status of a claim', () => {
     ]);
   });
 
-  it('API-314: what a claim got does not change; when it is taken back, so is its status', () => {
+  it('API-314: has an immutable allocation, whose removal also clears the device statuses', () => {
     const before = { allocation, devices: [device] };
     const changed = write({ allocation: { devices: {} } }, before);
     expect(changed.errors).toEqual([

@@ -84,11 +84,11 @@ it.each<[string, JsonObject, string[]]>([
       'parameters: Required value: must contain at least one key/value pair',
     ],
   ],
-])('API-314: a new object of %s: %j', (kind, body, errors) => {
+])('API-314: validates a new object of %s: %j', (kind, body, errors) => {
   expect(create(kind, body).errors).toEqual(errors);
 });
 
-it('API-314: of a driver the ways to attach never change', () => {
+it('API-314: attachRequired of a CSIDriver is immutable', () => {
   const { errors, object } = update<CSIDriver>(DRIVERS, { spec: {} }, ({ spec }) => {
     spec.attachRequired = false;
   });
@@ -96,7 +96,7 @@ it('API-314: of a driver the ways to attach never change', () => {
   expect(object.metadata.generation).toBe(1);
 });
 
-it('API-314: of the drivers of a node only the number of volumes may change', () => {
+it('API-314: only the allocatable count of a driver in a CSINode may change', () => {
   const body = ofNode({ name: 'a', nodeID: 'n' });
   const change = (driver: JsonObject) =>
     update<CSINode>(NODES, body, ({ spec }) => Object.assign(spec.drivers[0]!, driver)).errors;

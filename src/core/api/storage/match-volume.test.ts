@@ -37,7 +37,7 @@ const find = (volumes: PersistentVolume[], claim = buildClaim(), change: object 
   return found && nameOf(found);
 };
 
-describe('SS-862: candidates', () => {
+describe('SS-862: volumes that can be bound to a PVC', () => {
   it.each([
     ['too small', { capacity: { storage: '1023Mi' } }],
     ['of another class', { storageClassName: 'slow' }],
@@ -47,11 +47,11 @@ describe('SS-862: candidates', () => {
     ['of other attributes', { volumeAttributesClassName: 'gold' }],
     ['reserved for another name', { claimRef: { namespace: 'shop', name: 'd' } }],
     ['reserved for a former claim', { claimRef: { namespace: 'shop', name: 'c', uid: 'old' } }],
-  ])('a volume that is %s is none', (_, spec) => {
+  ])('exclude a volume that is %s', (_, spec) => {
     expect(find([buildVolume('a', spec)])).toBeUndefined();
   });
 
-  it('one that is being deleted, not available or taken is none', () => {
+  it('exclude a volume that is being deleted, not Available or already taken', () => {
     const volume = buildVolume('a');
     const deleted = { ...volume.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
     expect(find([{ ...volume, metadata: deleted }])).toBeUndefined();
@@ -61,7 +61,7 @@ describe('SS-862: candidates', () => {
     expect(find([volume])).toBe('a');
   });
 
-  it('no class is unset or empty, and no mode is Filesystem', () => {
+  it('treat an unset class as empty, and an unset mode as Filesystem', () => {
     const plain = buildVolume('plain', { storageClassName: '' });
     const { storageClassName: _class, ...unset } = plain.spec ?? {};
     const classless = { ...plain, spec: { ...unset, volumeMode: 'Filesystem' } };
@@ -74,15 +74,15 @@ describe('SS-862: candidates', () => {
     }
   });
 
-  it('labels choose', () => {
+  it("must match the PVC's selector", () => {
     const volumes = [buildVolume('a'), buildVolume('b')];
     expect(find(volumes, buildClaim({ selector: { matchLabels: { disk: 'b' } } }))).toBe('b');
     expect(find(volumes, buildClaim({ selector: { matchLabels: { disk: 'c' } } }))).toBeUndefined();
   });
 });
 
-describe('SS-863: the best of them', () => {
-  it('fewest access modes, then reserved for the claim, then smallest, then first by name', () => {
+describe('SS-863: the best volume for a PVC', () => {
+  it('is chosen by fewest access modes, then reservation, then size, then name', () => {
     const many = { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] };
     const claimRef = { namespace: 'shop', name: 'c' };
     const volumes = [
@@ -113,7 +113,7 @@ describe('SS-863: the best of them', () => {
     expect(find(volumes, buildClaim(modes('ReadWriteOncePod')))).toBeUndefined();
   });
 
-  it('the order of modes makes no other group', () => {
+  it('does not depend on the order in which access modes are listed', () => {
     const claimRef = { namespace: 'shop', name: 'c' };
     const mine = { accessModes: ['ReadWriteMany', 'ReadWriteOnce'], claimRef };
     const volumes = [
@@ -123,7 +123,7 @@ describe('SS-863: the best of them', () => {
     expect(find(volumes)).toBe('mine');
   });
 
-  it('a reserved one need not be of the class; before a pod comes only such a one counts', () => {
+  it('may be a reserved one of another class, and reservedOnly accepts no other', () => {
     const claimRef = { namespace: 'shop', name: 'c', uid: 'claim-uid' };
     const mine = buildVolume('mine', { storageClassName: 'slow', claimRef });
     expect(find([buildVolume('a'), mine], buildClaim(), { reservedOnly: true })).toBe('mine');
@@ -139,6 +139,6 @@ it.each([
   ['attributes', { volumeAttributesClassName: 'gold' }],
   ['access', { accessModes: ['ReadOnlyMany'] }],
   [undefined, {}],
-])('SS-867: what is wrong with a volume that was asked for: %s', (misfit, spec) => {
+])('SS-867: a volume that a PVC names is refused with the reason: %s', (misfit, spec) => {
   expect(misfitOf(buildVolume('a', spec), buildClaim())).toBe(misfit);
 });

@@ -6,7 +6,7 @@ import { seededRandom } from '../random.ts';
 const itemsFrom = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: first + index }));
 
-test('what has changed is found by its place', () => {
+test('changesBetween() finds the items that have left and entered a list', () => {
   const items = itemsFrom(0, 100);
   const changed = { id: 50 };
   const [come, ...others] = itemsFrom(1000, 3);
@@ -44,7 +44,7 @@ test('after any changes the items are those of the list', () => {
   }
 });
 
-test('a list is known again by what is left of it', () => {
+test('ListMemory recognizes a list while its items are gradually replaced', () => {
   const memory = new ListMemory<{ id: number }, string>();
   let items = itemsFrom(0, 40);
   expect(memory.recall(items, 'a')).toBeUndefined();

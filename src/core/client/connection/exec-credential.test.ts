@@ -42,7 +42,7 @@ test.each([V1, `${V1}beta1`])('%s: a token is kept until it expires', async (api
   });
 });
 
-test('of requests that are refused together the first has the credential renewed', async () => {
+test('concurrently refused requests renew the credential only once', async () => {
   const { clock, programs, credentials } = setUp((count) => ({ token: `t${count}` }));
   const ask = credentials.token as () => Promise<string>;
   await ask();
@@ -55,7 +55,7 @@ test('of requests that are refused together the first has the credential renewed
   expect(programs).toHaveLength(2);
 });
 
-test('certificates', async () => {
+test('a credential plugin can return a client certificate and key', async () => {
   const { credentials } = setUp(() => ({ clientCertificateData: 'C', clientKeyData: 'K' }));
   expect(await credentials.identity()).toEqual({ cert: 'C', key: 'K' });
 });
@@ -64,7 +64,7 @@ test.each([
   [{}, 'has neither a token nor a certificate'],
   [{ clientKeyData: 'geheim' }, 'has only one of the client certificate and the client key'],
   [{ token: 'geheim', expirationTimestamp: 'soon' }, 'has an invalid expirationTimestamp'],
-])('an answer of no use is named without its values: %j', async (status, message) => {
+])('an unusable plugin response is reported without its values: %j', async (status, message) => {
   const { credentials } = setUp(() => status);
   const error = await credentials.identity().catch((reason: unknown) => reason);
   expect(error).toMatchObject({ code: 'ORD_CREDENTIALS' });

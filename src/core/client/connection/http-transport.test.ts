@@ -85,7 +85,7 @@ describe('requests', () => {
     expect(sent).toContain(String.raw`{"10":1,"9":2,"b":"x \u0026\u0026 y \u003cz\u003e \u2028"}`);
   });
 
-  test('path prefix, query, headers, body', async () => {
+  test('are sent with the path prefix, query, headers and body', async () => {
     handler = async (request, response) => {
       const { authorization, accept, 'user-agent': agent } = request.headers;
       const type = request.headers['content-type'];
@@ -142,13 +142,13 @@ describe('requests', () => {
     ]);
   });
 
-  test('malformed JSON', async () => {
+  test('a malformed JSON response is ORD_CONNECTION', async () => {
     handler = (_, response) =>
       response.writeHead(200, { 'content-type': 'application/json' }).end('{"a":');
     expect(await failure(get())).toMatchObject({ code: 'ORD_CONNECTION' });
   });
 
-  test('nobody listens', async () => {
+  test('a refused connection is an OrdinalError with the address', async () => {
     await transport.close();
     transport = open('http://127.0.0.1:1');
     const error = await failure(get());
@@ -156,7 +156,7 @@ describe('requests', () => {
     expect(error.message).toContain('http://127.0.0.1:1: connect ECONNREFUSED');
   });
 
-  test('abort', async () => {
+  test('an aborted request rejects with the reason of the signal', async () => {
     const controller = new AbortController();
     handler = () => controller.abort(new Error('enough'));
     const { signal } = controller;
@@ -188,7 +188,7 @@ describe('requests', () => {
     expect(count).toBe(6);
   });
 
-  test('through a proxy', async () => {
+  test('go through HTTP_PROXY or proxyUrl', async () => {
     await transport.close();
     const { port } = server.address() as AddressInfo;
     const environment = { HTTP_PROXY: `http://127.0.0.1:${port}`, NO_PROXY: '.lan' };
@@ -320,7 +320,7 @@ describe('watch', () => {
     expect(names(events)).toEqual(['äöü', 'b', 'c']);
   });
 
-  test('a huge line', async () => {
+  test('reads an event of 8 MB', async () => {
     const name = 'x'.repeat(8_000_000);
     handler = streaming((response) => response.end(line(name) + line('b')));
     const { events, ends } = await record();
@@ -335,7 +335,7 @@ describe('watch', () => {
     expect(names(events)).toEqual(['a']);
   });
 
-  test('a reset in the middle of a line', async () => {
+  test('ends with an error if the connection is reset in the middle of an event', async () => {
     handler = streaming((response) => {
       response.write(`${line('a')}{"type":"ADD`, () => setImmediate(() => response.destroy()));
     });
@@ -345,7 +345,7 @@ describe('watch', () => {
     expect(names(events)).toEqual(['a']);
   });
 
-  test('API-514: an error before the stream', async () => {
+  test('API-514: rejects with the Status if the server answers with an error', async () => {
     handler = (_, response) => json(response, 410, { kind: 'Status', reason: 'Expired' });
     expect((await failure(record())).reason).toBe('Expired');
   });

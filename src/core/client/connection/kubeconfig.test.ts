@@ -54,7 +54,7 @@ describe('kubeconfig', () => {
     }
   });
 
-  test('a kubectl file: data, token, namespace', () => {
+  test('gives the server, certificates, token and namespace of the context', () => {
     const path = write(
       'config',
       `apiVersion: v1
@@ -128,7 +128,7 @@ users:
   });
 
   test.each(['token: geheim: x', 'token: "geheim\\q"', 'token: *geheim', 'token: [geheim'])(
-    'what is wrong is told without a piece of the file: %s',
+    'a YAML error does not quote the file: %s',
     (line) => {
       const path = write('broken', `apiVersion: v1\n${line}\n`);
       const load = () => loadKubeconfig({ path });
@@ -137,7 +137,7 @@ users:
     },
   );
 
-  test('UTF-16, as PowerShell writes it', () => {
+  test('is read in UTF-16, as PowerShell writes it', () => {
     const path = config({ token: 'Köln' });
     writeFileSync(path, Buffer.from(`\ufeff${readFileSync(path, 'utf8')}`, 'utf16le'));
     expect(loadKubeconfig({ path }).token).toBe('Köln');
@@ -161,7 +161,7 @@ users:
     });
   });
 
-  test('insecure-skip-tls-verify', () => {
+  test('can set insecure-skip-tls-verify', () => {
     const { insecureSkipTlsVerify, ca } = loadKubeconfig({
       path: config({}, { 'insecure-skip-tls-verify': true }),
     });
@@ -206,8 +206,8 @@ users:
   });
 });
 
-describe('API-1108: in a pod', () => {
-  test('environment and service account files', async () => {
+describe('API-1108: the in-cluster configuration', () => {
+  test('is read from the environment and the ServiceAccount files', async () => {
     write('token', 'tok\n');
     write('ca.crt', 'CA');
     write('namespace', 'shop');
@@ -223,7 +223,7 @@ describe('API-1108: in a pod', () => {
     expect(loadInClusterConfig(ipv6, { folder }).server).toBe('https://[fd00::1]:443');
   });
 
-  test('elsewhere', () => {
+  test('throws outside a pod', () => {
     expect(() => loadInClusterConfig({})).toThrow('not in a pod');
     const env = { KUBERNETES_SERVICE_HOST: 'h', KUBERNETES_SERVICE_PORT: '443' };
     expect(() => loadInClusterConfig(env, { folder })).toThrow('ENOENT');

@@ -29,7 +29,7 @@ test('API-508: any chunking gives the same lines', () => {
   );
 });
 
-test('CRLF, and a last line without an end', () => {
+test('LineSplitter handles CRLF, and a last line without a newline', () => {
   const seen: string[] = [];
   const splitter = new LineSplitter((line) => seen.push(line));
   for (const part of ['a\r', '\nb\r\n', 'c']) splitter.push(Buffer.from(part));

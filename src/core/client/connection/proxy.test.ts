@@ -50,7 +50,7 @@ describe('which proxy leads there', () => {
     expect(leads(url, noProxy)).toBe(true);
   });
 
-  test('a setting that is none is named without its password', () => {
+  test('an invalid proxy variable is reported without its password', () => {
     const attempt = () => proxyFor(new URL('https://x.io'), { HTTPS_PROXY: 'ftp://me:geheim@x' });
     expect(attempt).toThrow('the environment variable HTTPS_PROXY is not the URL of an HTTP proxy');
   });

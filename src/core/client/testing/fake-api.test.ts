@@ -47,14 +47,14 @@ describe('objects', () => {
     expect(Object.isFrozen(created.spec)).toBe(true);
   });
 
-  test('API-405: generateName', async () => {
+  test('API-405: generateName gets a random suffix', async () => {
     const { metadata } = configMap('');
     const body = { ...configMap(''), metadata: { ...metadata, generateName: 'x-' } };
     const created = await client.resource(configMaps).create(body);
     expect(created.metadata.name).toMatch(/^x-[a-z0-9]{5}$/);
   });
 
-  test('API-311, API-310: a second create, a missing object', async () => {
+  test('API-311, API-310: a second create is AlreadyExists, and a missing object is NotFound', async () => {
     await client.resource(configMaps).create(configMap('a'));
     const again = client.resource(configMaps).create(configMap('a'));
     await expect(again).rejects.toThrow('configmaps "a" already exists');
@@ -104,7 +104,7 @@ describe('objects', () => {
   });
 });
 
-test('API-601: the three patches', async () => {
+test('API-601: merge, strategic and JSON patches are applied', async () => {
   const name = { namespace: 'default', name: 'a' };
   await client.resource(pods).create(pod('a', { labels: { x: '1', y: '2' } }));
   const merge = { metadata: { labels: { x: null, y: undefined } } };
@@ -147,7 +147,7 @@ describe('deletion', () => {
     expect(api.get(configMaps, name)).toBeUndefined();
   });
 
-  test('preconditions', async () => {
+  test('a wrong uid precondition is a conflict', async () => {
     await client.resource(configMaps).create(configMap('a'));
     const options = { preconditions: { uid: 'other' } };
     const attempt = client
@@ -214,7 +214,7 @@ describe('watch', () => {
     expect(watch.ends).toEqual([undefined]);
   });
 
-  test('faults: pauses, resets, failing and lost requests', async () => {
+  test('the fake can pause and reset watches, and fail or lose requests', async () => {
     const watch = await record({});
     api.pauseWatches();
     await client.resource(configMaps).create(configMap('a'));

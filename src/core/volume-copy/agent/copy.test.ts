@@ -106,7 +106,7 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(listing(to)).toEqual(listing(from));
   });
 
-  test('of a new command sends only what the one before has not', async () => {
+  test('that is resumed by a new command sends only the missing blocks', async () => {
     prepare(random('large', 10));
     let blocks = 0;
     const broken = startCopy(({ op }) => {
@@ -136,7 +136,7 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(shell(to, 'ls d | cksum; cat z')).toBe(shell(from, 'ls d | cksum; cat z'));
   });
 
-  test('of a raw volume is all its bytes', async () => {
+  test('of a raw block volume overwrites all bytes of the target', async () => {
     const bytes = Buffer.alloc(2.5 * BLOCK_BYTES).fill('data', 2 * BLOCK_BYTES);
     writeFileSync(join(from, '1'), bytes);
     writeFileSync(join(to, '1'), Buffer.alloc(bytes.length, 'left by another'));

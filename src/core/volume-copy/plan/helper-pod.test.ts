@@ -61,7 +61,7 @@ it('a helper for new volumes is scheduled as the member, with only the labels th
 });
 
 it.for(['beside-member', 'near-member'] as const)(
-  '%s: the member does not repel it',
+  "a helper with the placement %s is not kept off the node by the member's anti-affinity",
   (placement) => {
     const { metadata, spec } = build({ member: memberOf(set, 1, running), placement });
     expect(metadata?.labels).not.toHaveProperty('app');

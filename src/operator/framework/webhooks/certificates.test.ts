@@ -6,7 +6,7 @@ const DAY_MS = 86_400_000;
 const START_MS = Date.UTC(2026, 0, 1);
 const host = 'caching.operators.svc';
 
-test('through the years, what is shown is valid and was trusted before', () => {
+test('over years of renewals, the served certificate is always valid and already trusted', () => {
   let before = renew([], { host, nowMs: START_MS });
   const shown = new Set<string>();
   for (let nowMs = START_MS; nowMs < START_MS + 1000 * DAY_MS; nowMs += 20 * DAY_MS) {
@@ -21,7 +21,7 @@ test('through the years, what is shown is valid and was trusted before', () => {
   expect(shown.size).toBe(4);
 });
 
-test('after a long pause the old one is shown until the new one is known', () => {
+test('after a long pause, the old certificate is served until the new one is trusted', () => {
   const { all, shown } = renew([], { host, nowMs: START_MS });
   const late = renew(all, { host, nowMs: START_MS + 350 * DAY_MS });
   expect(late.shown).toBe(shown);

@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-it('OS-602: shut, it ends what runs again and again, and nothing can mount what is behind it', async () => {
+it("OS-602: a shut gate kills the pod's processes repeatedly, and its subPath cannot be mounted", async () => {
   gate.open();
   await expect(resolveSubPath(folder, 'gate/open')).resolves.toBe(join(folder, 'gate/open'));
   gate.shut();
@@ -34,7 +34,7 @@ it('OS-602: shut, it ends what runs again and again, and nothing can mount what 
   expect(statSync(join(folder, 'gate/open')).isDirectory()).toBe(true);
 });
 
-it('OS-602: it can be shut before it was ever open, and when a kubelet has made the folder', () => {
+it('OS-602: the gate can be shut before it was ever open, and after a kubelet has created its folder', () => {
   gate.shut();
   expect(statSync(join(folder, 'gate')).isFile()).toBe(true);
   gate.open();
@@ -43,6 +43,6 @@ it('OS-602: it can be shut before it was ever open, and when a kubelet has made 
   expect(existsSync(join(folder, 'gate/open'))).toBe(false);
 });
 
-it('OS-602: outside of a pod nothing is ever ended', () => {
+it('OS-602: the guard refuses to kill processes outside a pod', () => {
   expect(() => podKiller(folder, 'uid')).toThrow(/not running in a pod/);
 });

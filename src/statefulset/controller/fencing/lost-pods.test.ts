@@ -46,7 +46,7 @@ async function lostMember(holder?: string) {
   };
 }
 
-it('OS-603: it goes when its lease has not changed for so long by our own clock', async () => {
+it('OS-603: a lost pod is deleted once its Lease has been unchanged for its duration on our clock', async () => {
   const { ask, renew, holder } = await lostMember('x');
   expect(await ask()).toEqual({ isGone: false, later: [21_000] });
   await kit.pass(15_000);
@@ -59,7 +59,7 @@ it('OS-603: it goes when its lease has not changed for so long by our own clock'
   expect(await holder()).toBe('x');
 });
 
-it('OS-604: the successor need not wait for a lease that the controller has waited out', async () => {
+it('OS-604: the successor need not wait for a Lease whose expiry the controller has already awaited', async () => {
   const { uid, ask, holder } = await lostMember();
   await ask();
   await kit.pass(20_000);
@@ -71,7 +71,7 @@ it('OS-604: the successor need not wait for a lease that the controller has wait
   expect(isFreeFor(uid, await holder())).toBe(false);
 });
 
-it('OS-608: a lease that is still renewed is revoked, and waited out also after a restart', async () => {
+it('OS-608: a Lease that is still renewed is revoked, and its duration is waited for even after a restart', async () => {
   const { uid, ask, renew, restart, holder } = await lostMember();
   expect(await ask()).toEqual({ isGone: false, later: [6000] });
   await renew();

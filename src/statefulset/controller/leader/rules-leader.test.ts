@@ -75,7 +75,7 @@ describe('OS-326: after a restart', () => {
     expect(kit.podNames()).toEqual(['web-0']);
   });
 
-  it('an extra member comes back that came to lead and was lost meanwhile', async () => {
+  it('a surge member that became the leader and was then lost is recreated', async () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } };
     await kit.create({ leader, replicas: 1, updateStrategy });
     await kit.ready('web-0');

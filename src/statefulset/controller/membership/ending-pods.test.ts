@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { EndingPods } from './ending-pods.ts';
 import { buildMember, buildSet } from '../plan/testing/set-builder.ts';
 
-it('OS-322: pods end since they were first seen to, and are forgotten with their set', () => {
+it("OS-322: a pod's terminating time counts from its first observation, and is forgotten with its set", () => {
   const ending = new EndingPods();
   const set = buildSet();
   const [stays, goes] = [buildMember(set, 0), buildMember(set, 1, { state: 'terminating' })];

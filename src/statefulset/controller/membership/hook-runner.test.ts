@@ -61,7 +61,7 @@ it('OS-308: a cancellation waits for a running call, and then ends the leaving',
   expect(kit.pod('web-1').metadata.annotations ?? {}).toEqual({});
 });
 
-it('OS-307: the next hook of a pod is called, however soon the mark of the one before is seen', async () => {
+it("OS-307: a pod's next hook is called even if the previous one's result is observed immediately", async () => {
   const [set, hook] = [buildSet(), { command: ['true'] }];
   const pod = buildMember(set, 2);
   const ran: string[] = [];

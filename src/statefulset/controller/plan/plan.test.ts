@@ -24,7 +24,7 @@ function members(set: StatefulSet, states: readonly PodCondition[], revision = '
 const parallel = { podManagementPolicy: 'Parallel' };
 
 describe('plan(): creation', () => {
-  it('SS-308, SS-320: one pod at a time, the lowest missing slot first', () => {
+  it('SS-308, SS-320: creates one pod at a time, the lowest missing ordinal first', () => {
     expect(actionTexts(decide(buildSet(), []))).toEqual(['create web-0']);
     const set = buildSet();
     expect(actionTexts(decide(set, members(set, ['ready'])))).toEqual(['create web-1']);
@@ -93,7 +93,7 @@ describe('plan(): scale-down', () => {
     expect(actionTexts(decide(set, members(set, ['ready', 'ready', 'terminating'])))).toEqual([]);
   });
 
-  it('SS-333: with three unready pods nothing goes; a single unready one goes', () => {
+  it('SS-333: with three unready pods none is deleted, but a single unready pod is', () => {
     const none = buildSet({ replicas: 0 });
     const unready: PodCondition[] = ['unready', 'unready', 'unready'];
     expect(actionTexts(decide(none, members(none, unready)))).toEqual([]);
@@ -132,7 +132,7 @@ describe('plan(): scale-down', () => {
 });
 
 describe('plan(): rolling update', () => {
-  it('SS-431: the highest old pod goes, one a sync', () => {
+  it('SS-431: deletes the highest outdated pod, one in each sync', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     expect(actionTexts(decide(set, pods))).toEqual(['delete web-2 (update)']);

@@ -14,7 +14,7 @@ const boom = () => statusError('InternalError', 'boom');
 const claimNamesNow = () => kit.api.list(persistentVolumeClaims, namespace).map(nameOf);
 
 describe('claims', () => {
-  it('SS-208: all templates are tried, the pod is not made, and the errors are joined', async () => {
+  it('SS-208: all claim templates are tried, the pod is not created, and the errors are joined', async () => {
     kit.refuse(/persistentvolumeclaims\/(a|c)-/, boom);
     await kit.create({ volumeClaimTemplates: ['a', 'b', 'c'].map((name) => claimTemplate(name)) });
     expect(claimNamesNow()).toEqual(['b-web-0']);
@@ -73,7 +73,7 @@ describe('claims', () => {
     expect(kit.pod('web-0').metadata.uid).toBe(uid);
   });
 
-  it('SS-215: storage that can not be changed is tried again and again', async () => {
+  it('SS-215: a pod whose volumes cannot be corrected fails each sync, which is retried', async () => {
     kit.refuse(/^PUT pods\/web-0$/, () => statusError('Invalid', 'pod updates may not change'));
     await kit.createOrphan('web-0', { labels: { app: 'web', [POD_NAME]: 'web-0' } });
     await kit.ready('web-0');

@@ -39,7 +39,7 @@ it('OS-103: a new selector replaces the members one by one, and lets go of none'
   expect(named?.values).toEqual(['web-0', 'web-1']);
 });
 
-it('OS-101: a set that can not be valid says why, and keeps its pods', async () => {
+it('OS-101: a set with an invalid spec reports why, and keeps its pods', async () => {
   await kit.create({ replicas: 1 });
   await kit.ready('web-0');
   await kit.change(({ spec }) => {
@@ -55,7 +55,7 @@ it('OS-101: a set that can not be valid says why, and keeps its pods', async () 
   expect(kit.podNames()).toEqual(['web-0', 'web-1']);
 });
 
-it('OS-101: so does one whose template has not the form of one', async () => {
+it('OS-101: a set with a malformed pod template reports InvalidSpec, and keeps its pods', async () => {
   await kit.create({ replicas: 1 });
   await kit.ready('web-0');
   await kit.change(

@@ -111,7 +111,7 @@ describe('adoption', () => {
     expect(ownerOf('web-0')).toBe(setUid());
   });
 
-  it('SS-567: a set that the cache does not know to be going adopts nothing', async () => {
+  it('SS-567: a set that is being deleted adopts nothing, even if the cache does not show that yet', async () => {
     await kit.create({ replicas: 0 }, { finalizers: ['example.com/hold'] });
     kit.api.beforeRequest = async ({ method, path }) => {
       if (method !== 'GET' || !path.endsWith('/statefulsets/web')) return;
@@ -195,7 +195,7 @@ describe('release', () => {
     expect(kit.set().status).toMatchObject({ replicas: 2, currentReplicas: 1 });
   });
 
-  it('SS-572: a released pod holds its name; there is no event until it is free', async () => {
+  it('SS-572: a released pod blocks its name, and no event is recorded until the name is free', async () => {
     await kit.create({ replicas: 1 });
     await patchPod('web-0', { labels: { app: 'other' } });
     kit.writes();
@@ -231,7 +231,7 @@ describe('revisions', () => {
     expect(revisionOwner('web-x')).toBe(setUid());
   });
 
-  it('SS-569: a set that is being deleted fails over an orphan revision, and tries again', async () => {
+  it('SS-569: a set that is being deleted adopts no orphan revision, and the sync is retried', async () => {
     await kit.create({ replicas: 1 }, { finalizers: ['example.com/hold'] });
     await kit.client.resource(statefulSets).delete({ namespace, name: 'web' });
     await kit.converge();
@@ -307,7 +307,7 @@ describe('sets that share a selector', () => {
   });
 });
 
-describe('a set made again', () => {
+describe('a recreated set', () => {
   /** Deletes the set alone; what it owned becomes orphaned, as the collector would do. */
   const orphan = async () => {
     await kit.client.resource(statefulSets).delete({ namespace, name: 'web' });

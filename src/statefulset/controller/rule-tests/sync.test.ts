@@ -41,7 +41,7 @@ const createRevision = (name: string) =>
 const claimNamesNow = () => kit.api.list(persistentVolumeClaims, namespace).map(nameOf);
 
 describe('one sync', () => {
-  it('SS-301: revisions, orphans, pods, status and history, in this order', async () => {
+  it('SS-301: adopts revisions and pods, then changes pods, writes the status and truncates the history', async () => {
     await kit.create({ replicas: 2, revisionHistoryLimit: 0 });
     await kit.ready('web-0', 'web-1');
     await setImage('b');
@@ -79,7 +79,7 @@ describe('one sync', () => {
     expect(kit.set().status).toMatchObject({ replicas: 1 });
   });
 
-  it('SS-304, SS-327: burst starts 1, 2, 4 … and no more after a batch with an error', async () => {
+  it('SS-304, SS-327: Parallel creates pods in batches of 1, 2, 4 and so on, and stops after a failed batch', async () => {
     kit.refuse(/^POST pods\/web-2/, boom);
     await kit.create({ ...parallel, replicas: 10 });
     const created = kit.writes().filter((text) => text.startsWith('POST pods'));
@@ -156,7 +156,7 @@ describe('one sync', () => {
     });
   });
 
-  it('SS-807: a successor under the name is not hit', async () => {
+  it('SS-807: a deletion does not hit a newer pod of the same name', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     const client = kit.client.resource(pods);
@@ -178,7 +178,7 @@ describe('one sync', () => {
     expect(kit.set().status).toMatchObject({ replicas: 0, observedGeneration: 2 });
   });
 
-  it('SS-342: up and down quickly ends at the last number', async () => {
+  it('SS-342: rapid scaling up and down ends at the last value of replicas', async () => {
     await kit.create({ ...parallel, replicas: 3 });
     for (const replicas of [7, 1, 5, 0, 2]) {
       const set = structuredClone(kit.set());
@@ -263,7 +263,7 @@ describe('identity', () => {
     expect(told).toEqual(['SuccessfulUpdate: Update Pod web-0 in StatefulSet web successful']);
   });
 
-  it('SS-809: four times', async () => {
+  it('SS-809: a conflicting identity update is tried four times in one sync', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     const attemptsMs: number[] = [];

@@ -72,7 +72,7 @@ describe('triggers', () => {
     expect(kit.controller.waits('shop/web')).toEqual([]);
   });
 
-  it('SS-832: so it is when one of its pods is added, changed or deleted', async () => {
+  it('SS-832: a set is synced when one of its pods is added, changed or deleted', async () => {
     await createSettled();
     const [ours] = kit.pod('web-0').metadata.ownerReferences ?? [];
     const ownerReferences = [ours as OwnerReference];
@@ -82,7 +82,7 @@ describe('triggers', () => {
     expect(await syncs(() => kit.client.resource(pods).delete(name))).toBe(true);
   });
 
-  it('SS-831, SS-832: what can change nothing but counts waits for others, or a second', async () => {
+  it('SS-831, SS-832: an event that can only change the counts is delayed by up to a second', async () => {
     await createSettled();
     const sets = kit.client.resource(statefulSets);
     const status = { ...kit.set().status, replicas: 7 };
@@ -97,7 +97,7 @@ describe('triggers', () => {
     expect(await syncs(() => kit.phase('web-0', 'Running'), 100)).toBe(true);
   });
 
-  it('SS-832, SS-833: nothing else queues it', async () => {
+  it('SS-832, SS-833: changes of Services and unrelated PVCs do not queue the set', async () => {
     await createSettled();
     const service = {
       apiVersion: 'v1',
@@ -174,7 +174,7 @@ describe('triggers', () => {
     expect(available()).toBe(2);
   });
 
-  it('SS-838: waiting schedules nothing', async () => {
+  it('SS-838: a waiting set schedules no further sync', async () => {
     await kit.create({ replicas: 3 });
     await kit.pass(2000);
     const before = kit.api.requests.length;
@@ -185,7 +185,7 @@ describe('triggers', () => {
     );
   });
 
-  it('SS-258, SS-259: a stale claim is waited for in silence, and two seconds after it is gone', async () => {
+  it('SS-258, SS-259: a stale PVC is waited for without events, and its pod is created two seconds after it is gone', async () => {
     const earlier = { apiVersion: 'v1', kind: 'Pod', name: 'web-0', uid: 'earlier' };
     const stale = claimTemplate('data-web-0', { namespace, ownerReferences: [earlier] });
     const claims = kit.client.resource(persistentVolumeClaims);
@@ -237,7 +237,7 @@ describe('caches', () => {
     expect(log.staleCache(set.key, { ...versions, claims: '9' })).toBeUndefined();
   });
 
-  it('SS-802: records go when they are satisfied, with the set, and with another uid', () => {
+  it('SS-802: a write record is dropped when the cache has caught up, or the set is deleted or replaced', () => {
     const log = new WriteLog();
     log.record(set, 'pods', object('9'));
     expect(log.staleCache(set.key, { ...versions, pods: '9' })).toBeUndefined();
@@ -250,7 +250,7 @@ describe('caches', () => {
     expect(log.staleCache(set.key, versions)).toBeUndefined();
   });
 
-  it('SS-803: versions are numbers of any size; what is none does not block', () => {
+  it('SS-803: resourceVersions are compared as numbers of any size, and a non-numeric one blocks nothing', () => {
     const log = new WriteLog();
     log.record(set, 'pods', object('10'));
     expect(log.staleCache(set.key, { ...versions, pods: '9' })).toBe('pods');
@@ -270,7 +270,7 @@ describe('caches', () => {
     expect(kit.set().status).toMatchObject({ replicas: 0 });
   });
 
-  it('SS-804: what an old cache would make twice fails on its name', async () => {
+  it('SS-804: creating an existing pod from a stale cache fails on the name and does no harm', async () => {
     await kit.create({ ...parallel, replicas: 1 });
     kit.api.pauseWatches();
     await kit.createOrphan('web-1');
@@ -302,7 +302,7 @@ describe('metrics', () => {
       .split('\n')
       .filter((line) => line.startsWith('statefulset_controller_') && line.includes(name));
 
-  it('SS-840: with the gate, the maximum and the number of unavailable pods', async () => {
+  it('SS-840: with the feature gate, max_unavailable and unavailable_replicas are exported', async () => {
     const rollingUpdate = { partition: 0, maxUnavailable: 2 };
     await gated.create({ replicas: 2, updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
     await gated.ready('web-0');
@@ -315,7 +315,7 @@ describe('metrics', () => {
     expect(series(gated, 'unavailable')).toEqual([]);
   });
 
-  it('SS-840: without it none; syncs that were skipped are counted', async () => {
+  it('SS-840: without the feature gate they are absent, but skipped syncs are counted', async () => {
     kit.refuse(/^POST pods\/web-1/, () => statusError('InternalError', 'boom'));
     kit.api.beforeReply = ({ method, path }) => {
       if (method === 'POST' && path.endsWith('/pods')) kit.api.pauseWatches();

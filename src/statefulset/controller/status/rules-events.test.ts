@@ -149,7 +149,7 @@ describe('writing the status', () => {
 });
 
 describe('events', () => {
-  it('SS-651: one for the pod and one for each claim that was made', async () => {
+  it('SS-651: one SuccessfulCreate is recorded for the pod, and one for each created PVC', async () => {
     const volumeClaimTemplates = [claimTemplate('data'), claimTemplate('log')];
     await kit.client
       .resource(persistentVolumeClaims)
@@ -249,7 +249,7 @@ describe('events', () => {
     expect(told.filter((text) => /Adopt|Releas|Revision|Scal|Recreat/i.test(text))).toEqual([]);
   });
 
-  it('SS-658: one for a repair, whether it succeeds or not', async () => {
+  it('SS-658: an identity repair records one event, whether it succeeds or fails', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     kit.refuse(/^PUT pods\/web-0$/, boom);

@@ -27,7 +27,7 @@ function figuresOf(maxUnavailable: boolean) {
   return { metrics, lines };
 }
 
-it('SS-840: budget and unavailable replicas of a set, as long as the set is there', () => {
+it('SS-840: max_unavailable and unavailable_replicas are exported until the set is deleted', () => {
   const { metrics, lines } = figuresOf(true);
   expect(lines()).toEqual([
     `statefulset_controller_statefulset_max_unavailable${LABELS} 2`,
@@ -37,11 +37,11 @@ it('SS-840: budget and unavailable replicas of a set, as long as the set is ther
   expect(lines()).toEqual([]);
 });
 
-it('SS-840: neither without the gate MaxUnavailableStatefulSet', () => {
+it('SS-840: no metrics of a set are exported without the gate MaxUnavailableStatefulSet', () => {
   expect(figuresOf(false).lines()).toEqual([]);
 });
 
-it('SS-840: syncs skipped for a cache, by its resource', () => {
+it('SS-840: syncs that are skipped for a stale cache are counted by resource', () => {
   const { metrics, lines } = figuresOf(false);
   metrics.skipped('pods');
   metrics.skipped('sets');

@@ -9,13 +9,13 @@ function paceOf(sets: number): StatusPace {
   return pace;
 }
 
-test('SS-549: the period of counts grows with the sets that are busy, up to ten times', () => {
+test('SS-549: the interval between status writes grows with the number of busy sets, up to tenfold', () => {
   const waits = [1, 4, 5, 20, 40, 1_000].map((sets) => paceOf(sets).waitMs('set-0', 0));
   expect(waits).toEqual([100, 100, 200, 500, 1_000, 1_000]);
   expect(paceOf(1_000).waitMs('another', 0)).toBe(0);
 });
 
-test('SS-549: sets that have come to rest or are gone hold up nobody', () => {
+test('SS-549: idle and deleted sets do not lengthen the interval between status writes', () => {
   const rested = paceOf(100);
   rested.written('set-0', 2_000);
   expect(rested.waitMs('set-0', 2_000)).toBe(100);

@@ -47,7 +47,7 @@ it('SS-551: after a conflict the same status is written on top of the cached set
   expect(sent.at(-1)?.status).toEqual(status);
 });
 
-it('SS-551: it is never written on a successor of the set, whose counts it does not tell', async () => {
+it('SS-551: a status is never written to a new set of the same name', async () => {
   const { client, sent } = conflicting(1);
   const cached = () => versioned('b', '9');
   const write = writeStatus(versioned('a', '1'), status, { resource, client, clock, cached });

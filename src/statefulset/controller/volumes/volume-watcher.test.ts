@@ -110,7 +110,7 @@ it('OS-408: a member in which df fails is named the second time, because a resta
   );
 });
 
-it('OS-408: a member that does not run for it is reported by its node, and soon', async () => {
+it('OS-408: the usage of a member that is not running is taken from its node, without delay', async () => {
   answer = filled(20, 80);
   await create({ limit: '10Gi' });
   answer = '';

@@ -34,7 +34,7 @@ test.each([
   ['has not reached its partition', partition(1), HALF, 'Running'],
   ['waits for deletions', onDelete, HALF, 'Running'],
   ['had all pods deleted', onDelete, { currentRevision: 'a' }, 'Complete'],
-])('a StatefulSet that %s', (_, spec, status, phase) => {
+])('rolloutState() gives the phase of a StatefulSet that %s', (_, spec, status, phase) => {
   expect(rolloutState(setOf('StatefulSet', spec, status)).phase).toBe(phase);
 });
 
@@ -62,14 +62,14 @@ test.each([
     { ...progress('Complete'), replicas: 2, updatedReplicas: 2, availableReplicas: 2 },
     'Complete',
   ],
-])('an OrdinalSet that %s', (_, spec, status, phase) => {
+])('rolloutState() gives the phase of an OrdinalSet that %s', (_, spec, status, phase) => {
   expect(rolloutState(setOf('OrdinalSet', spec, status)).phase).toBe(phase);
 });
 
 test.each([
   ['before an update, above all pods', {}, 3],
   ['during an update, below the updated pods', HALF, 2],
-])('pausing a StatefulSet puts its partition %s', (_, status, value) => {
+])('pausing a StatefulSet sets its partition: %s', (_, status, value) => {
   expect(pausePatch(setOf('StatefulSet', {}, status)).body).toMatchObject({
     spec: partition(value),
   });

@@ -63,7 +63,7 @@ it.for<[string, Service[], string[]]>([
     ['db-1'],
   ],
   ['the only follower', [service('db-ro', { mode: 'a' })], []],
-])('Services for %s', ([, services, leaders]) => {
+])('finds the leader from the Services for %s', ([, services, leaders]) => {
   expect(leadersOf(podsOf({}, { mode: 'a' }), services)).toEqual(leaders);
 });
 
@@ -111,7 +111,7 @@ it('notices a leader that moves away and back between two looks', async () => {
   await expect(leadership.isUnchanged()).rejects.toThrow('db-1 has become the leader');
 });
 
-it('lets a stopping leader have a successor, but not follow it', async () => {
+it('a terminating leader may get a successor, but may not become its follower', async () => {
   const { leadership, change } = await followed();
   const stopping = { deletionTimestamp: '2026-01-01T00:00:00Z' };
   leadership.expectSuccessor();

@@ -31,12 +31,12 @@ function known(classes?: readonly VolumeSnapshotClass[]) {
   return snapshotClasses({ resource: () => ({ list }) } as unknown as Client);
 }
 
-it('volumes of ours have default classes, which nobody has to read', async () => {
+it('local volumes use the default snapshot classes, without reading any class', async () => {
   expect(await known().ofClaim(claimOf())).toEqual({});
   expect(await known().ofGroup([claimOf(), claimOf('ordinal.dev/local')])).toEqual({});
 });
 
-it('other drivers have their default class, else the first', async () => {
+it("a CSI volume uses its driver's default snapshot class, or else the first one", async () => {
   const classes = [classOf('local', 'ordinal.dev/local', true), classOf('a', DRIVER)];
   expect(await known(classes).ofClaim(claimOf(DRIVER))).toEqual({ name: 'a' });
   const more = known([...classes, classOf('b', DRIVER, true)]);
@@ -45,7 +45,7 @@ it('other drivers have their default class, else the first', async () => {
   expect(await known().ofClaim(claimOf(DRIVER))).toEqual({});
 });
 
-it('none where the driver has none, and no group for several drivers', async () => {
+it('a driver without a snapshot class is reported, and mixed drivers get no group snapshot', async () => {
   const ours = known([classOf('local', 'ordinal.dev/local', true)]);
   expect(await ours.ofClaim(claimOf(DRIVER))).toBe(`there is no VolumeSnapshotClass for ${DRIVER}`);
   expect(await ours.ofGroup([claimOf(DRIVER), claimOf(DRIVER)])).toBeUndefined();

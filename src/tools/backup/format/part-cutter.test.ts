@@ -31,7 +31,7 @@ it('the parts are the stream, however it arrives, and none is too large', () => 
   expect(cut(Buffer.alloc(33 * MiB), MiB).map(({ length }) => length / MiB)).toEqual([16, 16, 1]);
 });
 
-it('what grows at its beginning keeps its other parts', () => {
+it('inserting bytes at the start of a stream changes at most two parts', () => {
   const bytes = mixedBytes(24 * MiB);
   const before = new Set(cut(bytes, MiB).map(sha256));
   const after = cut(Buffer.concat([Buffer.from('more'), bytes]), MiB);
@@ -40,6 +40,6 @@ it('what grows at its beginning keeps its other parts', () => {
   expect(changed.length).toBeLessThanOrEqual(2);
 });
 
-it('nothing has no parts', () => {
+it('an empty stream has no parts', () => {
   expect(cut(Buffer.alloc(0), 1)).toEqual([]);
 });

@@ -26,7 +26,7 @@ async function read(files: Readonly<Record<string, string>>, written = files) {
 
 const objects = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n';
 
-it('objects, and volumes with files or without', async () => {
+it('reading a backup gives its objects, and its volumes with or without files', async () => {
   const volume = { namespace: 'shop', compression: 'zst' } as const;
   const names = ['data.tar.zst.000000', 'data.tar.zst.000001', 'disk.raw.zst.000000'];
   const files = names.map((name) => `volumes/shop/${name}`);
@@ -47,7 +47,7 @@ it('a format that is not known is named, with the remedy', async () => {
   });
 });
 
-it('so is a file that has changed', async () => {
+it('a file that differs from its checksum is reported as damaged', async () => {
   const files = { 'backup.yaml': 'format: 1\n', 'objects.yaml': objects };
   const changed = read(files, { ...files, 'objects.yaml': 'other' });
   await expect(changed).rejects.toThrow('is damaged: objects.yaml is not what was written');

@@ -82,7 +82,7 @@ const others = [
 const names = (objects: readonly KubernetesObject[]) =>
   objects.map((one) => `${one.kind}/${nameOf(one)}`);
 
-it('a set has what its pods name, what leads to them, and the claims of all its members', () => {
+it("a set's backup has the objects that its pods use, its Services and all its PVCs", () => {
   const found = setObjects([...others, set, ...belonging], {
     kind: 'StatefulSet',
     namespace,
@@ -92,7 +92,7 @@ it('a set has what its pods name, what leads to them, and the claims of all its 
   expect(setObjects([set], { kind: 'StatefulSet', namespace: 'other', name: 'web' })).toEqual([]);
 });
 
-it('claims of a set are copied at one moment, others alone', () => {
+it('the PVCs of a set form one snapshot group, and other PVCs are copied alone', () => {
   const metadata = (name: string) => ({ metadata: { name, namespace, labels } });
   const [first, second, alone] = ['data-web-0', 'data-web-1', 'other'].map((name) =>
     object('v1/PersistentVolumeClaim', name, metadata(name)),
@@ -104,7 +104,7 @@ it('claims of a set are copied at one moment, others alone', () => {
   expect(claimGroups([first], [set])).toEqual([{ claims: [first] }]);
 });
 
-it('under another name nothing of it meets the old set', () => {
+it('a set that is restored under another name shares no Service or PVC with the original', () => {
   const renamed = renameSet([set, ...belonging], { set, name: 'copy' });
   expect(names(renamed)).toEqual([
     'StatefulSet/copy',
@@ -137,7 +137,7 @@ it('under another name nothing of it meets the old set', () => {
   expect(JSON.stringify([renamed, inNamespace(belonging, 'new')])).not.toContain('nodePort');
 });
 
-it('in another namespace all keep their names, and accounts are meant there', () => {
+it('a restore into another namespace keeps all names, and moves the subjects of RoleBindings', () => {
   const moved = inNamespace([object('v1/Namespace', 'x', { metadata: {} }), ...belonging], 'new');
   expect(names(moved)).toEqual(names(belonging));
   expect(new Set(moved.map((one) => one.metadata.namespace))).toEqual(new Set(['new']));
@@ -146,7 +146,7 @@ it('in another namespace all keep their names, and accounts are meant there', ()
   });
 });
 
-it('what controllers make again is not kept, what people and operators make is', () => {
+it('objects that controllers recreate are omitted, and those of users and operators are kept', () => {
   const ownedBy = (apiVersion: string, kind = 'StatefulSet') => ({
     metadata: { name: 'x', ownerReferences: [{ apiVersion, kind, controller: true }] },
   });
@@ -178,7 +178,7 @@ it('what controllers make again is not kept, what people and operators make is',
   expect([...kept, ...left].filter(isKept)).toEqual(kept);
 });
 
-it('objects are kept without what holds only where they are', () => {
+it('fields that are specific to the source cluster are removed from stored objects', () => {
   const claim = object('v1/PersistentVolumeClaim', 'data', {
     metadata: {
       name: 'data',
@@ -205,7 +205,7 @@ it('objects are kept without what holds only where they are', () => {
   expect(plain?.spec).not.toHaveProperty('clusterIP');
 });
 
-it('what would make claims or pods waits for the data', () => {
+it('objects that would create PVCs or pods are restored after the data', () => {
   const { before, claims, after } = restoreSteps([
     object('admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration', 'gate'),
     object('apps/v1/StatefulSet', 'web'),

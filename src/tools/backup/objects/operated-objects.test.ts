@@ -53,7 +53,7 @@ test('the claims of all its sets are copied at one moment', () => {
   ]);
 });
 
-test('under another name its data are restored; what its spec names stays', () => {
+test('a restore under another name renames the data and owned objects, but not referenced ones', () => {
   const renamed = renameOperated(kept, { owner, name: 'copy' });
   const restored = renamed.filter((_, at) => isRestoredWith(owner, kept[at] ?? owner));
   expect(namesOf(restored).join(' ')).toBe(

@@ -33,14 +33,14 @@ const commands = (pods: Pod[], claims: PersistentVolumeClaim[]) =>
     .flatMap(waysOn)
     .flatMap((way) => way.commands.map(({ args }) => args.join(' ')));
 
-test('a restore that has touched nothing can be finished or called off', () => {
+test('a restore that has changed nothing can be finished or aborted', () => {
   expect(commands([member(0, recorded())], [claim(0)])).toEqual([
     'restore /b/nightly sts/db -n shop --in-place',
     'restore --abort sts/db -n shop',
   ]);
 });
 
-test('one touched member keeps all from being called off', () => {
+test('a restore in place cannot be aborted once it has changed one member', () => {
   const pods = [member(0, recorded()), member(1, { ...recorded(), 'filled-from': 'nightly' })];
   expect(commands(pods, [claim(0, { 'replaced-data': '/b/previous' }), claim(1)])).toEqual([
     'restore /b/nightly sts/db -n shop --in-place',

@@ -27,6 +27,6 @@ test('every file is in doubt on tmpfs and NFS, and if too many are', () => {
     expect(parseSurvey(output)).toMatchObject({ doubtful: undefined });
 });
 
-test('output that was cut off is no survey', () => {
+test('a truncated file survey is rejected', () => {
   expect(parseSurvey(outputOf('ef53').replace('end 16', ''))).toBeUndefined();
 });

@@ -66,7 +66,7 @@ describe.each(kinds)('%s', (kind, open) => {
   placeConformance({ open, leftovers, holdsOnlyOne: kind === 'a file' });
 });
 
-it('a folder takes over nothing that its disk has damaged', async () => {
+it('a folder does not reuse a part that is damaged on its disk', async () => {
   const folder = join(root, 'damaged');
   const place = folderPlace(folder, Date.now);
   await write(place, FIRST);
@@ -101,7 +101,7 @@ it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read
   }
 });
 
-it('a folder forgets what was left unfinished a day ago', async () => {
+it('a folder deletes unfinished backups that are a day old', async () => {
   const folder = join(root, 'left');
   const [old, young] = [FIRST, SECOND].map((name) => join(folder, `.${name}.part`));
   for (const path of [old ?? '', young ?? '']) mkdirSync(path, { recursive: true });
@@ -113,7 +113,7 @@ it('a folder forgets what was left unfinished a day ago', async () => {
   expect([old, young, file].map((path) => existsSync(path ?? ''))).toEqual([false, true, false]);
 });
 
-it('a bucket forgets what was left unfinished a day ago', async () => {
+it('a bucket deletes unfinished backups that are a day old', async () => {
   s3.objects.clear();
   const place = bucket('b', () => DAY_MS * 3);
   for (const [name, day] of [
@@ -129,7 +129,7 @@ it('a bucket forgets what was left unfinished a day ago', async () => {
   expect(names).toContain(SECOND);
 });
 
-it('a bucket is asked again when it fails, and its refusals are told', async () => {
+it('a failed request to a bucket is retried, and a refusal is reported', async () => {
   s3.failures = 2;
   expect(await write(bucket('again'), FIRST)).toBe(false);
   const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };

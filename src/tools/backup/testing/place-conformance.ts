@@ -51,7 +51,7 @@ export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace)
     expect(await place.read(FIRST, 'none')).toBeUndefined();
   });
 
-  it('has nothing of one that was given up, and loses nothing for it', async () => {
+  it('an abandoned backup leaves no files, and earlier backups stay', async () => {
     await write(place, FIRST);
     const draft = await place.create(SECOND);
     await draft.write('backup.yaml', Buffer.from('format: 1\n'));
@@ -75,14 +75,17 @@ export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace)
     await expect(place.read(FIRST, PART)).rejects.toThrow('larger than the limit of 17 MiB');
   });
 
-  it.skipIf(holdsOnlyOne)('takes over what did not change; each can be removed', async () => {
-    await write(place, FIRST);
-    expect(await write(place, SECOND, FIRST)).toBe(true);
-    expect(await place.list()).toEqual([FIRST, SECOND]);
-    await place.remove(FIRST);
-    expect(await place.list()).toEqual([SECOND]);
-    expect(String(await place.read(SECOND, PART))).toBe('data of a volume');
-    // A part cannot be reused from a backup that does not exist, so it has to be written again.
-    expect(await write(place, FIRST, '20200101T000000Z-all')).toBe(false);
-  });
+  it.skipIf(holdsOnlyOne)(
+    'reuses unchanged parts, and either backup can then be removed',
+    async () => {
+      await write(place, FIRST);
+      expect(await write(place, SECOND, FIRST)).toBe(true);
+      expect(await place.list()).toEqual([FIRST, SECOND]);
+      await place.remove(FIRST);
+      expect(await place.list()).toEqual([SECOND]);
+      expect(String(await place.read(SECOND, PART))).toBe('data of a volume');
+      // A part cannot be reused from a backup that does not exist, so it has to be written again.
+      expect(await write(place, FIRST, '20200101T000000Z-all')).toBe(false);
+    },
+  );
 }

@@ -71,6 +71,6 @@ test.each([
     false,
   ],
   ['volumes[auth].secret.secretName', 'new', false],
-])('whether the change of %s to %j shows a secret', (field, to, expected) => {
+])('showsSecret() judges the change of %s to %j', (field, to, expected) => {
   expect(showsSecret({ field: `spec.${field}`, to })).toBe(expected);
 });

@@ -32,7 +32,7 @@ test('a rolling restart that stops all writes to replicas gets a note', () => {
   });
 });
 
-test('a quick failover and a single member get none', () => {
+test('a quick failover, and the restart of a single member, get no note about downtime', () => {
   expect(rollingRestart(2000).notes).toEqual([]);
   expect(rollingRestart(28_000, layoutOf([group], [database])).notes).toEqual([]);
 });

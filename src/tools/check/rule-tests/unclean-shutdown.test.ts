@@ -18,7 +18,7 @@ test.each([
   expect(reasonsOf(restart(...events))).toEqual(reasons);
 });
 
-test('that of one follower among others gets a note', () => {
+test('the crash recovery of a single follower passes with a note', () => {
   expect(judge(restart(started('db-0', false, true), started('db-1', true)), '')).toMatchObject({
     result: 'passed',
     notes: [expect.stringContaining('db-1 did a crash recovery')],

@@ -37,6 +37,6 @@ test.each([
   ['zookeeper:3.9', '/fast/other/state', []],
   ['app:1', '/fast/txn/version-2/log.1', []],
   ['app:1', '/fast/0000000000000000-0000000000000000.wal', ['data-outside-pvc']],
-])('%s with %s on an emptyDir beside its PVC', (image, path, reasons) => {
+])('check judges %s with %s on an emptyDir beside its PVC', (image, path, reasons) => {
   expect(reasonsWith(image, path)).toEqual(reasons);
 });

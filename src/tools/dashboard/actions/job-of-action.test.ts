@@ -45,14 +45,14 @@ test('an OrdinalSet is restarted by a patch: kubectl rollout does not know it', 
   );
 });
 
-test('a member gets empty volumes: its claims go before its pod', () => {
+test('giving a member empty volumes deletes its PVCs before its pod', () => {
   expect(jobOf(pod, { type: 'renew' }).lines).toEqual([
     'kubectl delete pvc/data-db-1 -n shop --wait=false',
     'kubectl delete pod/db-1 -n shop --wait=false',
   ]);
 });
 
-test('a path stays one word, and no option', () => {
+test('a path is passed as one argument, and never as an option', () => {
   expect(jobOf(set, { type: 'backup', value: "-it's here" }).lines).toEqual([
     `ordinal backup './-it'\\''s here' ordinalset/db -n shop`,
   ]);
@@ -80,6 +80,6 @@ test.each<[KubernetesObject, Omit<Action, 'target'>, string]>([
   [claim, { type: 'grow', value: '2 GB' }, 'such as 20Gi'],
   [pod, { type: 'break', value: 'cut' }, 'cannot be injected into a Pod'],
   [pod, { type: 'forward', value: '70000' }, '65535'],
-])('what will not do is refused with a sentence: %#', (object, action, sentence) => {
+])('an invalid dashboard action is refused with a message: %#', (object, action, sentence) => {
   expect(() => jobOf(object, action)).toThrow(sentence);
 });

@@ -3,7 +3,7 @@ import { present } from '../../../core/base/pure/assert.ts';
 import { workloadOf } from '../views/workloads.fixture.ts';
 import { FilmRecorder } from './film-recorder.ts';
 
-test('changes of one millisecond keep their order, and what changes nothing is no scene', () => {
+test('the timeline keeps the order of changes within one millisecond, and skips unchanged states', () => {
   const { ref, pods } = workloadOf({ replicas: 2 }, { pods: [0, 1], claims: [] });
   const [first, second] = [present(pods[0], 'db-0'), present(pods[1], 'db-1')];
   const film = new FilmRecorder();

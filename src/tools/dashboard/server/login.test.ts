@@ -20,6 +20,6 @@ test.each([
   [{ host: 'localhost.example.com' }, false],
   [{ host: '127.0.0.1:80', origin: 'http://127.0.0.1:81' }, false],
   [{}, false],
-])('the headers %j are of our own page: %s', (headers, expected) => {
+])('isOwnAddress() for the headers %j is %s', (headers, expected) => {
   expect(isOwnAddress(headers)).toBe(expected);
 });

@@ -18,7 +18,7 @@ function story(states: readonly (KubernetesObject | undefined)[], parts: Partial
   return told.map(({ message, isTrouble }) => `${isTrouble ? '! ' : ''}${message}`);
 }
 
-test('the life of a pod, each thing once', () => {
+test("watch reports each stage of a pod's life once", () => {
   const ready = podNamed('a');
   const waiting = { state: { waiting: {} }, lastState: CRASHED.state };
   const states = [
@@ -44,7 +44,7 @@ test('the life of a pod, each thing once', () => {
   ]);
 });
 
-test('a pod that was replaced unseen is gone and made', () => {
+test('a pod that was replaced between two observations is reported as deleted and created', () => {
   const old = podNamed('a');
   const successor = { ...old, metadata: { ...old.metadata, uid: 'new' } };
   expect(story([old, successor]).slice(0, 2)).toEqual(['a was deleted', 'a was created']);
@@ -60,7 +60,7 @@ test('the pod of a Job may end', () => {
   expect(story([podNamed('a', { spec }), done])).toEqual(['a has completed']);
 });
 
-test('a workload is scaled, changed and settled', () => {
+test("watch reports a workload's scaling, its new template and its completed rollout", () => {
   const api = (replicas: number, image: string, count: number) =>
     build('Deployment', 'api', {
       spec: { replicas, template: { spec: { containers: [{ image }] } } },
@@ -102,7 +102,7 @@ test('for a set it reports which member is next, and what that waits for', () =>
   ]);
 });
 
-test('a wait stays the same, whichever and however many pods have it', () => {
+test('a wait keeps its identity when the affected pods change', () => {
   const owner = build<Deployment>('Deployment', 'api');
   const status = { state: { waiting: { reason: 'ErrImagePull' } } };
   const waits = (...names: string[]) => {

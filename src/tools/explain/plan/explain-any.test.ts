@@ -69,7 +69,7 @@ describe('a pod', () => {
     expect(textAbout(pod, { events })).toContain('Key Value; Sealed true');
   });
 
-  test('is not well between two crashes', () => {
+  test('is degraded if it is ready but has just restarted after a crash', () => {
     const since = (seconds: number) => {
       const state = { running: { startedAt: secondsAgo(seconds) } };
       return podNamed('a', {
@@ -176,7 +176,7 @@ test.each([
   ).toBe(verdict);
 });
 
-test('of other kinds nothing is said', () => {
+test('an object of an unsupported kind has no explanation', () => {
   expect(explainObject(build('ConfigMap', 'a'), buildFacts())).toBeUndefined();
 });
 
@@ -206,7 +206,7 @@ test('the problems of a namespace are reported, each cause once and the worst fi
   ]);
 });
 
-test('an init container that fails again and again is no mere wait while it runs', () => {
+test('an init container that keeps failing is reported as crashing, also while it runs', () => {
   const lastState = { terminated: { exitCode: 127, message: 'awk: not found' } };
   const podAfter = (restartCount: number) => {
     const pod = podNamed('db-0', { phase: 'Pending', status: { state: { waiting: {} } } });

@@ -24,7 +24,7 @@ test('names the policy that allows, or all that isolate', () => {
   ]);
 });
 
-test('tells of a client that may connect, but not ask for the name', () => {
+test('reports a client that may connect, but may not use DNS', () => {
   const { verdict, notes } = explain([testPolicy('x/a', { egress: [{ ports: [{ port: 80 }] }] })]);
   expect([verdict, notes]).toEqual([
     'allowed',
@@ -32,7 +32,7 @@ test('tells of a client that may connect, but not ask for the name', () => {
   ]);
 });
 
-test('tells of a cluster that does not enforce, and of a Service with nobody behind it', () => {
+test('reports a cluster that does not enforce policies, and a Service without endpoints', () => {
   const wall = testPolicy('x', { ingress: [] });
   const annotations = { [NOT_ENFORCED_ANNOTATION]: 'there is no nft' };
   const { verdict, isEnforced, notes } = explain([

@@ -26,7 +26,7 @@ test('a Deployment that crashes is explained by one of its pods', () => {
   expect(told(pods)).toEqual([['Pod/a', 'not ready, like 2 more of replicaset/api']]);
 });
 
-test('members of sets, pods that only start, and Jobs that did it at last are not', () => {
+test('members of sets, starting pods and Jobs that finally succeeded are not reported', () => {
   const member = memberOf(set, 1, { state: 'unready' });
   const done = [podOf('Job', 'a', 'Failed', 1), podOf('Job', 'b', 'Succeeded', 0)];
   expect(told([member, ...done, podOf('ReplicaSet', 'c', 'Pending')])).toEqual([]);

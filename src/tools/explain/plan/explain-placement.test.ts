@@ -18,8 +18,8 @@ function explain(spec: Partial<PodSpec>, parts: Partial<Facts> = {}, requests = 
   return writeReasons(reasons, writeStep);
 }
 
-describe('nodes', () => {
-  it('that lack something: how much is wanted and free', () => {
+describe('nodes that do not fit', () => {
+  it('for lack of a resource are reported with the requested and the free amount', () => {
     const busy = { ...buildPod('other', { requests: { cpu: '3' } }) };
     busy.spec = { containers: [], ...busy.spec, nodeName: 'a' };
     const spec = buildPod('x', { requests: { cpu: '3500m' } }).spec;
@@ -30,7 +30,7 @@ describe('nodes', () => {
     );
   });
 
-  it('that are closed to the pod: by whom, and how they open', () => {
+  it('because of a cordon or a taint are reported with the commands that remove it', () => {
     const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' };
     const nodes = [
       buildNode('a', { spec: { unschedulable: true } }),
@@ -44,12 +44,12 @@ describe('nodes', () => {
     ]);
   });
 
-  it('without the wanted label', () => {
+  it('for lack of a label are reported with the command that adds it', () => {
     const [reason] = explain({ nodeSelector: { disk: 'ssd' } });
     expect(reason?.opens[0]?.commands).toEqual(['kubectl label node a disk=ssd']);
   });
 
-  it('without one of several labels, with another value, or without what an affinity wants', () => {
+  it('are reported with the one label, value or affinity term that is missing', () => {
     const node = buildNode('a');
     const labels = { ...node.metadata.labels, disk: 'hdd', os: 'linux' };
     const nodes = [{ ...node, metadata: { ...node.metadata, labels } }];
@@ -64,7 +64,7 @@ describe('nodes', () => {
     expect(attracted?.opens[0]?.commands).toEqual(['kubectl label node a zone=b']);
   });
 
-  it('that may not be read: what the scheduler said counts', () => {
+  it("are described by the scheduler's message if they cannot be read", () => {
     const pod = buildPod('web-0');
     const message = '0/3 nodes are available: 3 Insufficient cpu.';
     const conditions = [{ type: 'PodScheduled', status: 'False', message }];
@@ -99,7 +99,7 @@ describe('claims', () => {
       ({ reason }) => reason,
     );
 
-  it('come before nodes', () => {
+  it('are reported before any reason about nodes', () => {
     const fast = { storageClassName: 'fast' };
     expect(reasonFor(undefined)).toEqual(['ClaimMissing']);
     expect(reasonFor(claim())).toEqual(['NoDefaultClass']);
@@ -112,7 +112,7 @@ describe('claims', () => {
     ]);
   });
 
-  it('that wait for their consumer leave the reason to the nodes', () => {
+  it('with WaitForFirstConsumer are not blamed for an unscheduled pod', () => {
     const lazy = classOf('fast', { volumeBindingMode: 'WaitForFirstConsumer' });
     expect(reasonFor(claim({ spec: { storageClassName: 'fast' } }), [lazy])).toEqual([
       'NotScheduled',

@@ -58,7 +58,7 @@ describe('containers', () => {
     expect(reason?.opens[0]?.how).toContain(advice);
   });
 
-  it('may fail by the machine, which has no sandboxes', () => {
+  it('that fail because the node runs plain processes get advice to run doctor', () => {
     const pod = podWith({}, { reason: 'CreateContainerConfigError', message: 'needs `command`' });
     const conditions = [
       { type: 'Ready', status: 'True' },
@@ -147,7 +147,7 @@ describe('containers', () => {
     expect(crash?.opens[0]?.how).toContain(how);
   });
 
-  it('that have to end hold the others until they have; sidecars until they have started', () => {
+  it('block the pod until they finish if they are init containers, or start if they are sidecars', () => {
     const running = { name: 'i', image: 'a', imageID: '', ready: true, restartCount: 0 };
     const status = {
       initContainerStatuses: [{ ...running, started: true, state: { running: {} } }],
@@ -179,7 +179,7 @@ describe('nodes', () => {
     status: { conditions: [{ type: 'Ready', status }] },
   });
 
-  it('that are silent keep their pods, whatever the containers say', () => {
+  it('that are unreachable are the reason for a terminating pod, whatever its containers report', () => {
     const pod = memberOf(set, 0, { state: 'terminating' });
     expect(explain(pod, { nodes: [withReady('Unknown')] })).toMatchObject([
       { reason: 'NodeLost', byItself: false },
@@ -206,11 +206,11 @@ describe('nodes', () => {
   });
 });
 
-describe('what is broken on purpose', () => {
+describe('an injected fault', () => {
   const since = formatTime(NOW_MS - 60_000);
   const broken = (by: string) => ({ annotations: { [`break.ordinal.dev/${by}`]: since } });
 
-  it('is the reason, and can be healed', () => {
+  it('is reported as the reason, with the command that heals it', () => {
     const node = buildNode('a');
     const cut = { ...node, metadata: { ...node.metadata, ...broken('cut') } };
     const pod = memberOf(set, 0, { state: 'unready' });

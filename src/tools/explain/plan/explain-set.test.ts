@@ -108,7 +108,7 @@ describe('members', () => {
 describe('a broken template', () => {
   const broken = memberOf(web, 2, { state: 'unready', status: crashing });
 
-  it('can be taken back, and its pod must be deleted by hand', () => {
+  it('gets advice to undo the rollout and to delete the broken pod', () => {
     const rolling = observed(buildSet(), 'web-old');
     const healthy = [0, 1].map((ordinal) => memberOf(web, ordinal, { revision: 'web-old' }));
     const pods = [...healthy, broken];
@@ -123,7 +123,7 @@ describe('a broken template', () => {
     ]);
   });
 
-  it('of an OrdinalSet needs no hand: another template replaces its pod', () => {
+  it('of an OrdinalSet gets no advice to delete the pod, because a new template replaces it', () => {
     const set = { ...observed(buildSet(), 'web-old'), kind: 'OrdinalSet' };
     const healthy = [0, 1].map((ordinal) => memberOf(web, ordinal, { revision: 'web-old' }));
     expect(commandsFor(set, 1, { pods: [...healthy, broken] })).toEqual([
@@ -131,7 +131,7 @@ describe('a broken template', () => {
     ]);
   });
 
-  it('that was corrected does not reach the pods that it broke', () => {
+  it('that was corrected is reported as a stuck rollout, with advice to delete the old pod', () => {
     const old = { state: 'unready', revision: 'web-old', status: crashing } as const;
     const pods = [memberOf(web, 0), memberOf(web, 1, old), memberOf(web, 2, old)];
     expect(said(web, { pods })).toEqual([
@@ -141,7 +141,7 @@ describe('a broken template', () => {
     expect(commandsFor(web, 1, { pods })).toEqual(['kubectl delete pod/web-1 -n shop']);
   });
 
-  it('is replaced without a hand where members do not wait for each other', () => {
+  it('gets no advice to delete the pod under the policy Parallel', () => {
     const set = observed(buildSet({ podManagementPolicy: 'Parallel' }));
     const pods = [memberOf(set, 0), memberOf(set, 1), broken];
     expect(commandsFor(set, 1, { pods })).toEqual([
@@ -246,15 +246,15 @@ it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or no
   expect(leaves(3)).toEqual([expect.stringMatching(/^it is still leaving, although the spec/)]);
 });
 
-describe('what no controller can do anything about', () => {
-  it('is a pod of the same name that belongs to nobody', () => {
+describe('problems that no controller can solve', () => {
+  it('include an ownerless pod with the name of a member', () => {
     const set = observed(buildSet());
     const other = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web-0', namespace: 'shop' } };
     expect(said(set, { pods: [other] })[0]).toBe('web-0 missing: NameTaken');
     expect(commandsFor(set, 0, { pods: [other] })).toEqual(['kubectl delete pod/web-0 -n shop']);
   });
 
-  it('is the placeholder of a move, which must not be deleted', () => {
+  it('include the placeholder of a move, which must not be deleted', () => {
     const set = observed(buildSet());
     const metadata = { name: 'web-0', namespace: 'shop' };
     const spec = { containers: [], schedulingGates: [{ name: 'ordinal.dev/moved' }] };
@@ -263,7 +263,7 @@ describe('what no controller can do anything about', () => {
     expect(commandsFor(set, 0, { pods })).toEqual([]);
   });
 
-  it('is an OrdinalSet that is not valid', () => {
+  it('include an invalid OrdinalSet', () => {
     const set = { ...buildSet({ replicas: -1 }), kind: 'OrdinalSet' };
     const { waits, members } = explainSet(set, buildFacts({ pods: [memberOf(set, 0)] }));
     expect(waits).toMatchObject([{ reason: 'InvalidSpec' }]);

@@ -33,7 +33,7 @@ describe('a Deployment', () => {
     ]);
   });
 
-  test('has neither the pods of another nor those that were evicted', () => {
+  test('is not blamed for evicted pods, or for the pods of another Deployment', () => {
     const other = podNamed('c', { owner: build('Deployment', 'api-2'), status: CRASHED });
     const evicted = podNamed('d', { owner, status: CRASHED, phase: 'Failed' });
     expect(verdictOn(owner, { pods: [...ready, other, evicted] })).toBe('well');
@@ -47,7 +47,7 @@ describe('a Deployment', () => {
     expect(textAbout(rolling, { pods })).toContain('kubectl rollout undo deployment/api -n shop');
   });
 
-  test('is paused, refused its pods, or seen by no controller', () => {
+  test('is reported as paused, as having its pods refused, or as unseen by its controller', () => {
     const paused = deployment({ replicas: 2, updatedReplicas: 0 }, { paused: true });
     expect(verdictOn(paused, { pods: ready })).toBe('degraded: Paused');
     const message = 'pods "a" is forbidden: exceeded quota: few, requested: pods=1';
@@ -135,7 +135,7 @@ describe('a CronJob', () => {
       status: { startTime: secondsAgo(60), ...status },
     });
 
-  test('is as well as its last Job', () => {
+  test('is healthy or failed according to its last Job', () => {
     const [failed, complete] = [ended('Failed'), ended('Complete')];
     expect(verdictOn(cronJob(), { jobs: [run('n-1', failed), run('n-2', complete)] })).toBe('well');
     const jobs = [run('n-1', complete), run('n-2', failed)];

@@ -52,8 +52,8 @@ const NEXT = {
 };
 const web = observed(buildSet());
 
-describe('steps', () => {
-  it('of an update: from the highest ordinal, each as long as pods took so far', () => {
+describe('forecast steps', () => {
+  it('of an update go from the highest ordinal, each as long as pod starts have taken so far', () => {
     const { rollout, fields } = forecast(web, { template: NEXT });
     expect(fields).toEqual([
       { field: 'spec.template.spec.containers[c].image', from: 'nginx', to: 'b' },
@@ -90,7 +90,7 @@ describe('steps', () => {
     expect(starts).toEqual([0, 85 * SECOND_MS, 170 * SECOND_MS]);
   });
 
-  it('of scaling: which claims come, and what becomes of those that are left', () => {
+  it('of scaling name the new PVCs, and what happens to those of removed pods', () => {
     const set = observed(buildSetWithClaims());
     const up = forecast(set, { replicas: 4 });
     expect(up.rollout.steps).toMatchObject([{ pod: 'web-3', does: 'start' }]);
@@ -100,7 +100,7 @@ describe('steps', () => {
     expect(down.notes).toEqual(['The PVCs of the removed pods are retained, with their data.']);
   });
 
-  it('have a member more where that is asked for, so that all are available', () => {
+  it('include a surge member with maxSurge, so that all members stay available', () => {
     const rollingUpdate: AnyRollingUpdate = { partition: 0, maxSurge: 1, group: { name: 'zones' } };
     const set = observed(buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }));
     const { rollout, notes } = forecast({ ...set, kind: 'OrdinalSet' }, { template: NEXT });
@@ -171,7 +171,7 @@ it('a pod that no node can hold ends the update, and says why', () => {
   );
 });
 
-describe('fields that can not change', () => {
+describe('immutable fields', () => {
   it('never delete a set together with the PVCs that it owns', () => {
     const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
     const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
@@ -185,7 +185,7 @@ describe('fields that can not change', () => {
     expect(rollout.leastAvailable).toBe(0);
   });
 
-  it('need a new set around the running pods', () => {
+  it('get the commands that recreate the set around its running pods', () => {
     const { immutable, wayAround, rollout } = forecast(web, { serviceName: 'other' });
     expect(immutable).toEqual(['spec.serviceName']);
     expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
@@ -342,13 +342,13 @@ describe('of an OrdinalSet', () => {
     expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('cannot shrink');
   });
 
-  it('hooks come before the end of a pod, and hold nothing up', () => {
+  it('the forecast notes that hooks run, and does not wait for them', () => {
     const hooks = { leave: { command: ['true'] } };
     const { rollout } = forecast(ordinal(web), { replicas: 2, hooks } as Partial<StatefulSetSpec>);
     expect(rollout).toMatchObject({ steps: [{ pod: 'web-2', does: 'end' }], runsHooks: true });
   });
 
-  it('OS-103: another selector takes the members one by one', () => {
+  it('OS-103: a new selector replaces the members one at a time', () => {
     const labels = { app: 'new' };
     const selected = { selector: { matchLabels: labels }, template: { metadata: { labels } } };
     const { rollout } = forecast(ordinal(web), selected);

@@ -69,7 +69,7 @@ test.each<[WritingFlags, string | undefined]>([
   ],
   [{ chart: './new', set: ['password=hidden'] }, './new --reset-then-reuse-values'],
   [{ chart: './new', set: ['password=hidden'], previousSet: ['a=1'] }, undefined],
-])('the upgrade of %j', (flags, words) => {
+])('the helm upgrade command is built from the flags %j', (flags, words) => {
   const details = { valuesFiles: [], chartVersion: '2.0.0', usesPlainHttp: false };
   expect(upgradeCommand({ ...flags, release: 'db' }, details)).toBe(
     words && `helm upgrade db ${words}`,

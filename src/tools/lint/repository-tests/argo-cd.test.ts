@@ -17,7 +17,7 @@ test.for([
   [{ [OPTIONS]: 'Prune=confirm,Delete=confirm' }, MAYBE, MAYBE],
   [{ 'kustomize.toolkit.fluxcd.io/prune': 'disabled' }, DELETED, DELETED],
 ] as const)(
-  'a PVC with %o is pruned, and its Application is deleted',
+  'lint predicts whether a PVC with %o survives pruning and the deletion of its Application',
   ([marks, pruned, deleted]) => {
     const old = withFinalizer(argo('db', [annotated(data, marks), settings]));
     expect(verdicts([old], [argo('db', [settings])])).toEqual(pruned);
@@ -64,15 +64,20 @@ test('the Application that takes a PVC over cannot change what is immutable', ()
 test.for([
   [{}, DELETED],
   [{ applicationsSync: 'create-update' }, []],
-] as const)('a folder is renamed under an ApplicationSet with %o', ([syncPolicy, expected]) => {
-  const generator = object('argoproj.io/v1alpha1 ApplicationSet', 'apps', { spec: { syncPolicy } });
-  const generated = (name: string) => ({ ...withFinalizer(argo(name, [data])), generator });
-  expect(verdicts([generated('db')], [generated('store')])).toEqual(expected);
-  const root = { ...argo('root', []), isContext: true };
-  expect(verdicts(family(root, generated('db')), family(root, generated('store')))).toEqual(
-    expected,
-  );
-});
+] as const)(
+  'lint predicts the deletion when a folder is renamed under an ApplicationSet with %o',
+  ([syncPolicy, expected]) => {
+    const generator = object('argoproj.io/v1alpha1 ApplicationSet', 'apps', {
+      spec: { syncPolicy },
+    });
+    const generated = (name: string) => ({ ...withFinalizer(argo(name, [data])), generator });
+    expect(verdicts([generated('db')], [generated('store')])).toEqual(expected);
+    const root = { ...argo('root', []), isContext: true };
+    expect(verdicts(family(root, generated('db')), family(root, generated('store')))).toEqual(
+      expected,
+    );
+  },
+);
 
 test('an ApplicationSet deletes an Application that something else now declares', () => {
   const [media, tools] = ['media', 'tools'].map((name) =>
@@ -160,14 +165,17 @@ test.for([
   [{ jqPathExpressions: ['.spec.accessModes'] }, 'warning'],
   [{ jsonPointers: ['/spec/volumeName'] }, 'error'],
   [{ jsonPointers: ['/spec'], name: 'other' }, 'error'],
-] as const)('a change that is rejected, with ignoreDifferences %o', ([entry, severity]) => {
-  const spec = {
-    syncPolicy: { syncOptions: ['RespectIgnoreDifferences=true'] },
-    ignoreDifferences: [{ kind: 'PersistentVolumeClaim', ...entry }],
-  };
-  const next = argo('db', [claim('data', { accessModes: ['ReadWriteMany'] })], spec);
-  expect(newFindings([argo('db', [data], spec)], [next])).toMatchObject([{ severity }]);
-});
+] as const)(
+  'the severity of a rejected change depends on ignoreDifferences %o',
+  ([entry, severity]) => {
+    const spec = {
+      syncPolicy: { syncOptions: ['RespectIgnoreDifferences=true'] },
+      ignoreDifferences: [{ kind: 'PersistentVolumeClaim', ...entry }],
+    };
+    const next = argo('db', [claim('data', { accessModes: ['ReadWriteMany'] })], spec);
+    expect(newFindings([argo('db', [data], spec)], [next])).toMatchObject([{ severity }]);
+  },
+);
 
 test('a password that each render generates is not blamed on the commit', () => {
   const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });

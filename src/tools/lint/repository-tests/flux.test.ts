@@ -25,11 +25,14 @@ test.for([
   [{ annotations: { [`${GROUP}/reconcile`]: 'disabled' } }, MAYBE],
   [{ annotations: { [`${GROUP}/ssa`]: 'Ignore' } }, MAYBE],
   [{ annotations: { [`${GROUP}/ssa`]: 'IfNotPresent' } }, DELETED],
-] as const)('a PVC with %o leaves a Kustomization, or loses it', ([marks, expected]) => {
-  const old = kustomization('db', [{ ...data, metadata: { ...data.metadata, ...marks } }]);
-  expect(verdicts([old], [kustomization('db', [])])).toEqual(expected);
-  expect(verdicts([old], [])).toEqual(expected);
-});
+] as const)(
+  'lint predicts whether a PVC with %o is deleted when it or its Kustomization is removed',
+  ([marks, expected]) => {
+    const old = kustomization('db', [{ ...data, metadata: { ...data.metadata, ...marks } }]);
+    expect(verdicts([old], [kustomization('db', [])])).toEqual(expected);
+    expect(verdicts([old], [])).toEqual(expected);
+  },
+);
 
 test.for([
   [{}, DELETED],
@@ -37,11 +40,14 @@ test.for([
   [{ prune: false, deletionPolicy: 'Delete' }, DELETED],
   [{ deletionPolicy: 'Orphan' }, []],
   [{ suspend: true }, []],
-] as const)('a Kustomization with %o is renamed', ([spec, expected]) => {
-  const named = (name: string) =>
-    family(kustomization('root', []), kustomization(name, [data], spec));
-  expect(verdicts(named('db'), named('store'))).toEqual(expected);
-});
+] as const)(
+  'lint predicts whether renaming a Kustomization with %o deletes its PVC',
+  ([spec, expected]) => {
+    const named = (name: string) =>
+      family(kustomization('root', []), kustomization(name, [data], spec));
+    expect(verdicts(named('db'), named('store'))).toEqual(expected);
+  },
+);
 
 test('a mark against deletion that Flux does not apply is an error', () => {
   const marking = (marks: Record<string, string>, spec = {}) =>
@@ -114,14 +120,17 @@ test.for([
   [{ storageNamespace: 'shop' }, {}, []],
   [{}, { chartName: 'other' }, DELETED],
   [{ upgrade: { chartNameChangeStrategy: 'InPlaceUpdate' } }, { chartName: 'other' }, []],
-] as const)('a HelmRelease gets %o and %o', ([spec, chart, expected]) => {
-  expect(verdicts([helmRelease('db', [data])], [helmRelease('db', [data], spec, chart)])).toEqual(
-    expected,
-  );
-  expect(verdicts([helmRelease('db', [kept])], [helmRelease('db', [kept], spec, chart)])).toEqual(
-    [],
-  );
-});
+] as const)(
+  'lint predicts whether a HelmRelease that gets %o and %o loses its PVC',
+  ([spec, chart, expected]) => {
+    expect(verdicts([helmRelease('db', [data])], [helmRelease('db', [data], spec, chart)])).toEqual(
+      expected,
+    );
+    expect(verdicts([helmRelease('db', [kept])], [helmRelease('db', [kept], spec, chart)])).toEqual(
+      [],
+    );
+  },
+);
 
 test.for([
   [{ remediation: { retries: 3 } }, false],
@@ -133,14 +142,17 @@ test.for([
     { remediation: { strategy: 'uninstall', retries: 1 }, strategy: { name: 'RetryOnFailure' } },
     false,
   ],
-] as const)('a rejected upgrade with %o', ([upgrade, deletes]) => {
-  const release = (serviceName: string) => [
-    helmRelease('db', [data, set('db', { spec: { serviceName } })], { upgrade }),
-  ];
-  const found = verdicts(release('a'), release('b'));
-  expect(found.includes(DELETED[0]!)).toBe(deletes);
-  expect(found.join()).toContain('upgrade-rejected statefulset/db');
-});
+] as const)(
+  'lint predicts whether a rejected upgrade with %o deletes the PVC',
+  ([upgrade, deletes]) => {
+    const release = (serviceName: string) => [
+      helmRelease('db', [data, set('db', { spec: { serviceName } })], { upgrade }),
+    ];
+    const found = verdicts(release('a'), release('b'));
+    expect(found.includes(DELETED[0]!)).toBe(deletes);
+    expect(found.join()).toContain('upgrade-rejected statefulset/db');
+  },
+);
 
 test('a PVC moves from a chart to its Kustomization only if Helm keeps it', () => {
   const moved = (old: typeof data) =>

@@ -204,7 +204,7 @@ test('a finding points at the files of its object, although the commit changes o
   ]);
 });
 
-test('people get one finding for all PVCs that go with their applications, and programs each', () => {
+test('the text has one finding for all PVCs that an uninstall deletes, and SARIF one for each', () => {
   const current = ['a', 'b', 'c'].map((name) => kustomization(name, [claim(name)]));
   const report = lintApplications({ current });
   for (const text of [lintText(report), lintMarkdown(report, {})]) {

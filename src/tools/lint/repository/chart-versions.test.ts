@@ -21,9 +21,12 @@ test.for([
   ['1.2.4', '>=1.0, !=1.2.3', true],
   ['v1.2.3', '1.2.3', true],
   ['1.2.3-rc.1', '1.2.3-rc.1', true],
-] as const)('the version %s and the range %s', ([version, range, expected]) => {
-  expect(isInRange(version, range)).toBe(expected);
-});
+] as const)(
+  'isInRange() judges the version %s against the range %s',
+  ([version, range, expected]) => {
+    expect(isInRange(version, range)).toBe(expected);
+  },
+);
 
 test('the lock file of a helmfile decides the version', async (context) => {
   const workshop = repositoryWorkshop(context, {}, ['helm']);

@@ -10,6 +10,9 @@ test.for([
   ['a', '{a,b}', { hasAlternatives: false }, false],
   ['{a,b', '{a,b', {}, true],
   ['a,b}', '?,b}', {}, true],
-] as const)('%s and the pattern %s with %o: %s', ([path, pattern, dialect, matches]) => {
-  expect(matchesGlob(path, pattern, dialect)).toBe(matches);
-});
+] as const)(
+  'matching %s against the pattern %s with %o gives %s',
+  ([path, pattern, dialect, matches]) => {
+    expect(matchesGlob(path, pattern, dialect)).toBe(matches);
+  },
+);

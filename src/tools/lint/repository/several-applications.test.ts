@@ -141,7 +141,7 @@ test('a Kustomization that is commented out in another folder is not deployed', 
   expect(await lint()).toMatchObject({ errors: [], unread: ['wiki/data.yaml'] });
 });
 
-test('a variable that is still used is no longer set', async (context) => {
+test('removing a variable that is still used gives the warning value-ignored', async (context) => {
   const setting = (substitute: object) => ({
     'cluster/db.yaml': inShop('db', { postBuild: { substitute } }),
   });
@@ -156,7 +156,7 @@ test('a variable that is still used is no longer set', async (context) => {
   expect((await lint()).warnings).toContain('value-ignored flux-system/db');
 });
 
-test('a root that declares itself does not learn that its folder has moved', async (context) => {
+test('moving the folder of a root that declares itself is reported', async (context) => {
   const { edit, git, lint } = repositoryWorkshop(context, FILES);
   git('mv', 'cluster', 'home');
   edit({ 'home/root.yaml': fluxFolder('flux-system', './home') });
@@ -179,14 +179,14 @@ test('a root that no longer declares itself is pruned with its applications', as
   expect((await lint()).errors).toContain('pvc-deleted shop/data');
 });
 
-test('a release that another Kustomization has is declared again', async (context) => {
+test('declaring a release that another Kustomization already has gives a warning', async (context) => {
   const files = { ...FILES, ...chartAt('chart'), 'db/db.yaml': helmRelease('wiki') };
   const { edit, lint } = repositoryWorkshop(context, files, ['helm', 'kustomize']);
   edit({ 'secrets/copy.yaml': helmRelease('wiki', { values: { other: true } }) });
   expect((await lint()).warnings).toContain('upgrade-rejected shop/wiki');
 });
 
-test('a folder of Applications gets a copy of one, or moves and leaves one behind', async (context) => {
+test('a duplicate or a leftover Application in a folder is reported', async (context) => {
   const from = (name: string, path: string) =>
     argo(name, { source: { repoURL: OWN_URL, path }, destination: { namespace: 'argocd' } });
   const { edit, lint } = repositoryWorkshop(context, {

@@ -15,7 +15,7 @@ test.each([
   [hcl('file'), `${hcl('file')}\nha_${hcl('raft')}`, ''],
   [hcl('inmem'), hcl('raft'), ''],
   ['', hcl('raft'), ''],
-])('the storage backend changes from %j to %j', (from, to, severity) => {
+])('lint judges a change of the storage backend from %j to %j', (from, to, severity) => {
   expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
 });
 
@@ -31,7 +31,7 @@ test.each([
   [hcl('raft'), 'storage "raft" { } audit "socket" { path = "/data/audit" }', ''],
   [hcl('raft'), hcl('raft').replace('/data', '/data/'), ''],
   [hcl('file').replace('/data', '/tmp'), hcl('file'), ''],
-])('the path of the backend changes from %j to %j', (from, to, severity) => {
+])("lint judges a change of the backend's path from %j to %j", (from, to, severity) => {
   expect(found({ previous: vault(from), current: vault(to) }).split(':')[0]).toBe(severity);
 });
 

@@ -20,7 +20,7 @@ test.each([
   [{ maxUnavailable: 3 }, /of-chart .* keeps 2 of 5 pods ready, but minAvailable requires 3/],
   [{ minAvailable: '20%' }, /keeps 1 of 5/],
   [{ maxUnavailable: 2 }, /^$/],
-])('OS-333: %j beside minAvailable: Majority', (limit, expected) => {
+])('OS-333: lint judges a PDB with %j beside minAvailable: Majority', (limit, expected) => {
   const spec = { replicas: 5, minAvailable: 'Majority' };
   const db = workload('apps.ordinal.dev/v1alpha1 OrdinalSet', 'db', { spec });
   expect(found({ current: [db, budget('of-chart', limit)] })).toMatch(expected);

@@ -29,7 +29,7 @@ test('a changed subPath or data directory is an error, unless the setting moves 
   expect(between({}, mountAt('/other'))).toMatch(/^warning: /);
 });
 
-test('persistence is switched off', () => {
+test('switching persistence off is an error, because the data is left behind', () => {
   const current = [deployment('db', { pod: { volumes: [{ name: 'data', emptyDir: {} }] } })];
   expect(found({ previous: [deployment('db'), claim('db')], current })).toMatch(
     /^error: .*no longer mount db/,
@@ -138,7 +138,7 @@ test('the options of other directories and programs move no data', () => {
   expect(between(postgres, { ...postgres, command })).toBe('');
 });
 
-test('the hostPath of a database changes', () => {
+test('a changed hostPath is an error for a database, but not for another image', () => {
   const on = (path: string, image = 'postgres:16') => [
     deployment('db', {
       container: { image, ...mountAt('/var/lib/postgresql/data') },

@@ -12,7 +12,7 @@ import {
 
 const found = linesOf('data-not-on-pvc');
 
-test('the files of a database are on an emptyDir, or beside its PVC', () => {
+test('a database whose files are on an emptyDir or outside its PVC gets a warning', () => {
   const container = { image: 'mysql:8.4', ...mountAt('/var/lib/mysql') };
   const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
   expect(found({ current: [deployment('db', { container, pod })] })).toMatch(
@@ -54,7 +54,7 @@ test.each([
   ['redis:7', '/data', EPHEMERAL, /^$/],
   ['app:1', '/data', EPHEMERAL, /^$/],
   ['postgres:17', '/var/lib/postgresql/data', { hostPath: { path: '/mnt/pg' } }, /^$/],
-])('%s with %s on %j', (image, mountPath, source, expected) => {
+])('lint judges whether %s keeps its data with %s on %j', (image, mountPath, source, expected) => {
   const container = { image, volumeMounts: [{ name: 'v', mountPath }] };
   const pod = { volumes: [{ name: 'v', ...source }] };
   expect(found({ current: [deployment('db', { container, pod })] })).toMatch(expected);
@@ -108,10 +108,13 @@ test.each([
   ['mongo:8.0', '/mnt', { args: ['--config', '/secret/mongod.conf'] }, /^$/],
   ['redis:7', '/mnt', { workingDir: '/mnt' }, /^$/],
   ['example/mongo-custom:8.0', '/mnt', {}, /^$/],
-])('%s with its PVC at %s and %j', (image, path, more, expected) => {
-  const container = { image, ...mountAt(path), ...more };
-  expect(found({ current: [set('db', { container })] })).toMatch(expected);
-});
+])(
+  'lint judges whether %s keeps its data with its PVC at %s and %j',
+  (image, path, more, expected) => {
+    const container = { image, ...mountAt(path), ...more };
+    expect(found({ current: [set('db', { container })] })).toMatch(expected);
+  },
+);
 
 test('a claim template needs a container that mounts it or gets it as a device', () => {
   const using = (container: object) =>
@@ -140,15 +143,18 @@ test.each([
     { replsets: [{ name: 'rs0', volumeSpec: { emptyDir: {}, persistentVolumeClaim: CLAIM } }] },
     /^$/,
   ],
-])('the resource %s with %j', (type, spec, expected) => {
-  expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
-});
+])(
+  'lint judges whether the custom resource %s with %j has persistent storage',
+  (type, spec, expected) => {
+    expect(found({ current: [object(type, 'db', { spec })] })).toMatch(expected);
+  },
+);
 
 test.each([
   ['pg_wal', /^warning: .*directory pg_wal in .* on an emptyDir/],
   ['pg_stat_tmp', /^$/],
   ['log', /^$/],
-])('an emptyDir is mounted at %s inside the data directory', (name, expected) => {
+])('lint judges an emptyDir at %s inside the data directory', (name, expected) => {
   const mountPath = '/var/lib/postgresql/data';
   const volumeMounts = [
     { name: 'data', mountPath },

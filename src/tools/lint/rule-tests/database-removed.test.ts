@@ -24,7 +24,7 @@ test.each([
   ['redis:7', 'db:6379', /^warning/],
   ['postgres:16', 'other-db', /^$/],
   ['postgres:16', '/var/lib/db', /^$/],
-])('%s is removed, and a client had the setting %s', (image, value, expected) => {
+])('lint judges the removal of %s when a client had the setting %s', (image, value, expected) => {
   expect(found({ previous: [...store(image), using(value)], current: [web()] })).toMatch(expected);
 });
 

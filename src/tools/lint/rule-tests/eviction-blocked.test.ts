@@ -8,7 +8,7 @@ test.each([
   [{ minAvailable: '70%' }, 'warning'],
   [{ maxUnavailable: 0 }, 'warning'],
   [{ minAvailable: 2 }, ''],
-])('%j of three pods', (limit, severity) => {
+])('lint judges whether a PDB with %j blocks all evictions of three pods', (limit, severity) => {
   const spec = { selector: { matchLabels: { app: 'db' } }, ...limit };
   const current = [
     set('db', { spec: { replicas: 3 } }),

@@ -25,7 +25,7 @@ test('a PVC cannot grow without a class that allows it', () => {
   expect(growing({ storageClassName: '' })).toMatch(/^error: .*no storage class/);
 });
 
-test('it can if the class allows that, even only from this upgrade on', () => {
+test('a PVC may grow if its class allows expansion, even only from this upgrade on', () => {
   expect(growing(ON_DISK, [disk(true)])).toBe('');
   expect(growing(ON_DISK, [disk(false)], [disk(true)])).toBe('');
   expect(growing({ ...ON_DISK, volumeName: 'nas' }, [disk(true)])).toBe('');

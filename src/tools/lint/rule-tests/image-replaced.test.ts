@@ -23,7 +23,7 @@ test.each([
   ['bitnami/postgresql:16.4.0', 'bitnamilegacy/postgresql:16.4.0', /^$/],
   ['bitnami/postgresql:16.4.0', 'mirror.example/all/postgresql:16.4.0', /^$/],
   ['postgres:16', 'pgvector/pgvector:pg16', /^$/],
-])('%s to %s', (from, to, expected) => {
+])('lint judges the replacement of the image %s by %s', (from, to, expected) => {
   expect(found({ previous: of(from), current: of(to) })).toMatch(expected);
 });
 

@@ -67,7 +67,7 @@ test.each([
   ['rabbitmq:4.3.5', 'rabbitmq:4', ''],
   ['mongo:8.0.1', 'mongo:27.1.0', 'warning'],
   ['app:1', 'app:2', ''],
-])('%s to %s', (from, to, severity) => {
+])('lint judges whether %s to %s is a major upgrade', (from, to, severity) => {
   const of = (image: string) => [set('db', { container: { image } })];
   expect(found({ previous: of(from), current: of(to) }).split(':')[0]).toBe(severity);
 });
@@ -85,7 +85,7 @@ test.each([
   [{ nfs: { server: 'nas', path: '/pg' } }, '/var/lib/postgresql/data', 'error'],
   [{ hostPath: { path: '/mnt/dumps' } }, '/dumps', ''],
   [{ emptyDir: {} }, '/var/lib/postgresql/data', ''],
-])('PostgreSQL 16 to 17 with %j at %s', (source, path, severity) => {
+])('lint judges PostgreSQL 16 to 17 with the volume %j at %s', (source, path, severity) => {
   const pod = { volumes: [{ name: 'data', ...source }] };
   const of = (image: string) => [deployment('db', { container: { image, ...mountAt(path) }, pod })];
   const text = found({ previous: of('postgres:16'), current: of('postgres:17') });
@@ -156,11 +156,14 @@ test.each([
   ['eck', '7.17.0', '8.15.0', /^warning/],
   ['other', '6.0.5', '8.0.4', /^warning: .*skips 7.0/],
   ['mariadb', '11.4.2', '10.11.8', /^error/],
-] as const)('the resource of %s from %s to %s', (operator, from, to, expected) => {
-  expect(
-    found({ previous: [resource(operator, from)], current: [resource(operator, to)] }),
-  ).toMatch(expected);
-});
+] as const)(
+  'lint judges the upgrade of a resource of %s from %s to %s',
+  (operator, from, to, expected) => {
+    expect(
+      found({ previous: [resource(operator, from)], current: [resource(operator, to)] }),
+    ).toMatch(expected);
+  },
+);
 
 test('an operator that is told to convert or prepare the data makes it a warning', () => {
   const upgrade = object('postgres-operator.crunchydata.com/v1beta1 PGUpgrade', 'to-18');

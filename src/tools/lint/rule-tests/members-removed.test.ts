@@ -15,7 +15,7 @@ test.each([
   ['etcd:3.5', 1, 3, /^$/],
   ['kafka:3.7', 3, 1, /^warning: .*loses the data/],
   ['app:1', 3, 1, /^warning/],
-])('%s from %i members to %i', (image, from, to, expected) => {
+])('lint judges scaling %s from %i members to %i', (image, from, to, expected) => {
   expect(shrink({ image }, from, to)).toMatch(expected);
 });
 
@@ -32,7 +32,7 @@ test('a set that an autoscaler takes over does not shrink', () => {
   expect(found({ previous: [set('db', { spec: { replicas: 3 } })], current })).toBe('');
 });
 
-test('a custom resource shrinks', () => {
+test('fewer replicas in a custom resource give a warning', () => {
   const of = (replicas: number) => [
     object('kafka.strimzi.io/v1 KafkaNodePool', 'a', { spec: { replicas } }),
   ];

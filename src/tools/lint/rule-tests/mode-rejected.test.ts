@@ -3,7 +3,7 @@ import { linesOf, mountAt, set } from '../manifests.fixture.ts';
 
 const found = linesOf('mode-rejected');
 
-test('the init container that corrects the mode for PostgreSQL is removed', () => {
+test('removing the init container that fixes the directory mode for PostgreSQL gives a warning', () => {
   const initContainers = [
     { name: 'mode', command: ['sh', '-c', 'chmod 700 /data/pg'], ...mountAt('/data') },
   ];

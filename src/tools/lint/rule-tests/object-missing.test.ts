@@ -15,7 +15,7 @@ test('an upgrade never creates a new install hook', () => {
   );
 });
 
-test('a new object is rendered only for an installation', () => {
+test('a needed object that is rendered only for an installation is an error in an upgrade', () => {
   expect(found({ previous: [set('db')], current: [user, secret('a')], upgraded: [user] })).toMatch(
     /^error: .*only for an installation/,
   );
@@ -29,7 +29,7 @@ test('a deleted object is still needed, unless an operator may create it', () =>
   expect(found({ previous, current: [set('db')] })).toBe('');
 });
 
-test('a key leaves a Secret, and pods still read it', () => {
+test('removing a key from a Secret that pods still read gives a warning', () => {
   const db = set('db', { container: secretAs('TOKEN') });
   const renamed = object('v1 Secret', 'auth', { stringData: { other: 'a' } });
   const after = (...current: (typeof renamed)[]) =>

@@ -17,7 +17,7 @@ test.each([
   [{ size: '1Ti', storageClass: 'fast' }, /^$/],
   [{ size: '${SIZE}', storageClass: 'fast' }, /^$/],
   [{ size: '10Gi', storageClass: 'slow' }, /^warning: .*leaves the existing PVCs/],
-])('the storage of CloudNativePG becomes %j', (storage, expected) => {
+])("lint judges a change of CloudNativePG's storage to %j", (storage, expected) => {
   const old = { storage: { size: '10Gi', storageClass: 'fast' } };
   expect(change('postgresql.cnpg.io/v1 Cluster', old, { storage })).toMatch(expected);
 });

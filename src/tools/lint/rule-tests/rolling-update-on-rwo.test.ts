@@ -5,7 +5,7 @@ const found = linesOf('rolling-update-on-rwo');
 
 const recreating = deployment('db', { spec: { strategy: { type: 'Recreate' } } });
 
-test('it is a standing danger with ReadWriteOnce and a rolling update', () => {
+test('a Deployment with a rolling update on a ReadWriteOnce PVC gets a warning', () => {
   expect(found({ current: [deployment('db'), claim('db')] })).toMatch(/^warning: /);
   expect(found({ current: [recreating, claim('db')] })).toBe('');
   expect(
@@ -13,7 +13,7 @@ test('it is a standing danger with ReadWriteOnce and a rolling update', () => {
   ).toBe('');
 });
 
-test('it is an error in the upgrade that brings it', () => {
+test('an upgrade that introduces a rolling update on a ReadWriteOnce PVC is an error', () => {
   const current = [deployment('db', { container: { image: 'app:2' } }), claim('db')];
   expect(found({ previous: [recreating, claim('db')], current })).toMatch(
     /^error: .*delete deployment/,

@@ -3,7 +3,7 @@ import { linesOf, secret, secretAs, set } from '../manifests.fixture.ts';
 
 const found = linesOf('secret-needs-lookup');
 
-test('a password is generated without a cluster, and kept with one', () => {
+test('a password that only lookup keeps stable gets a warning about Argo CD', () => {
   const of = (value: string) => [set('db', { container: secretAs('PASSWORD') }), secret(value)];
   expect(found({ current: of('a'), repeated: of('b'), upgraded: of('a') })).toMatch(
     /^warning: .*Argo CD/,

@@ -31,9 +31,11 @@ test.each([
     }),
     /^$/,
   ],
-])('manifest %#', (one, expected) => expect(found(one)).toMatch(expected));
+])('an unknown field is reported with a suggestion (manifest %#)', (one, expected) =>
+  expect(found(one)).toMatch(expected),
+);
 
-test('it is a warning if it is not new, or if Helm may drop it without harm to the data', () => {
+test('an unknown field is a warning if it is not new, or if Helm may drop it harmlessly', () => {
   expect(found(SINGULAR, { previous: [SINGULAR] })).toMatch(/^warning/);
   expect(found(SINGULAR, { release: 'db' })).toMatch(/^error/);
   const other = set('db', { container: { securityContext: { fsGroup: 1 } } });

@@ -57,7 +57,7 @@ test.each([
   ['NAME=db\nkubectl -n shop delete sts "$NAME"', 'warning'],
   ['kubectl delete statefulset other -n $NAMESPACE; echo db', 'error'],
   ['kubectl get statefulset db', 'error'],
-])('a hook runs %j before an immutable field changes', (script, severity) => {
+])('lint judges a hook that runs %j before an immutable field changes', (script, severity) => {
   const job = workload('batch/v1 Job', 'prepare', { container: { command: ['sh', '-c', script] } });
   const current = [set('db', { spec: { serviceName: 'new' } }), hook(job, 'pre-upgrade')];
   expect(found({ previous: [set('db')], current }).split(':')[0]).toBe(severity);

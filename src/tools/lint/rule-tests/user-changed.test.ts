@@ -20,7 +20,7 @@ test.each([
   ['postgres:15', { runAsUser: 999 }, {}, ''],
   ['app:1', {}, { runAsUser: 1000 }, 'warning'],
   ['app:1', {}, { runAsUser: 1000, fsGroup: 1000 }, ''],
-])('%s from %j to %j', (image, from, to, severity) => {
+])('lint judges a change of the user of %s from %j to %j', (image, from, to, severity) => {
   expect(found({ previous: of(image, from), current: of(image, to) }).split(':')[0]).toBe(severity);
 });
 

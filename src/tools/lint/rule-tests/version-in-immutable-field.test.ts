@@ -3,7 +3,7 @@ import { CLAIM, linesOf, set } from '../manifests.fixture.ts';
 
 const found = linesOf('version-in-immutable-field');
 
-test('a claim template has a label with the version of the chart', () => {
+test('a chart version in the labels of a claim template gets a warning', () => {
   const labelled = (labels: object) => [
     set('db', {
       spec: { volumeClaimTemplates: [{ metadata: { name: 'data', labels }, spec: CLAIM }] },

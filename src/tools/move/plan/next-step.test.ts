@@ -51,7 +51,7 @@ const node = (status: string, taints: object[] = []) =>
     status: { conditions: [{ type: 'Ready', status }] },
   }) as Node;
 
-test('a member whose pod was removed from a silent node is not given away', () => {
+test('a member whose pod was removed from an unreachable node is not handed to the target', () => {
   const on = (one: Node) =>
     stepOf(viewOf({ stopped }, { home: { nodes: [one] } }), 'away', 'whole');
   expect(on(node('Unknown'))).toMatchObject({
@@ -62,13 +62,13 @@ test('a member whose pod was removed from a silent node is not given away', () =
   expect(on(node('True'))).toMatchObject({ type: 'give', record: { atHome: 2 } });
 });
 
-test('nor one whose controller may still make its pod again', () => {
+test('a member is not handed to the target while its controller may still recreate its pod', () => {
   const view = viewOf({ stopped });
   const set = { ...view.home.set, status: { replicas: 2, observedGeneration: 0 } };
   expect(stepOf({ ...view, home: { ...view.home, set } }, 'away', 'whole').type).toBe('wait');
 });
 
-test('a source that somebody has scaled up again is scaled down, and the stray pod ended', () => {
+test('a source that somebody has scaled up again is scaled down, and the stray pod is deleted', () => {
   const pods = [0, 1, 2].map((ordinal) => pod(ordinal));
   const scaled = viewOf({ atHome: 2 }, { home: { set: setWith({ replicas: 3 }), pods } });
   expect(stepOf(scaled)).toMatchObject({ type: 'shape', side: 'home', shape: { replicas: 2 } });
@@ -85,7 +85,7 @@ test('the record keeps a member that has run in both clusters', () => {
   }
 });
 
-test('a claim for one pod only is copied after the stop', () => {
+test('a ReadWriteOncePod PVC is copied only after its member has stopped', () => {
   const claims = [claim('data-web-2', { accessModes: ['ReadWriteOncePod'] })];
   expect(stepOf(viewOf(), 'away', 'none').type).toBe('open-copy');
   expect(stepOf(viewOf({}, { home: { claims } }), 'away', 'none').type).toBe('try-out');
@@ -146,7 +146,7 @@ test('drains are held on both sides before a member of a set with a budget stops
   expect(stepOf(viewOf({}, { home: { budgets: held } }))).toMatchObject({ side: 'away' });
 });
 
-test('a member that does not get ready away holds up the move, but not the way back', () => {
+test('a member that is unready at the target blocks the move, but not --back', () => {
   const view = viewOf({ atHome: 2 }, { away: { pods: [pod(2, false)] } });
   expect(stepOf(view)).toEqual({ type: 'wait', what: 'pod web-2 is ready' });
   expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', transfer: { from: 'away' } });

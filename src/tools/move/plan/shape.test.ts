@@ -15,11 +15,14 @@ const own = {
 const patched = (set: AnySet, spec: object) =>
   applyMergePatch(set as unknown as Json, { spec } as Json) as unknown as AnySet;
 
-test.each(['StatefulSet', 'OrdinalSet'])('a %s runs exactly the members of its shape', (kind) => {
-  for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
-    expect(askedOf(setWith(shapeOf(kind, own, running)))).toEqual(running);
-  }
-});
+test.each(['StatefulSet', 'OrdinalSet'])(
+  'the spec that a move gives to a %s runs exactly the wanted ordinals',
+  (kind) => {
+    for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
+      expect(askedOf(setWith(shapeOf(kind, own, running)))).toEqual(running);
+    }
+  },
+);
 
 test('an OrdinalSet keeps its replicas, so that no member leaves, and updates nothing', () => {
   expect(shapeOf('OrdinalSet', own, [5])).toMatchObject({ replicas: 3, paused: true });

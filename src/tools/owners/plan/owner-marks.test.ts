@@ -23,7 +23,7 @@ test.for<[object, string[]]>([
   [controlledBy('apps/v1'), []],
   [tracked('--all'), []],
   [tracked('shop; reboot'), []],
-])('the owners in %j', ([metadata, expected]) => {
+])('ownerMarksOf() finds the owners in the metadata %j', ([metadata, expected]) => {
   const marks = ownerMarksOf({
     apiVersion: 'v1',
     kind: 'Pod',

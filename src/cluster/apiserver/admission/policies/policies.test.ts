@@ -42,7 +42,7 @@ function create(name: string, data: object = {}) {
 }
 
 describe('validating admission policies', () => {
-  it('API-931: an expression that is false denies, with the text of the reference', async () => {
+  it('API-931: a false expression denies the request with the message that Kubernetes gives', async () => {
     await policy({ validations: [{ expression: "object.metadata.name.startsWith('a')" }] });
     expect((await create('a')).code).toBe(201);
     expect((await create('b')).body).toMatchObject({
@@ -63,7 +63,7 @@ describe('validating admission policies', () => {
     expect((await create('a')).code).toBe(201);
   });
 
-  it('API-931: messages, reasons, variables, old objects and the request', async () => {
+  it('API-931: expressions can use variables, oldObject and request, and set the message and reason', async () => {
     await policy({
       variables: [
         { name: 'size', expression: 'has(object.data) ? size(object.data) : 0' },
@@ -193,7 +193,7 @@ describe('validating admission policies', () => {
     });
   });
 
-  it('API-931: what the user may do is known', async () => {
+  it('API-931: an expression can ask the authorizer what the user may do', async () => {
     const may = "authorizer.group('').resource('secrets').namespace('default').check('get')";
     await policy({
       validations: [
@@ -218,7 +218,7 @@ describe('validating admission policies', () => {
     });
   });
 
-  it('API-931: selectors narrow what is asked of the authorizer', async () => {
+  it('API-931: an authorizer check in an expression honours field and label selectors', async () => {
     const pods = "authorizer.group('').resource('pods')";
     const own = "fieldSelector('spec.nodeName=n1').labelSelector('a=b')";
     await policy({
@@ -307,7 +307,7 @@ describe('mutating admission policies', () => {
     applyConfiguration: { expression },
   });
 
-  it('API-931: a patch is made of operations', async () => {
+  it('API-931: a JSONPatch mutation applies its operations to the object', async () => {
     const key = "jsonpatch.escapeKey('example.com/by')";
     await mutation([
       patch(
@@ -332,7 +332,7 @@ describe('mutating admission policies', () => {
     expect((await create('other', { a: 'x' })).body).toMatchObject({ kind: 'ConfigMap' });
   });
 
-  it('API-931: a configuration is merged, lists by their keys', async () => {
+  it('API-931: an ApplyConfiguration mutation is merged into the object, and lists by their keys', async () => {
     const matchConstraints = {
       resourceRules: [{ ...matchMaps(['CREATE']).resourceRules[0], resources: ['pods'] }],
     };
@@ -367,7 +367,7 @@ describe('mutating admission policies', () => {
     });
   });
 
-  it('API-931: conditions are asked once; mutations see what those before them did', async () => {
+  it('API-931: match conditions are evaluated once, and each mutation sees the earlier ones', async () => {
     const matchConditions = [{ name: 'new', expression: '!has(object.metadata.labels)' }];
     await mutation(
       [
@@ -383,7 +383,7 @@ describe('mutating admission policies', () => {
     });
   });
 
-  it('API-931: what fails is refused', async () => {
+  it('API-931: a mutation that fails denies the request with 422', async () => {
     await mutation([patch("[JSONPatch{op: 'remove', path: '/nothing'}]")]);
     expect((await create('m')).body).toMatchObject({
       code: 422,

@@ -64,7 +64,7 @@ function createMap(name = 'm', extra: object = {}) {
 }
 
 describe('validating webhooks', () => {
-  it('API-930: are asked with the object and who wants it, and may allow it', async () => {
+  it('API-930: receive the object and the user, and can allow the request with warnings', async () => {
     await serve(() => ({ allowed: true, warnings: ['careful'] }));
     await configure({});
     const reply = await createMap();
@@ -106,7 +106,7 @@ describe('validating webhooks', () => {
     expect(await api.ok(`GET ${MAPS}/m`)).toMatchObject({ data: { a: '1' } });
   });
 
-  it('API-930: a refusal without words has code 400', async () => {
+  it('API-930: a denial without a message is answered with 400', async () => {
     await serve(() => ({ allowed: false }));
     await configure({});
     expect((await createMap()).body).toMatchObject({
@@ -115,7 +115,7 @@ describe('validating webhooks', () => {
     });
   });
 
-  it('API-930: only matching requests are asked about', async () => {
+  it('API-930: are called only for requests that match their rules and selectors', async () => {
     await serve(() => ({ allowed: false }));
     const rule = (changed: object) => ({ rules: [{ ...onMaps, ...changed }] });
     await configure({ name: 'a', webhook: rule({ operations: ['UPDATE'] }) });
@@ -135,7 +135,7 @@ describe('validating webhooks', () => {
     });
   });
 
-  it('API-930: match conditions are asked first; one that fails refuses', async () => {
+  it('API-930: match conditions are evaluated first, and one that fails refuses the request', async () => {
     await serve(() => ({ allowed: false }));
     const condition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
     await configure({ name: 'a', webhook: condition("object.metadata.name == 'asked'") });
@@ -153,7 +153,7 @@ describe('validating webhooks', () => {
     expect(server?.asked).toHaveLength(1);
   });
 
-  it('API-930: never decide about the configurations of webhooks', async () => {
+  it('API-930: are never called for webhook configurations', async () => {
     await serve(() => ({ allowed: false }));
     const everything = {
       apiGroups: ['*'],
@@ -193,7 +193,7 @@ describe('webhooks of subresources', () => {
   const pods = '/api/v1/namespaces/default/pods';
   const ask = (...resources: string[]) => ({ rules: [{ ...onMaps, resources }] });
 
-  it('API-930: bindings, evictions and connections are asked about', async () => {
+  it('API-930: are called for bindings, evictions and exec', async () => {
     await api.ok(`POST ${pods}`, {
       metadata: { name: 'p' },
       spec: { containers: [{ name: 'c', image: 'reg.example/app:1' }] },
@@ -227,7 +227,7 @@ describe('webhooks of subresources', () => {
     ]);
   });
 
-  it('API-930: a scale is asked about as a Scale', async () => {
+  it('API-930: receive a Scale object for the scale subresource', async () => {
     const template = {
       metadata: { labels: { a: 'b' } },
       spec: { containers: [{ name: 'c', image: 'reg.example/app:1' }] },
@@ -253,7 +253,7 @@ describe('webhooks of subresources', () => {
     expect(await api.ok(`GET ${sets}/s`)).toMatchObject({ spec: { replicas: 2 } });
   });
 
-  it('API-930: a status is asked about apart from its object', async () => {
+  it('API-930: are called for the status subresource only if their rules name it', async () => {
     await serve(() => ({ allowed: false }));
     await configure({ webhook: ask('pods/status') });
     await api.ok(`POST ${pods}`, {
@@ -271,7 +271,7 @@ describe('webhooks of custom resources', () => {
   };
   const version = (name: string, storage: boolean) => ({ name, served: true, storage, schema });
 
-  it('API-930: are shown the version that they know, and may change it', async () => {
+  it('API-930: receive the version that they ask for, and may change the object', async () => {
     await api.ok('POST /apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
       metadata: { name: 'foos.example.com' },
       spec: {
@@ -331,7 +331,7 @@ describe('failing webhooks', () => {
     });
   });
 
-  it('API-930: a webhook that is silent is waited for as long as it says', async () => {
+  it('API-930: a webhook that does not respond is waited for until its timeoutSeconds', async () => {
     await serve(() => {
       // The clock is manual, so advance it past the timeout once the request has arrived.
       setImmediate(() => api.clock.advance(3000));
@@ -351,7 +351,7 @@ describe('failing webhooks', () => {
         'got admission.k8s.io/v1beta1, Kind=AdmissionReview',
     ],
     [patchWith({ op: 'remove', path: '/data' }), 'may not return response.patch'],
-  ])('API-930: %j is no answer', async (answer, text) => {
+  ])('API-930: the malformed response %j fails the request with 500', async (answer, text) => {
     await serve(() => answer);
     await configure({});
     expect((await createMap()).body).toMatchObject({
@@ -360,7 +360,7 @@ describe('failing webhooks', () => {
     });
   });
 
-  it('API-930: a service that is not there or has no endpoints can’t be asked', async () => {
+  it('API-930: a webhook Service that is missing or has no endpoints fails the call', async () => {
     const service = { name: 'hook', namespace: 'default', path: '/check' };
     await configure({ webhook: { clientConfig: { service } } });
     expect((await createMap()).body).toMatchObject({
@@ -377,7 +377,7 @@ describe('failing webhooks', () => {
     });
   });
 
-  it('API-930: a service is asked at a pod of its own, by its name in the cluster', async () => {
+  it("API-930: a webhook Service is called at one of its pods, with the Service's DNS name", async () => {
     server = await startWebhookServer(() => ({ allowed: false }), ['hook.default.svc']);
     const dialled: unknown[] = [];
     const { port, caBundle } = server;
@@ -441,13 +441,13 @@ describe('mutating webhooks', () => {
     expect(server?.asked[0]?.object).not.toHaveProperty('metadata.uid');
   });
 
-  it('API-930: what they make of an object is validated', async () => {
+  it('API-930: an object that a patch makes invalid is refused with 422', async () => {
     await serve(() => patchWith({ op: 'add', path: '/data/a!', value: 'x' }));
     await configure({ kind: 'mutating' });
     expect(await createMap()).toMatchObject({ code: 422 });
   });
 
-  it('API-930: updates and their stored state', async () => {
+  it('API-930: can change an update, and the changed object is stored', async () => {
     await createMap();
     await serve(() => patchWith({ op: 'add', path: '/data/b', value: '2' }));
     await configure({ kind: 'mutating' });
@@ -455,7 +455,7 @@ describe('mutating webhooks', () => {
     expect(await api.ok(`GET ${MAPS}/m`)).toMatchObject({ data: { a: '1', b: '2', c: '3' } });
   });
 
-  it('API-930: those that want it are asked again when others changed the object', async () => {
+  it('API-930: are called again under reinvocationPolicy if a later webhook has changed the object', async () => {
     await serve(({ object }, path) => {
       const { data } = object as unknown as { data: Record<string, string> };
       if (path === '/b') return patchWith({ op: 'add', path: '/data/b', value: 'b' });
@@ -468,7 +468,7 @@ describe('mutating webhooks', () => {
     expect(server?.asked).toHaveLength(3);
   });
 
-  it('API-930: the steps of the server run again on what was changed', async () => {
+  it('API-930: a container that a webhook adds gets defaults and the token mount', async () => {
     await serve(() =>
       patchWith({
         op: 'add',

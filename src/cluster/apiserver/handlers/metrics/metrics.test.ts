@@ -62,7 +62,7 @@ const names = async (path: string) =>
   (await listed<PodMetrics>(path)).map(({ metadata }) => metadata.name);
 
 describe('API-207: metrics.k8s.io', () => {
-  it('says what nodes use; those without an agent are left out', async () => {
+  it('lists the usage of nodes, and omits nodes without a kubelet', async () => {
     expect(await listed<NodeMetrics>('/nodes')).toEqual([
       {
         apiVersion: 'metrics.k8s.io/v1beta1',
@@ -80,7 +80,7 @@ describe('API-207: metrics.k8s.io', () => {
     expect(await names('/nodes?labelSelector=node=silent')).toEqual([]);
   });
 
-  it('says what the containers of pods use, in order, for those that run', async () => {
+  it('lists the usage of the containers of running pods, in order', async () => {
     const pods = await listed<PodMetrics>('/namespaces/default/pods');
     expect(pods.map(({ metadata, containers }) => [metadata.name, containers])).toEqual([
       ['web-0', [{ name: 'c', usage: { cpu: '0', memory: '2Ki' } }]],

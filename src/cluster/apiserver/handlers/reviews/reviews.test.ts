@@ -42,7 +42,7 @@ const getPod = { namespace: 'default', verb: 'get', resource: 'pods', name: 'p' 
 const reason = 'RBAC: allowed by RoleBinding "b/default" of Role "r" to User "jane"';
 
 describe('access reviews', () => {
-  it('API-1106: what the asker may do, with the reason', async () => {
+  it('API-1106: SelfSubjectAccessReview returns whether the caller is allowed, and why', async () => {
     const ask = async (resourceAttributes: object) => {
       const reply = await api.call<SubjectAccessReview>(
         `POST ${AUTHORIZATION}/selfsubjectaccessreviews`,
@@ -56,7 +56,7 @@ describe('access reviews', () => {
     expect(await ask({ ...getPod, namespace: 'other' })).toEqual({ allowed: false });
   });
 
-  it('API-1106: what another may do, by user or group', async () => {
+  it('API-1106: SubjectAccessReview answers for another user or group', async () => {
     const path = `POST ${AUTHORIZATION}/subjectaccessreviews`;
     const ask = async (spec: object) => (await api.ok<SubjectAccessReview>(path, { spec })).status;
     expect(await ask({ user: 'jane', resourceAttributes: getPod })).toEqual({
@@ -68,7 +68,7 @@ describe('access reviews', () => {
     expect(await ask({ groups, nonResourceAttributes })).toMatchObject({ allowed: true });
   });
 
-  it('API-1106: selectors that can’t be read are left out, and the answer says so', async () => {
+  it('API-1106: a selector that cannot be parsed is ignored, and the response says so', async () => {
     const unread = async (selectors: object) => {
       const spec = { user: 'jane', resourceAttributes: { ...getPod, ...selectors } };
       const path = `POST ${AUTHORIZATION}/subjectaccessreviews`;
@@ -87,7 +87,7 @@ describe('access reviews', () => {
     );
   });
 
-  it('API-1106: what another may do in the namespace of the request only', async () => {
+  it('API-1106: LocalSubjectAccessReview answers only for the namespace of the request', async () => {
     const path = `POST ${AUTHORIZATION}/namespaces/default/localsubjectaccessreviews`;
     const spec = { user: 'jane', resourceAttributes: getPod };
     const reply = await api.ok<SubjectAccessReview>(path, { spec });
@@ -130,20 +130,20 @@ describe('access reviews', () => {
       'spec.resourceAttributes.labelSelector.requirements[0].values,' +
         'spec.resourceAttributes.labelSelector.requirements[0].key',
     ],
-  ])('API-1106: a question without sense is 422: %j', async (spec, field) => {
+  ])('API-1106: an invalid SubjectAccessReview is 422: %j', async (spec, field) => {
     const status = await api.fails(`POST ${AUTHORIZATION}/subjectaccessreviews`, { spec });
     expect(status.code).toBe(422);
     expect(status.details?.causes?.map((cause) => cause.field)).toEqual(field.split(','));
   });
 
-  it('API-1106: the metadata of a question is empty', async () => {
+  it('API-1106: a SubjectAccessReview with a name in its metadata is refused', async () => {
     const body = { metadata: { name: 'x' }, spec: { user: 'u', resourceAttributes: getPod } };
     const status = await api.fails(`POST ${AUTHORIZATION}/subjectaccessreviews`, body);
     expect(status.details?.causes?.map(({ field }) => field)).toEqual(['metadata']);
   });
 });
 
-it('API-1106: the rules of the asker in a namespace', async () => {
+it("API-1106: SelfSubjectRulesReview lists the caller's rules in a namespace", async () => {
   const { body } = await api.call<SelfSubjectRulesReview>(
     `POST ${AUTHORIZATION}/selfsubjectrulesreviews`,
     { user: jane, body: { spec: { namespace: 'default' } } },
@@ -162,7 +162,7 @@ it('API-1106: the rules of the asker in a namespace', async () => {
 });
 
 describe('authentication reviews', () => {
-  it('API-1106: who the asker is', async () => {
+  it("API-1106: SelfSubjectReview returns the caller's user, groups and extras", async () => {
     const { body } = await api.call(`POST ${AUTHENTICATION}/selfsubjectreviews`, {
       user: jane,
       body: {},
@@ -180,7 +180,7 @@ describe('authentication reviews', () => {
     });
   });
 
-  it('API-1106: whose a token is, for which audiences', async () => {
+  it('API-1106: TokenReview returns the user and the audiences of a token', async () => {
     const path = `POST ${AUTHENTICATION}/tokenreviews`;
     const ask = async (spec: object) => (await api.ok<TokenReview>(path, { spec })).status;
     expect(await ask({ token: 'good', audiences: ['vault'] })).toMatchObject({
@@ -196,7 +196,7 @@ describe('authentication reviews', () => {
   });
 });
 
-it('API-302: reviews are asked, never read', async () => {
+it('API-302: reviews can be created, but not read', async () => {
   for (const line of [
     `GET ${AUTHORIZATION}/subjectaccessreviews`,
     `DELETE ${AUTHENTICATION}/tokenreviews`,

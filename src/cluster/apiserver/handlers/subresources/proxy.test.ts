@@ -119,7 +119,7 @@ describe('proxy of pods', () => {
     return () => new Promise((resolve) => server.close(resolve));
   });
 
-  test('API-708: headers go both ways, credentials and what ends here do not', async () => {
+  test('API-708: forwards headers both ways, except credentials and hop-by-hop headers', async () => {
     const response = await send(`GET ${PODS}/p:${port}/proxy/x?a=b`, {
       ':authority': 'api.example:6443',
       authorization: 'Bearer secret',
@@ -235,7 +235,7 @@ describe('proxy of nodes', () => {
     return [response.code, String(response.body)] as const;
   };
 
-  test('API-708: answers what a kubelet does, as far as the agent knows', async () => {
+  test('API-708: serves the kubelet paths that are implemented', async () => {
     expect(await ask(`${NODE}/proxy/healthz`)).toEqual([200, 'ok']);
     expect(await ask(`${NODE}:10250/proxy/healthz/`)).toEqual([200, 'ok']);
     const [, pods] = await ask(`${NODE}/proxy/pods`);

@@ -24,7 +24,7 @@ test('API-706: CPU and memory may change, other resources and policies may not',
   expect(faults(podOf([container({ resizePolicy })]))).toEqual([only]);
 });
 
-test('API-706: containers stay what they are', () => {
+test('API-706: a resize may not add, remove, rename or reorder containers', () => {
   expect(faults(podOf([container(), container({ name: 'd' })]))).toEqual([
     'spec.containers: Forbidden: containers may not be added or removed on resize',
   ]);

@@ -85,7 +85,7 @@ describe('eviction', () => {
     expect((await api.ok<Pod>(`GET ${PODS}/p`)).metadata.deletionGracePeriodSeconds).toBe(3);
   });
 
-  test('API-703: pods that are over need no budget; no room is 429, two budgets are 500', async () => {
+  test('API-703: a finished pod needs no PDB, an exhausted PDB is 429, and two PDBs are 500', async () => {
     await runningPod('p');
     await runningPod('over');
     await api.ok(`PATCH ${PODS}/over/status`, { status: { phase: 'Failed' } });
@@ -142,7 +142,7 @@ describe('resize', () => {
 });
 
 describe('finalize and proxy', () => {
-  test('API-708: finalize takes spec.finalizers, and the namespace goes with the last', async () => {
+  test('API-708: finalize writes spec.finalizers, and the namespace is deleted with the last one', async () => {
     await api.ok('POST /api/v1/namespaces', { metadata: { name: 'n', labels: { a: 'b' } } });
     await api.ok('DELETE /api/v1/namespaces/n');
     const going = await api.ok<Namespace>('GET /api/v1/namespaces/n');
@@ -213,7 +213,7 @@ describe('finalize and proxy', () => {
   });
 });
 
-test('API-709: a signing request is stored and decided on, its request fixed', async () => {
+test('API-709: a CertificateSigningRequest can be approved, and its spec stays unchanged', async () => {
   const spec = {
     request: signingRequest({ commonName: 'jane' }).request,
     signerName: 'example.com/signer',

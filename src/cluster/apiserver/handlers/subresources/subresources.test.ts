@@ -196,7 +196,7 @@ describe('eviction', () => {
     expect(Object.keys(left?.disruptedPods ?? {})).toEqual(['p']);
   });
 
-  it('SS-965, API-320: a budget without room is 429', async () => {
+  it('SS-965, API-320: an eviction is 429 if the PDB allows no disruption', async () => {
     await running('True');
     await budget(numbers);
     expect(await evict()).toMatchObject({
@@ -381,7 +381,7 @@ describe('log, exec, attach, port-forward', () => {
     ]);
   });
 
-  it('API-739: what cannot be connected to is said at once', async () => {
+  it('API-739: exec and attach fail at once for a missing, unscheduled or finished pod', async () => {
     expect(await api.fails(`GET ${PODS}/p/exec?command=a&stdout=1`)).toMatchObject({ code: 404 });
     await pod();
     expect((await api.fails(`GET ${PODS}/p/exec?command=a&stdout=1`)).message).toBe(
@@ -420,7 +420,7 @@ describe('tokens', () => {
     ]);
   });
 
-  it('API-707: bound to a pod they also say where it is; to a node they die with it', async () => {
+  it('API-707: a token that is bound to a pod also names its node, and one can be bound to a node', async () => {
     const n1 = await api.ok<Node>('POST /api/v1/nodes', { metadata: { name: 'n1' } });
     await pod({ nodeName: 'n1' });
     const bind = (kind: string, name: string) =>
@@ -449,7 +449,7 @@ describe('tokens', () => {
     expect(status.message).toContain(text);
   });
 
-  it('API-707: a pod of another account is no reason for a token', async () => {
+  it('API-707: a token cannot be bound to a pod of another ServiceAccount', async () => {
     await api.ok('POST /api/v1/namespaces/default/serviceaccounts', {
       metadata: { name: 'robot' },
     });

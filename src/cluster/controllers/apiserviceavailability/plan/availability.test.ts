@@ -45,18 +45,18 @@ test.each([
     service,
     [sliceOf(false), sliceOf(true, 'other')],
   ],
-])('%s: %s', (reason, message, found, slices) => {
+])('the availability of an APIService with %s is %s', (reason, message, found, slices) => {
   const verdict = { type: 'Available', status: 'False', reason, message };
   expect(obstacle(registration, { service: found, slices })).toEqual(verdict);
 });
 
-test('who is there is asked; of Services outside nobody knows before', () => {
+test('nothing prevents the discovery check of a Service with endpoints, or an ExternalName', () => {
   expect(obstacle(registration, { service, slices: [sliceOf(true)] })).toBeUndefined();
   const outside = serviceOf({ type: 'ExternalName', externalName: 'example.com' });
   expect(obstacle(registration, { service: outside, slices: [] })).toBeUndefined();
 });
 
-test('the answer decides', () => {
+test('the result of the discovery check sets the condition Available', () => {
   expect(answered(undefined)).toMatchObject({ status: 'True', reason: 'Passed' });
   expect(answered('EOF')).toMatchObject({ reason: 'FailedDiscoveryCheck', message: 'EOF' });
 });

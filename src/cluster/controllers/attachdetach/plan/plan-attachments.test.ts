@@ -71,7 +71,7 @@ test('a volume is attached to the node of its pod, if its driver wants that', ()
   expect(plan({ pods: [pod('a')], driver })).toEqual(NOTHING);
 });
 
-test('it leaves a node when nobody there uses it and the node has unmounted it', () => {
+test('a volume is detached when no pod on the node uses it and the node has unmounted it', () => {
   const attachments = [attachment('a')];
   expect(plan({ attachments, nodeOf: node })).toEqual({ ...NOTHING, mounted: ['a'] });
   const unmounted = (name: string) => node(name, { status: {} });
@@ -79,7 +79,7 @@ test('it leaves a node when nobody there uses it and the node has unmounted it',
   expect(plan({ attachments: [attachment('a', 'by-hand')], nodeOf: unmounted })).toEqual(NOTHING);
 });
 
-test('a node that is gone, declared dead or silent for too long is not waited for', () => {
+test('a volume is detached without waiting from a deleted, out-of-service or long-silent node', () => {
   const attachments = [attachment('a')];
   const gone = { ...NOTHING, detach: ['a'] };
   expect(plan({ attachments })).toEqual(gone);
@@ -90,7 +90,7 @@ test('a node that is gone, declared dead or silent for too long is not waited fo
   expect(plan({ attachments, nodeOf: node, overdue })).toEqual(gone);
 });
 
-test('a volume for one node is never at two', () => {
+test('a ReadWriteOnce volume is never attached to two nodes', () => {
   const [first, second] = [pod('a'), pod('b')];
   expect(plan({ pods: [first, second] })).toEqual({
     ...NOTHING,

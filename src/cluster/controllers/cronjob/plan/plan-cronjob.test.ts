@@ -33,7 +33,7 @@ function jobOf(name: string, end?: 'Complete' | 'Failed'): Job {
 
 const reasons = (plan: ReturnType<typeof planCronJob>) => plan.events.map(({ reason }) => reason);
 
-test('a start that is due makes a job that is named for its time', () => {
+test('a due schedule creates a Job that is named after the scheduled time', () => {
   const plan = planCronJob(cronJobOf({ timeZone: 'Europe/Berlin' }), [], NOW_MS);
   expect(plan.start?.job.metadata).toMatchObject({
     name: 'tick-29454480',
@@ -51,13 +51,13 @@ test('a start happens once, and none while it is suspended', () => {
   });
 });
 
-test('a start that lies ahead, since the clock was put back, holds up none', () => {
+test('a lastScheduleTime in the future, after the clock was set back, does not block a run', () => {
   const ahead = cronJobOf({}, { lastScheduleTime: '2026-01-01T13:00:00Z' });
   expect(planCronJob(ahead, [], NOW_MS).start?.dueMs).toBe(NOW_MS - 30_000);
   expect(planCronJob(ahead, [], NOW_MS + 60_000)).toMatchObject({ start: undefined });
 });
 
-test('of many missed starts the last one is made up for, unless its deadline is over', () => {
+test('only the last of many missed runs is started, unless its deadline has passed', () => {
   const status = { lastScheduleTime: '2025-12-01T00:00:00Z' };
   const plan = planCronJob(cronJobOf({}, status), [], NOW_MS);
   expect([plan.start?.dueMs, reasons(plan)]).toEqual([NOW_MS - 30_000, ['TooManyMissedTimes']]);
@@ -71,7 +71,7 @@ test('of many missed starts the last one is made up for, unless its deadline is 
   expect(planCronJob(working, [], sunday).start?.dueMs).toBe(Date.parse('2025-12-26T09:00:00Z'));
 });
 
-test('a job that still runs forbids the next, or makes room for it', () => {
+test('a running Job blocks the next one under Forbid, and is deleted under Replace', () => {
   const status = { active: [{ name: '1', uid: '1' }] };
   const jobs = [jobOf('1')];
   expect(planCronJob(cronJobOf({}, status), jobs, NOW_MS).start).toBeDefined();
@@ -81,7 +81,7 @@ test('a job that still runs forbids the next, or makes room for it', () => {
   expect([replaced.start !== undefined, replaced.remove]).toEqual([true, jobs]);
 });
 
-test('jobs that are over leave the list, and the oldest go', () => {
+test('finished Jobs leave the active list, and the oldest beyond the history limit are deleted', () => {
   const active = ['1', '5', '9'].map((name) => ({ name, uid: name }));
   const jobs = [jobOf('3', 'Complete'), jobOf('1', 'Complete'), jobOf('2', 'Failed'), jobOf('5')];
   const limits = { successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 1 };

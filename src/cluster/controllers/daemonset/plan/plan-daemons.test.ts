@@ -57,13 +57,13 @@ function decide(set: DaemonSet, nodes: Node[], pods: Pod[], waitMs = 0) {
 
 const three = ['a', 'b', 'c'].map((name) => nodeNamed(name));
 
-test('every node gets a pod that only it can have', () => {
+test('every node gets a pod that is pinned to it', () => {
   expect(decide(setOf(), three, [podOn('b')])).toMatchObject({ create: ['a', 'c'], remove: [] });
   const pod = daemonPod(setOf(), 'a', 'new');
   expect([pod.spec?.nodeName, nodeOf(pod)]).toEqual([undefined, 'a']);
 });
 
-test('taints and labels say where; NoSchedule leaves alone what is there', () => {
+test('taints and nodeSelector choose the nodes, but NoSchedule removes no running pod', () => {
   const taint = (key: string, effect: string): Taint => ({ key, effect });
   const nodes = [
     nodeNamed('cordoned', [taint('node.kubernetes.io/unschedulable', 'NoSchedule')]),
@@ -78,7 +78,7 @@ test('taints and labels say where; NoSchedule leaves alone what is there', () =>
   expect(decide(ssd, some, []).create).toEqual(['y']);
 });
 
-test('an update replaces one after the other, and at once what serves nobody', () => {
+test('an update replaces one pod at a time, and an unready old pod first', () => {
   const old = { hash: 'old' };
   const pods = [podOn('a', old), podOn('b', old), podOn('c', old)];
   expect(decide(setOf(), three, pods).remove).toEqual(['a-old']);

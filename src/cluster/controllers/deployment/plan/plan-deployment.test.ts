@@ -44,7 +44,7 @@ test('a rolling update without surge goes below the size by maxUnavailable only'
   expect(world.sizes(), 'the new pod does not serve yet').toEqual({ one: 2, two: 1 });
 });
 
-test('old pods that serve nobody go first', () => {
+test('an update removes unready old pods first', () => {
   const world = new World(rolling(1, 1));
   world.roll();
   world.settle({ ready: 1 });
@@ -79,7 +79,7 @@ test('scaling in the middle of an update keeps the proportions', () => {
   expect(world.sizes()).toEqual({ one: 11, two: 7 });
 });
 
-test('but not where too few pods would be left that serve', () => {
+test('scaling during an update ignores the proportions if too few ready pods would remain', () => {
   const world = new World({ replicas: 6, ...rolling('25%', '20%') });
   world.roll();
   world.useImage('two');
@@ -148,7 +148,7 @@ test('a revision may be larger than a number is exact for', () => {
   });
 });
 
-test('history beyond its limit goes, the oldest revisions first', () => {
+test('the oldest ReplicaSets beyond revisionHistoryLimit are deleted', () => {
   const world = new World({ revisionHistoryLimit: 1 });
   for (const image of ['one', 'two', 'three']) {
     world.useImage(image);
@@ -214,7 +214,7 @@ class Pods {
 }
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  'a status that is older than its size takes no pod twice: seed %i',
+  'a stale ReplicaSet status does not make the controller remove too many pods: seed %i',
   (seed) => {
     const pods = new Pods(seed);
     pods.run(() => {}, { works: true });

@@ -88,7 +88,7 @@ describe('granted evictions', () => {
 });
 
 describe('the written status', () => {
-  it('SS-967: says of which generation it is, and whether something may go', () => {
+  it('SS-967: has observedGeneration and the condition DisruptionAllowed', () => {
     const { status } = plan({ minAvailable: 1 }, '++');
     expect(status).toMatchObject({
       observedGeneration: 3,

@@ -78,7 +78,7 @@ it('a Service without ports has addresses only', () => {
   expect(subsets([], b, a)).toEqual(['10.0.0.1,10.0.0.2: ']);
 });
 
-it('a pod matters to its Services when it can be reached, or could be', () => {
+it("a pod's change affects its Services only if its address or its readiness changes", () => {
   const { status } = a;
   expect(standing({ ...a, status: { phase: 'Pending' } })).toBe(standing(undefined));
   expect(standing({ ...a, status: { ...status, phase: 'Succeeded' } })).toBe(standing(undefined));

@@ -13,7 +13,7 @@ const stored = (slice: EndpointSlice, name: string): EndpointSlice => ({
   metadata: { ...slice.metadata, name },
 });
 
-test('a slice for each kind of address and list of ports', () => {
+test('mirrors Endpoints into one slice for each address family and list of ports', () => {
   const notReadyAddresses = [{ ip: '192.0.2.11', hostname: 'two' }];
   const endpoints = endpointsOf([
     { addresses: [{ ip: '192.0.2.10' }, { ip: '2001:db8::1' }], notReadyAddresses, ports },
@@ -32,7 +32,7 @@ test('a slice for each kind of address and list of ports', () => {
   });
 });
 
-test('what is there is changed, and only if it differs', () => {
+test('an existing mirrored slice is updated only if it differs', () => {
   const one = endpointsOf([{ addresses: [{ ip: '192.0.2.10' }], ports }]);
   const slices = planMirror(one, []).create.map((slice, index) => stored(slice, `db-${index}`));
   expect(planMirror(one, slices)).toEqual({ create: [], update: [], remove: [], skipped: 0 });

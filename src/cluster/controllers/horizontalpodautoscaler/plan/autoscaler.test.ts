@@ -44,7 +44,7 @@ function sizeFor(millis: readonly (number | undefined)[], more: readonly Pod[] =
   });
 }
 
-test('the size follows the use in proportion, unless it is nearly right', () => {
+test('replicas follow the utilization in proportion, except within the tolerance', () => {
   expect(sizeFor([500, 500])).toEqual({
     replicas: 4,
     current: { averageUtilization: 100, averageValue: '500m' },
@@ -53,7 +53,7 @@ test('the size follows the use in proportion, unless it is nearly right', () => 
   expect(sizeFor([50, 50, 50, 50]).replicas).toBe(1);
 });
 
-test('pods that are not heard of hold a change back', () => {
+test('pods without metrics dampen a change of the replicas', () => {
   expect(sizeFor([500, 500, undefined]).replicas).toBe(4);
   expect(sizeFor([50, 50, undefined]).replicas).toBe(3);
   expect(sizeFor([500, 500], [podOf('new', { phase: 'Pending' })]).replicas).toBe(4);
@@ -102,7 +102,7 @@ test('growth is bounded, and shrinking waits for five minutes of less use', () =
   expect(limit({ current: 8, proposed: 3 }, { history: seen(400) })[0]).toBe(3);
 });
 
-test('policies bound a change by what has changed in their period', () => {
+test('scaling policies limit a change by the changes within their period', () => {
   const policies = [{ type: 'Pods', value: 2, periodSeconds: 60 }];
   const rules = { selectPolicy: 'Max', stabilizationWindowSeconds: 0, policies };
   const behavior = { scaleUp: rules, scaleDown: rules };

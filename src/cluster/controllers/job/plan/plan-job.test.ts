@@ -77,7 +77,7 @@ test('indexes are kept as intervals', () => {
   expect(firstMissing(set, { count: 3, completions: 9 })).toEqual([4, 7, 8]);
 });
 
-test('as many pods run as still have to succeed, at most the parallelism', () => {
+test('the number of running pods is the missing completions, at most the parallelism', () => {
   expect(decide(jobOf({ completions: 5 }), [])).toMatchObject({ create: 2 });
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Running')];
   expect(decide(jobOf(), pods)).toMatchObject({ create: 0, remove: [] });
@@ -91,7 +91,7 @@ test('without a number of completions no pod follows the first success', () => {
   expect(decide(job, pods)).toMatchObject({ create: 0, remove: [] });
 });
 
-test('a failed pod is replaced after a while that doubles', () => {
+test('a failed pod is replaced after a delay that doubles with each failure', () => {
   const one = [podOf('a', 'Failed', { endedSeconds: 4 })];
   expect(decide(jobOf(), one)).toMatchObject({ create: 0, waitMs: 6000 });
   const two = [...one, podOf('b', 'Failed', { endedSeconds: 4 })];
@@ -156,12 +156,12 @@ test('a success policy ends the job before all indexes have succeeded', () => {
   expect(decide(job, [podOf('a', 'Succeeded', { index: 1 })]).outcome).toBe('SuccessPolicy');
 });
 
-test('with the replacement policy Failed a pod that is going is not replaced yet', () => {
+test('with podReplacementPolicy: Failed, a terminating pod is not replaced yet', () => {
   const pods = [podOf('a', 'Running', { going: true, endedSeconds: 100 })];
   expect(decide(jobOf({ podReplacementPolicy: 'Failed' }), pods).create).toBe(1);
 });
 
-test('each pod is counted once: by uid first, as a number when it is let go', () => {
+test('a finished pod is counted once: by its uid, then as a number after its finalizer is removed', () => {
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Failed')];
   const view = viewJob(jobOf({ completions: 1 }), pods, NOW_MS);
   const done = { created: 0, removed: [] };

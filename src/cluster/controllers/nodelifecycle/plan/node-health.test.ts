@@ -34,7 +34,7 @@ const look = (
   });
 
 describe('a node with a status', () => {
-  it('SS-941: is Unknown after 50 s without heartbeat, with all that it said of itself', () => {
+  it('SS-941: becomes Unknown in all its conditions after 50 s without a heartbeat', () => {
     const network = { type: 'NetworkUnavailable', status: 'False' };
     const pressure = { type: 'DiskPressure', status: 'True', reason: 'Full' };
     const beat = formatTime(START_MS);
@@ -63,14 +63,14 @@ describe('a node with a status', () => {
     ]);
   });
 
-  it('SS-941: is written once', () => {
+  it('SS-941: is not written again once it is Unknown', () => {
     const object = node({ status: 'Unknown' });
     const { health } = look(0, object);
     const verdict = look(100, object, { known: health });
     expect(verdict).toMatchObject({ before: 'Unknown', ready: 'Unknown', conditions: undefined });
   });
 
-  it('SS-941: lives by its status or by its lease', () => {
+  it('SS-941: stays Ready if either its status or its Lease is renewed', () => {
     const first = look(0, node({ lastHeartbeatTime: 'a' }), { lease: lease('1') });
     const byStatus = look(40, node({ lastHeartbeatTime: 'b' }), { known: first.health });
     expect(byStatus.health.seenMs).toBe(START_MS + 40_000);
@@ -81,18 +81,18 @@ describe('a node with a status', () => {
     expect(silent.ready).toBe('Unknown');
   });
 
-  it('SS-941: lives, even if its clock was set back', () => {
+  it('SS-941: stays Ready when its own clock is set back', () => {
     const { health } = look(0, node({}), { lease: lease('2026-01-01T12:00:00Z') });
     const later = look(60, node({}), { known: health, lease: lease('2025-12-31T12:00:00Z') });
     expect(later.ready).toBe('True');
   });
 
-  it('an old heartbeat is new to a controller that has just started', () => {
+  it('stays Ready with an old heartbeat if the controller has just started', () => {
     const object = node({ lastHeartbeatTime: '2020-01-01T00:00:00Z' });
     expect(look(9000, object, { lease: lease('2020-01-01T00:00:00Z') }).ready).toBe('True');
   });
 
-  it('SS-941: one that says itself that it is not ready was not ready before', () => {
+  it('SS-941: counts as already unready if it reports Ready=False itself', () => {
     expect(look(0, node({ status: 'False' }))).toMatchObject({ before: 'False', ready: 'False' });
   });
 });

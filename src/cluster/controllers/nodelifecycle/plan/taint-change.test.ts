@@ -53,13 +53,13 @@ describe('NoSchedule taints', () => {
     expect(names(remove)).toEqual(['not-ready:NoSchedule', 'disk-pressure:NoSchedule']);
   });
 
-  it('SS-941: a node that has not reported keeps the one that it was born with', () => {
+  it('SS-941: a node without conditions keeps its initial not-ready taint', () => {
     expect(planNoSchedule(node({}, { taints: [taint('not-ready')] })).remove).toEqual([]);
   });
 });
 
 describe('NoExecute taints', () => {
-  it('SS-941: say not ready or unreachable, never both', () => {
+  it('SS-941: are either not-ready or unreachable, never both', () => {
     const taints = [taint('not-ready', 'NoExecute'), taint('not-ready')];
     const silent = planNoExecute(node({ Ready: 'Unknown' }, { taints }));
     expect(names(silent.add)).toEqual(['unreachable:NoExecute']);
@@ -93,7 +93,7 @@ describe('labels', () => {
     metadata: { labels },
   });
 
-  it('old names follow the new ones', () => {
+  it('the beta os and arch labels are kept equal to the stable ones', () => {
     const labels = { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'arm64' };
     const old = { 'beta.kubernetes.io/os': 'linux', 'beta.kubernetes.io/arch': 'arm64' };
     expect(planLabels(labelled(labels))).toEqual(old);

@@ -41,7 +41,7 @@ describe('rates of eviction', () => {
     expect(plan([['a', 'Normal']], [['a', nodes(4, 1)]]).rates).toEqual({});
   });
 
-  it('SS-941: one zone that is gone altogether is evicted, all zones are not', () => {
+  it('SS-941: a zone that is completely down is evicted, unless all zones are down', () => {
     const zones: [string, ZoneNodes][] = [
       ['a', nodes(0, 3)],
       ['b', nodes(3, 0)],
@@ -89,7 +89,7 @@ describe('rates of eviction', () => {
 });
 
 describe('zones by labels', () => {
-  it('a zone is region and zone, under the old names first', () => {
+  it('a zone is identified by the region and zone labels, and the beta labels win', () => {
     expect(zoneOf(labelled({}))).toBe('');
     const labels = { 'topology.kubernetes.io/zone': 'z', 'topology.kubernetes.io/region': 'r' };
     const other = { ...labels, 'failure-domain.beta.kubernetes.io/zone': 'old' };

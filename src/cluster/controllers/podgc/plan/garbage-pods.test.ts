@@ -13,7 +13,7 @@ const garbage = (pods: readonly Pod[], endedMax: number) =>
     .map(({ pod }) => nameOf(pod))
     .toSorted();
 
-it('of too many pods that have ended the evicted ones go first, then the oldest', () => {
+it('above the threshold, evicted pods are collected first, and then the oldest finished ones', () => {
   const pods = [
     ended('new', 30),
     ended('evicted', 40, { phase: 'Failed', reason: 'Evicted' }),

@@ -45,13 +45,13 @@ function podOf(name: string, look: Look = {}): Pod {
 const removed = (active: Pod[], replicas: number, related = active) =>
   planReplicas({ replicas, active, related, nowMs: NOW_MS }).remove.map(nameOf);
 
-test('missing pods are made, 500 at once', () => {
+test('missing pods are created, at most 500 in one sync', () => {
   const question = { active: [podOf('one')], related: [], nowMs: NOW_MS };
   expect(planReplicas({ ...question, replicas: 3 })).toEqual({ create: 2, remove: [] });
   expect(planReplicas({ ...question, replicas: 2000 }).create).toBe(500);
 });
 
-test('what does least goes first', () => {
+test('a scale-down deletes the least useful pods first', () => {
   const pods = [
     podOf('old', { readySeconds: 3000 }),
     podOf('costly', { readySeconds: 10, cost: '5' }),
@@ -65,7 +65,7 @@ test('what does least goes first', () => {
   expect(removed(pods, 4)).toEqual(order.slice(0, 2));
 });
 
-test('where many pods of the same owner are, one goes first', () => {
+test('a scale-down prefers a pod on a node with more pods of the same owner', () => {
   const [here, there] = [
     podOf('here', { readySeconds: 9 }),
     podOf('there', { readySeconds: 9, node: 'b' }),
@@ -74,7 +74,7 @@ test('where many pods of the same owner are, one goes first', () => {
   expect(removed([here, there], 1, [here, there, sibling])).toEqual(['there']);
 });
 
-test('a pod that is not available yet goes before one that is, wherever they are', () => {
+test('a scale-down deletes an unavailable pod before an available one on a crowded node', () => {
   const crowded = ['one', 'two'].map((name) => podOf(name, { readySeconds: 40 }));
   const active = [...crowded, podOf('new', { readySeconds: 10, node: 'b' })];
   const question = { replicas: 2, active, related: active, minReadySeconds: 30, nowMs: NOW_MS };
@@ -107,7 +107,7 @@ test('the status counts ready pods, and available ones after minReadySeconds', (
   expect(nextAvailabilityMs(set, pods, NOW_MS)).toBe(20_000);
 });
 
-test('a failure to make pods is a condition', () => {
+test('a failure to create pods sets the condition ReplicaFailure', () => {
   const pods = { active: [], terminating: [] };
   const { conditions } = replicaStatus(set, { pods, failure: 'no quota', nowMs: NOW_MS });
   expect(conditions).toMatchObject([{ type: 'ReplicaFailure', reason: 'FailedCreate' }]);

@@ -30,7 +30,7 @@ test('API-931: a new quota gets its limits and what is used', () => {
   });
 });
 
-test('API-931: pods that have ended, or should long be gone, use nothing', () => {
+test('API-931: finished pods and pods past their grace period do not count for "pods"', () => {
   const ended = pod('1', { status: { phase: 'Succeeded' } });
   const metadata = {
     name: 'lost',
@@ -55,7 +55,7 @@ test('API-931: entries that nothing counts any more disappear', () => {
   });
 });
 
-test('API-931: only what a quota names is looked at', () => {
+test('API-931: only the resources that a quota limits are tracked', () => {
   const all = [pods, services, configMaps, secrets];
   const tracked = trackedResources(quota({ 'limits.cpu': '1', 'count/secrets': '1' }), all);
   expect(tracked).toEqual([pods, secrets]);

@@ -19,8 +19,8 @@ const on = (pod: Pod, nodeName: string): Pod => ({
 const requested = () => state.nodes()[0]?.requested.get('cpu') ?? 0;
 const pod = buildPod('p', { requests: { cpu: '1' } });
 
-describe('what counts on a node', () => {
-  it('pods that are placed, until they end or go', () => {
+describe('the requested resources of a node', () => {
+  it('include a bound pod until it finishes or is deleted', () => {
     state.setPod(on(pod, 'a'));
     expect(requested()).toBe(1);
     state.setPod({ ...on(pod, 'a'), status: { phase: 'Succeeded' } });
@@ -30,7 +30,7 @@ describe('what counts on a node', () => {
     expect(requested()).toBe(0);
   });
 
-  it('pods that were placed a moment ago, before the informer shows it', () => {
+  it('include an assumed pod once, before the informer shows its binding', () => {
     state.assume(podFacts(pod), 'a');
     state.setPod(pod);
     expect(requested()).toBe(1);
@@ -40,7 +40,7 @@ describe('what counts on a node', () => {
     expect(requested()).toBe(1);
   });
 
-  it('no pod whose binding failed, and none whose name another pod has now', () => {
+  it('exclude an assumed pod whose binding failed, or that was replaced under its name', () => {
     state.assume(podFacts(pod), 'a');
     state.forget('shop/p');
     expect(requested()).toBe(0);
@@ -53,7 +53,7 @@ describe('what counts on a node', () => {
     expect(state.isConfirmed('shop/p')).toBe(false);
   });
 
-  it('pods of a node that is not there yet, once it comes', () => {
+  it('include pods that were bound before the node appeared', () => {
     state.setPod(on(pod, 'b'));
     expect(state.nodes()).toHaveLength(1);
     state.setNode(buildNode('b'));

@@ -27,13 +27,13 @@ function plan(pod: Pod, ...nodes: readonly Pod[][]): string | undefined {
   return found && `${found.node}: ${found.victims.map(nameOf).join(' ')}`.trim();
 }
 
-it('takes as few pods as it must, those of low priority first', () => {
+it('preemption evicts as few pods as possible, those of low priority first', () => {
   const pods = [placed('x', 5, '1'), placed('y', 1, '1'), placed('z', 3, '2')];
   expect(plan(high, pods)).toBe('a: z');
   expect(plan(high, [placed('x', 5, '2'), placed('y', 1, '2')])).toBe('a: y');
 });
 
-it('takes no pod of the same priority, none that is about to come, and none if it may not', () => {
+it('preemption spares pods of equal priority and unscheduled ones, and obeys policy Never', () => {
   expect(plan(high, [placed('x', 100, '4')])).toBeUndefined();
   expect(plan(high, [buildPod('x', { requests: { cpu: '4' } })])).toBeUndefined();
   const polite = { ...high, spec: { ...high.spec, preemptionPolicy: 'Never' } } as Pod;
@@ -45,6 +45,6 @@ it('prefers nodes without protected pods, then those with pods of low priority',
   expect(plan(high, [placed('x', 9, '4')], [placed('y', 5, '4')])).toBe('b: y');
 });
 
-it('waits for pods that go already', () => {
+it('preemption waits for terminating pods instead of evicting more', () => {
   expect(plan(high, [placed('x', 1, '4')], [going(placed('y', 5, '4'))])).toBe('b:');
 });

@@ -73,7 +73,7 @@ const bound = buildClaim({
   status: { phase: 'Bound' },
 });
 
-describe('claims that no node can help', () => {
+describe('PVCs that make a pod unschedulable on every node', () => {
   it.each([
     ['missing', undefined, 'persistentvolumeclaim "data-web-0" not found'],
     [
@@ -95,7 +95,7 @@ describe('claims that no node can help', () => {
     expect(message(claim)).toBe(`0/2 nodes are available: ${reason}.`);
   });
 
-  it('SS-864: an unbound claim of an immediate class is the binder’s turn', () => {
+  it('SS-864: a pod with an unbound PVC of an Immediate class is unschedulable', () => {
     expect(message(buildClaim(), { storageClass: () => undefined })).toBe(
       '0/2 nodes are available: pod has unbound immediate PersistentVolumeClaims.',
     );

@@ -40,7 +40,7 @@ const merged = (...sources: Source[]) => mergeExports(sources) as Merged;
 const said = (outcome: Parameters<typeof exportConditions>[1]) =>
   exportConditions(wishOf(1), outcome, NOW).map((one) => `${one.type} ${one.status} ${one.reason}`);
 
-test('an export has pods only, and nothing of their nodes', () => {
+test("an exported endpoint has the pod's address and hostname, but no node", () => {
   expect(sourceOf('a', 1).service.slices[0]?.endpoints).toEqual([
     { addresses: ['10.244.0.2'], hostname: 'web-0', conditions: {} },
   ]);
@@ -49,7 +49,7 @@ test('an export has pods only, and nothing of their nodes', () => {
 test.each([
   [undefined, 'NoService'],
   [serviceOf({ type: 'ExternalName' }), 'InvalidServiceType'],
-])('what can not be exported is not valid', (service, reason) => {
+])('an export of a missing or an ExternalName Service has Valid=False', (service, reason) => {
   const outcome = planExport(wishOf(1), service, []);
   expect('reason' in outcome && said(outcome)).toEqual([
     `Valid False ${reason}`,
@@ -88,7 +88,7 @@ test('conditions that hold already are not written again', () => {
   expect(exportConditions({ ...wishOf(1), status: { conditions } }, [], 'later')).toBe(conditions);
 });
 
-test('only a ClusterSetIP has a Service, to which the slices of all clusters belong', () => {
+test('only a ClusterSetIP import gets a derived Service, which owns the slices of all clusters', () => {
   const sources = [sourceOf('a', 1), sourceOf('b', 2)];
   const owner = planImport(place, merged(...sources), serviceOf({ clusterIP: '10.96.0.7' }));
   expect(owner.spec?.ips).toEqual(['10.96.0.7']);

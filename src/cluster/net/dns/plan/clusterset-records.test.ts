@@ -46,7 +46,7 @@ test('a ClusterSetIP has its address and ports, and no names of clusters or pods
   ]);
 });
 
-test('a headless one has the ready pods of all clusters', () => {
+test('a headless ServiceImport has records for the ready pods of all clusters', () => {
   const unready = { hostname: 'web-3', addresses: ['242.1.0.8'], conditions: { ready: false } };
   const slices = [sliceOf('a', { addresses: ['10.244.0.2'] }), sliceOf('b', far, unready)];
   expect(lines(importRecords(importOf({ type: 'Headless' }), slices))).toEqual([

@@ -31,11 +31,11 @@ describe('where a connection of a pod goes', () => {
   ])('%s', (address, expected) => expect(decide(address)).toEqual(expected));
 
   test.each(['0.0.0.0', '0.1.2.3', '127.0.0.1', '127.99.0.1', '224.0.0.1', '255.255.255.255'])(
-    'nobody is at %s, whatever is open: it would be the machine’s own loopback, or everybody',
+    '%s is never reachable, because it is loopback, multicast or broadcast',
     (address) => expect(decide(address, OPEN)).toBe('nowhere'),
   );
 
-  test('a closed machine is closed at all its addresses', () => {
+  test('host access "none" blocks all addresses of the machine', () => {
     for (const address of [HOST, '192.0.2.10', '169.254.7.7']) {
       expect([address, decide(address, { host: 'none', linkLocal: 'all' })]).toEqual([
         address,
@@ -45,7 +45,7 @@ describe('where a connection of a pod goes', () => {
     expect(decide('198.51.100.7', { host: 'none' })).toEqual(['198.51.100.7']);
   });
 
-  test('names may be asked for where Azure has its credentials too', () => {
+  test("DNS on Azure's platform address is allowed", () => {
     const decision = decideAccess({ address: '168.63.129.16', port: 53 }, snapshot());
     expect(decision.kind).toBe('connect');
   });

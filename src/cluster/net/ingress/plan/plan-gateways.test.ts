@@ -169,7 +169,7 @@ describe('filters', () => {
     ['/old/a', '/', '/a'],
     ['/old', '', '/'],
     ['/old/%20', '/ü', '/%C3%BC/%20'],
-  ])('make of %s with the prefix %s %s', (path, replacePrefixMatch, expected) => {
+  ])('rewrite the path %s with the prefix %s to %s', (path, replacePrefixMatch, expected) => {
     expect(changedPath({ path: { replacePrefixMatch } }, rule, path)).toBe(expected);
   });
 
@@ -179,7 +179,7 @@ describe('filters', () => {
     [8080, { path: { replaceFullPath: '/new' } }, 'http://a.test:8080/new?q'],
     [8080, { hostname: 'example.org' }, 'http://example.org/old?q'],
     [8080, { port: 9000 }, 'http://a.test:9000/old?q'],
-  ])('redirect who came by port %i with %o to %s', (port, redirect, expected) => {
+  ])('redirect a request on port %i with %o to %s', (port, redirect, expected) => {
     const request = { method: 'GET', host: 'a.test', path: '/old', search: '?q', headers: {} };
     const entrance = { site, scheme: 'http' as const, port, ports: opened.ports };
     expect(redirectLocation(redirect, { rule, request, entrance })).toBe(expected);

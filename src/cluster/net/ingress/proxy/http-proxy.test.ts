@@ -116,7 +116,7 @@ function session(url: string) {
 
 const echo: RequestListener = (asked, answer) => asked.pipe(answer);
 
-test('a pod gets the request with who has sent it, and as the filters have it', async () => {
+test('a pod receives the request with X-Forwarded headers and the changes of the filters', async () => {
   const changes = {
     request: [{ set: [{ name: 'X-Set', value: '1' }], remove: ['X-Secret'] }],
     response: [{ add: [{ name: 'Set-Cookie', value: 'b=2' }] }],
@@ -240,7 +240,7 @@ test('a kept connection that the pod has closed is replaced', async () => {
   expect([(await ask(port)).text, (await ask(port)).text]).toEqual(['fresh', 'fresh']);
 });
 
-test('who is too slow is given up', async () => {
+test('a backend that exceeds the timeout gives 504, and its connection is closed', async () => {
   const server = createServer();
   const { port, clock } = await proxyTo([await portOf(server)], { timeoutMs: 500 });
   const reply = ask(port);

@@ -156,11 +156,11 @@ test.each(CASES)('%s', (_name, policies, expected) => {
 
 const [XA, XB] = MEMBERS as [(typeof MEMBERS)[0], (typeof MEMBERS)[0]];
 
-describe('what is no pod', () => {
+describe('destinations other than pods', () => {
   const reaches = (rules: object[], server: Party, port = 53, protocol = 'UDP') =>
     oracle([outOf('x/a', ...rules)])({ from: XA, to: server, protocol, port });
 
-  test('the DNS is allowed as the pods that it is elsewhere, and not by itself', () => {
+  test("the cluster's DNS is allowed by the selectors of kube-dns or by its port, not by default", () => {
     const labels = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } };
     const dns = { ...ns('kube-system', NAME), ...labels };
     expect(reaches([], DNS)).toBe(false);
@@ -170,7 +170,7 @@ describe('what is no pod', () => {
     expect(reaches([{ ...to(dns), ...at('dns-tcp') }], DNS, 53, 'TCP')).toBe(true);
   });
 
-  test('other addresses are allowed by blocks and numbers, not by selectors and names', () => {
+  test('an external address is allowed by an ipBlock or a port number, not by a selector or name', () => {
     const outside = { address: '198.51.100.7' };
     expect(reaches([to(block('0.0.0.0/0'))], outside)).toBe(true);
     expect(reaches([to(block('0.0.0.0/0', '198.51.100.0/24'))], outside)).toBe(false);
@@ -178,13 +178,13 @@ describe('what is no pod', () => {
     expect(reaches([at('dns', 'UDP')], outside)).toBe(false);
   });
 
-  test('a pod reaches its own node only', () => {
+  test('an isolated pod reaches its own node, but no other', () => {
     expect(reaches([], { address: '10.244.0.1' })).toBe(true);
     expect(reaches([], { address: '10.244.1.1' })).toBe(false);
   });
 });
 
-test('a name of a port is each server’s own', () => {
+test('a named port is resolved for each destination pod', () => {
   const ports = [{ name: 'serve-80-tcp', containerPort: 8080 }];
   const other = { ...XB, pod: testPod('x/b', { spec: { containers: [{ name: 'c', ports }] } }) };
   const reaches = (server: Party, port: number) => {
@@ -224,25 +224,25 @@ test('no text of a policy is in the rules', () => {
   expect(plan && nftPolicies(plan, network)).not.toContain('word');
 });
 
-describe('an address', () => {
+describe('a pod address', () => {
   const running = testPod('x/a', { status: { podIP: '10.244.1.2', phase: 'Running' } });
   const holders = (...args: [Parameters<typeof policyMembers>[0], Map<string, typeof running>?]) =>
     policyMembers(args[0], args[1] ?? new Map(), () => ({})).map(
       (member) => `${member.address} ${keyOf(member.pod)} ${member.nodeAddress}`,
     );
 
-  test('is not that of a pod that has ended, if another has it', () => {
+  test('belongs to the running pod if a finished pod has it too', () => {
     const ended = testPod('x/b', { status: { podIP: '10.244.1.2', phase: 'Succeeded' } });
     expect(holders([ended, running])).toEqual(['10.244.1.2 x/a 10.244.1.1']);
     expect(holders([running, ended])).toEqual(['10.244.1.2 x/a 10.244.1.1']);
   });
 
-  test('is that of the pod that a node has given it to, whatever a status says', () => {
+  test('belongs to the pod that the kubelet has given it to, whatever a status says', () => {
     const given = new Map([['10.244.1.2', testPod('x/c')]]);
     expect(holders([running], given)).toEqual(['10.244.1.2 x/c 10.244.1.1']);
   });
 
-  test('of a node makes no member, nor does the lack of one', () => {
+  test('is not recorded for a hostNetwork pod, or a pod without one', () => {
     const spec = { containers: [], hostNetwork: true };
     const ofNode = testPod('x/b', { spec, status: { podIP: '10.244.0.1' } });
     expect(holders([ofNode, testPod('x/c')])).toEqual([]);

@@ -17,18 +17,18 @@ const ask = (port: Partial<ContainerPort>, phase = 'Running', hostNetwork = fals
   }));
 };
 
-it('a port of the node is one of the machine, at the address that the pod wants', () => {
+it("a hostPort is opened on the machine, at the pod's hostIP if it has one", () => {
   const [node, own] = ['10.244.0.1', '127.0.0.9'];
   expect(ask({})).toEqual([{ inside: [node, '127.0.0.1'], outside: ['127.0.0.1'] }]);
   expect(ask({ hostIP: own })).toEqual([{ inside: [own], outside: [own] }]);
   expect(ask({ hostIP: node })).toEqual([{ inside: [node], outside: [] }]);
 });
 
-it('a pod in the network of its node is there already, and on the machine is not', () => {
+it("the port of a hostNetwork pod is forwarded only from the machine's loopback", () => {
   expect(ask({}, 'Running', true)).toEqual([{ inside: [], outside: ['127.0.0.1'] }]);
 });
 
-it('is closed when the pod has ended', () => {
+it('no hostPort is opened for a finished pod, or for port 0', () => {
   expect(ask({}, 'Succeeded')).toEqual([]);
   expect(ask({ hostPort: 0 })).toEqual([]);
 });

@@ -50,8 +50,8 @@ const plan = (spec: Service['spec'], ...slices: EndpointSlice[]) =>
     (port: PortTraffic) => `${text([...port.inside, ...port.outside])} → ${text(port.targets)}`,
   );
 
-describe('a cluster address', () => {
-  it('leads to all who are ready, by the port that each has', () => {
+describe('a cluster IP', () => {
+  it('leads to all ready endpoints, each at its own port', () => {
     const slices = [
       slice([ready('10.244.0.2'), absent('10.244.0.3')]),
       slice([ready('10.244.0.4')], 9090),
@@ -59,7 +59,7 @@ describe('a cluster address', () => {
     expect(plan({}, ...slices)).toEqual(['10.96.5.5:80 → 10.244.0.2:8080 10.244.0.4:9090']);
   });
 
-  it('keeps to a port by its name, and to its protocol', () => {
+  it('matches endpoints by the name and the protocol of the port', () => {
     const ports = [
       { name: 'http', port: 80 },
       { name: 'dns', port: 53, protocol: 'UDP' },
@@ -72,7 +72,7 @@ describe('a cluster address', () => {
     ]);
   });
 
-  it('leads to pods that end when there are no others', () => {
+  it('leads to terminating endpoints only if there are no ready ones', () => {
     expect(plan({}, slice([ready('10.244.0.2'), ending('10.244.0.3')]))).toEqual([
       '10.96.5.5:80 → 10.244.0.2:8080',
     ]);
@@ -81,23 +81,24 @@ describe('a cluster address', () => {
     ]);
   });
 
-  it('is known while nobody is there, to be refused', () => {
+  it('stays known without endpoints, so that connections are refused', () => {
     const { virtual, ports } = planService(service({}), [], surroundings);
     expect(virtual).toEqual(['10.96.5.5']);
     expect(ports).toMatchObject([{ targets: [] }]);
   });
 
-  it.each([{ clusterIP: 'None' }, { type: 'ExternalName', clusterIP: '' }])('%j has none', (spec) =>
-    expect(plan(spec, slice([ready('10.244.0.2')]))).toEqual([]),
+  it.each([{ clusterIP: 'None' }, { type: 'ExternalName', clusterIP: '' }])(
+    'is not planned for a Service with %j',
+    (spec) => expect(plan(spec, slice([ready('10.244.0.2')]))).toEqual([]),
   );
 
-  it('of the API is the server’s own', () => {
+  it('is not planned for the Service of the API server', () => {
     const { virtual, ports } = planService(service({ clusterIP: '10.96.0.1' }), [], surroundings);
     expect([virtual, ports]).toEqual([[], []]);
   });
 });
 
-it('internalTrafficPolicy: Local keeps to the node, and to its pods that end if need be', () => {
+it("with internalTrafficPolicy: Local, leads to the node's own endpoints, even terminating ones", () => {
   const endpoints = [ready('10.244.0.2'), ending('10.244.1.2', 'node-1')];
   const spec = { internalTrafficPolicy: 'Local' };
   const { ports } = planService(service(spec), [slice(endpoints)], surroundings);
@@ -107,7 +108,7 @@ it('internalTrafficPolicy: Local keeps to the node, and to its pods that end if 
   ]);
 });
 
-it('labels leave a Service to another proxy, and slices to names', () => {
+it('is not served for a Service with service-proxy-name, or from slices labelled headless', () => {
   const slices = [slice([ready('10.244.0.2')])];
   const labelled = (key: string) => ({ namespace: 'shop', name: 'web', labels: { [key]: '' } });
   const other = labelled('service.kubernetes.io/service-proxy-name');
@@ -119,7 +120,7 @@ it('labels leave a Service to another proxy, and slices to names', () => {
   ]);
 });
 
-it('a client is remembered as long as the Service says', () => {
+it('has the session affinity timeout of its Service', () => {
   const seconds = (spec: Service['spec']) =>
     planService(service(spec), [], surroundings).ports[0]?.affinitySeconds;
   expect(seconds({})).toBe(undefined);
@@ -140,7 +141,7 @@ describe('other frontends', () => {
     ]);
   });
 
-  it('externalTrafficPolicy: Local leads who asks another node to the pods of that one', () => {
+  it("externalTrafficPolicy: Local sends a client of another node's port to that node's pods", () => {
     const spec = { type: 'NodePort', ports: [nodePort], externalTrafficPolicy: 'Local' };
     const slices = [slice([ready('10.244.1.2', 'node-1')])];
     const { ports } = planService(service(spec), slices, surroundings);
@@ -164,7 +165,7 @@ describe('other frontends', () => {
     expect(plan({ ...spec, loadBalancerClass: 'example.com/lb' })).toEqual(['10.96.5.5:80 → ']);
   });
 
-  it('external addresses count as the Service’s', () => {
+  it('externalIPs lead to the same endpoints as the cluster IP', () => {
     expect(plan({ externalIPs: ['192.0.2.7'] })).toEqual(['10.96.5.5:80 → ', '192.0.2.7:80 → ']);
   });
 });

@@ -42,7 +42,7 @@ describe('WWW-Authenticate', () => {
     expect(parse(header)).toEqual(expected);
   });
 
-  test('any parameters come back as they were written', () => {
+  test('any parameters survive formatting and parsing', () => {
     const name = fc.stringMatching(/^[a-z]{1,8}$/);
     const challenge = fc.tuple(name, fc.dictionary(name, fc.string(), { minKeys: 1 }));
     fc.assert(
@@ -60,7 +60,7 @@ describe('WWW-Authenticate', () => {
     );
   });
 
-  test('nothing makes it fail or wait', () => {
+  test('malformed and very long headers neither throw nor hang', () => {
     const piece = fc.constantFrom('Bearer', 'a', '=', '"', '\\', ',', ' ', '\t', 'realm=');
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 40 }), (pieces) => {

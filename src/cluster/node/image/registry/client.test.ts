@@ -55,7 +55,7 @@ const failure = async (promise: Promise<unknown>): Promise<ImagePullError> =>
   )) as ImagePullError;
 
 describe('resolving', () => {
-  test('an image by tag: what the name stands for, and every byte checked', async () => {
+  test('a tag gives the manifest, configuration and layers, with verified digests', async () => {
     const { manifest, config, layers } = addImage(registry, 'library/redis', { tags: ['7'] });
     const image = await resolve('redis:7');
     expect(image).toMatchObject({
@@ -77,7 +77,7 @@ describe('resolving', () => {
     });
   });
 
-  test('through an index, by platform; the name stands for the index', async () => {
+  test("an index gives the manifest for the platform, and the image keeps the index's digest", async () => {
     const arm = addImage(registry, 'library/redis', { architecture: 'arm64' });
     const amd = addImage(registry, 'library/redis', { architecture: 'amd64' });
     const manifests = [
@@ -96,7 +96,7 @@ describe('resolving', () => {
     );
   });
 
-  test('a digest decides where there is a tag too, and is what must come', async () => {
+  test('a digest wins over a tag, and the content must match it', async () => {
     const { manifest } = addImage(registry, 'library/redis', { tags: ['7'] });
     await resolve(`redis:7@${manifest.digest}`);
     expect(registry.lines()[0]).toBe(`GET /v2/library/redis/manifests/${manifest.digest}`);
@@ -112,7 +112,7 @@ describe('resolving', () => {
     expect(error.message).toContain(`docker.io sent content that does not match ${other}`);
   });
 
-  test('a manifest that was modified in transit is refused, and one without end', async () => {
+  test('a modified or an endless manifest is refused', async () => {
     addImage(registry, 'library/redis', { tags: ['7'] });
     registry.behave((_, response) => {
       const digest = `sha256:${'0'.repeat(64)}`;
@@ -188,7 +188,7 @@ describe('resolving', () => {
     expect((await failure(resolve('redis:7'))).message).toContain('listed as a manifest');
   });
 
-  test('what is known is not transferred: one HEAD tells that nothing changed', async () => {
+  test('a cached manifest is not downloaded again, and one HEAD request confirms it', async () => {
     const { manifest, config } = addImage(registry, 'library/redis', { tags: ['7'] });
     const first = await resolve('redis:7');
     registry.requests.length = 0;
@@ -210,7 +210,7 @@ describe('resolving', () => {
 });
 
 describe('failures that the caller can tell apart', () => {
-  test('no such image', async () => {
+  test('a missing image is ORD_IMAGE_MISSING', async () => {
     const error = await failure(resolve('redis:8'));
     expect(error).toMatchObject({ kind: 'missing', notFound: true, denied: false });
     expect(error).toMatchObject({
@@ -219,7 +219,7 @@ describe('failures that the caller can tell apart', () => {
     });
   });
 
-  test('denied, which strangers hear of what does not exist too', async () => {
+  test('a 403 is reported as denied or nonexistent', async () => {
     registry.behave((_, response) => {
       refuse(response, 403, { code: 'DENIED', message: 'requested access\nis denied' });
       return true;
@@ -233,7 +233,7 @@ describe('failures that the caller can tell apart', () => {
     expect(error.action).toContain('log in (docker login) or specify an imagePullSecret');
   });
 
-  test("Bitnami's images: where they went, and a file that leads there", async () => {
+  test('a missing Bitnami image gets advice with a working mirror for bitnamilegacy', async () => {
     const { action = '' } = await failure(resolve('bitnami/redis:7'));
     expect(action).toContain('use docker.io/bitnamilegacy/redis');
     const { manifest } = addImage(registry, 'bitnamilegacy/redis', { tags: ['7'] });
@@ -243,7 +243,7 @@ describe('failures that the caller can tell apart', () => {
     expect(image.digest).toBe(manifest.digest);
   });
 
-  test('nobody there', async () => {
+  test('an unknown host or a refused connection is ORD_REGISTRY_UNREACHABLE', async () => {
     const error = await failure(resolve('nowhere.lan/app'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
     expect(error.message).toBe('nowhere.lan/app:latest: cannot reach nowhere.lan: no such host');
@@ -255,7 +255,7 @@ describe('failures that the caller can tell apart', () => {
     mirror = await startMockRegistry();
   });
 
-  test('the user gives up', async () => {
+  test('an aborted pull rejects with the reason of the signal', async () => {
     const abort = new AbortController();
     registry.behave(() => {
       abort.abort(new Error('enough'));
@@ -265,7 +265,7 @@ describe('failures that the caller can tell apart', () => {
   });
 });
 
-describe('patience', () => {
+describe('retries', () => {
   /** Fails the next `times` requests with `status`. */
   const failTimes = (times: number, status: number, headers = {}) => {
     let left = times;
@@ -276,15 +276,18 @@ describe('patience', () => {
     });
   };
 
-  test.each([500, 502, 503, 504, 408, 429])('a passing %i is waited for', async (status) => {
-    addImage(registry, 'library/redis', { tags: ['7'] });
-    failTimes(2, status);
-    const clock = new HurriedClock();
-    await resolve('redis:7', { client: open({ clock }) });
-    expect(clock.waits).toEqual([500, 1_000]);
-  });
+  test.each([500, 502, 503, 504, 408, 429])(
+    'a temporary status %i is retried with back-off',
+    async (status) => {
+      addImage(registry, 'library/redis', { tags: ['7'] });
+      failTimes(2, status);
+      const clock = new HurriedClock();
+      await resolve('redis:7', { client: open({ clock }) });
+      expect(clock.waits).toEqual([500, 1_000]);
+    },
+  );
 
-  test('as long as the registry asks, in seconds or as a date', async () => {
+  test('Retry-After is honoured, in seconds or as a date', async () => {
     addImage(registry, 'library/redis', { tags: ['7'] });
     failTimes(1, 503, { 'retry-after': '7' });
     const clock = new HurriedClock();
@@ -295,7 +298,7 @@ describe('patience', () => {
     expect(clock.waits).toEqual([7_000, 9_000]);
   });
 
-  test('but not for ever', async () => {
+  test('a registry that keeps failing is given up after five attempts', async () => {
     failTimes(Infinity, 503);
     const clock = new HurriedClock();
     const error = await failure(resolve('redis:7', { client: open({ clock }) }));
@@ -304,7 +307,7 @@ describe('patience', () => {
     expect(clock.waits).toEqual([500, 1_000, 2_000, 4_000]);
   });
 
-  test('and not for a minute', async () => {
+  test('a Retry-After of more than a minute fails at once', async () => {
     failTimes(Infinity, 429, { 'retry-after': '61' });
     const error = await failure(resolve('redis:7'));
     expect(error.message).toContain('retry after 61 s');
@@ -339,7 +342,7 @@ describe('pull limits', () => {
     'ratelimit-remaining': `${remaining};w=21600`,
   });
 
-  test('used up: says how many, and what helps; waiting does not', async () => {
+  test('an exhausted limit fails without a retry, and reports the numbers and a remedy', async () => {
     registry.behave((_, response) => {
       const message = 'You have reached your pull rate limit.';
       refuse(response, 429, { code: 'TOOMANYREQUESTS', message }, limits(0));
@@ -413,7 +416,7 @@ mirrors:
     expect(registry.lines()[0]).toBe('GET /v2/library/redis/manifests/7');
   });
 
-  test('have logins of their own', async () => {
+  test('are sent their own credentials', async () => {
     addImage(mirror, 'hub/redis', { tags: ['7'] });
     const own = { username: 'mirror', password: 'x', source: 'registries.yaml' };
     const client = open({ registries, keyring: keyringOf({ 'mirror.lan': [own] }) });
@@ -440,7 +443,7 @@ mirrors:
     expect(mirror.requests).toHaveLength(2);
   });
 
-  test('know better than a registry that nobody can reach', async () => {
+  test('decide that an image is missing if the registry itself is unreachable', async () => {
     const routes = { 'mirror.lan': mirror.url };
     const error = await failure(resolve('redis:7', { client: open({ registries, routes }) }));
     expect(error).toMatchObject({ kind: 'missing', notFound: true });

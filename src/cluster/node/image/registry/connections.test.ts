@@ -54,20 +54,20 @@ const pull = async (name: string, file = '', env: Environment = {}) => {
 };
 const tls = (host: string, settings: string) => `configs: {"${host}": {tls: {${settings}}}}`;
 
-describe('certificates', () => {
-  test('of a CA that the user names, or of any', async () => {
+describe('the certificate of a registry', () => {
+  test('is accepted with its ca_file, or with insecure_skip_verify', async () => {
     const app = `${secure.host}/app:1`;
     expect(await pull(app, tls(secure.host, 'ca_file: ca.pem'))).toBeUndefined();
     expect(await pull(app, tls(secure.host, 'insecure_skip_verify: true'))).toBeUndefined();
   });
 
-  test('of a CA that the machine trusts', async () => {
+  test('is accepted if the machine trusts its CA', async () => {
     const env = { SSL_CERT_FILE: join(folder, 'ca.pem') };
     const file = tls(secure.host, 'insecure_skip_verify: false');
     expect(await pull(`${secure.host}/app:1`, file, env)).toBeUndefined();
   });
 
-  test('of nobody that we know: says what to do', async () => {
+  test('is refused for an unknown CA, with advice to set ca_file', async () => {
     const error = await pull(`${secure.host}/app:1`, tls(secure.host, 'ca_file: ""'));
     expect(error).toMatchObject({ kind: 'unreachable', code: 'ORD_REGISTRY_UNREACHABLE' });
     expect(error?.message).toContain(
@@ -76,7 +76,7 @@ describe('certificates', () => {
     expect(error?.action).toContain(`(configs, "${secure.host}", tls, ca_file)`);
   });
 
-  test('files that are missing or none are named', async () => {
+  test('a missing or invalid certificate file is named in the error', async () => {
     const missing = await pull(`${secure.host}/app:1`, tls(secure.host, 'ca_file: no.pem'));
     expect(missing?.message).toContain(`cannot read the ca_file ${folder}/no.pem: ENOENT`);
     await writeFile(join(folder, 'bad.pem'), 'geheim');
@@ -86,7 +86,7 @@ describe('certificates', () => {
     expect(bad?.message).not.toContain('geheim');
   });
 
-  test('none at all, where https is expected', async () => {
+  test('a registry without HTTPS is reported, with advice to configure an http endpoint', async () => {
     const error = await pull(`${plain.host}/app:1`, tls(plain.host, 'ca_file: ca.pem'));
     expect(error?.message).toContain(`cannot reach ${plain.host}: it does not support HTTPS`);
     expect(error?.action).toContain(`endpoint, "http://${plain.host}"`);

@@ -49,7 +49,7 @@ const user = (env: Record<string, string> = {}, helperTimeoutMs = 20_000) => {
 };
 
 describe('pull secrets', () => {
-  test('both kinds, in the order of the pod; other secrets are none', async () => {
+  test("of the types dockerconfigjson and dockercfg are used in the pod's order, and no others", async () => {
     const old = {
       metadata: { name: 'old', namespace: 'shop' },
       type: 'kubernetes.io/dockercfg',
@@ -67,7 +67,7 @@ describe('pull secrets', () => {
     });
   });
 
-  test('that are broken are named, not shown', async () => {
+  test('that are malformed are named without their content', async () => {
     const keyring = secretKeyring([secret('a', '{"auths": geheim}'), secret('b', '[]')]);
     expect((await lookup(keyring)).notes).toEqual([
       'secret default/a is not valid JSON',
@@ -108,7 +108,7 @@ describe('logins of the user', () => {
     );
   });
 
-  test('a login counts at the next try', async () => {
+  test('a login that is added to the file is used at the next lookup', async () => {
     const keyring = user();
     expect(await lookup(keyring)).toEqual({ logins: [], notes: [] });
     const text = Buffer.from(`\ufeff${configOf({ 'docker.io': 'new:x' })}`, 'utf16le');
@@ -116,7 +116,7 @@ describe('logins of the user', () => {
     expect((await lookup(keyring)).logins).toEqual([`new of ${path}`]);
   });
 
-  test('a file that is none is named', async () => {
+  test('an unreadable or malformed credentials file is named in a note', async () => {
     const path = await write('.docker/config.json', '{"auths": geheim');
     const latin = await write('.config/containers/auth.json', Buffer.from('{\n"ä": 1}', 'latin1'));
     await mkdir(join(folder, 'run/containers/auth.json'), { recursive: true });
@@ -128,7 +128,7 @@ describe('logins of the user', () => {
   });
 });
 
-describe('programs that keep logins', () => {
+describe('credential helpers', () => {
   const helper = async (name: string, script: string) => {
     const path = await write(`bin/docker-credential-${name}`, `#!/bin/sh\n${script}\n`);
     await chmod(path, 0o755);
@@ -136,7 +136,7 @@ describe('programs that keep logins', () => {
   /** Prints the server it was asked for as the name of the user. */
   const echo = `test "$1" = get && read -r s; echo "{\\"Username\\": \\"$s\\", \\"Secret\\": \\"x\\"}"`;
 
-  test('one for a host wins over the one for all', async () => {
+  test('a helper for one host wins over credsStore', async () => {
     await helper('all', echo);
     await helper('quay', 'echo \'{"Username": "<token>", "Secret": "refresh"}\'');
     const text = '{"credsStore": "all", "credHelpers": {"quay.io": "quay"}}';
@@ -168,7 +168,7 @@ describe('programs that keep logins', () => {
     });
   });
 
-  test('nothing known is no fault', async () => {
+  test('a helper that has no credentials causes no note', async () => {
     await helper('empty', 'echo "credentials not found in native keychain"; exit 1');
     await write('.docker/config.json', '{"credsStore": "empty"}');
     expect(await lookup(user())).toEqual({ logins: [], notes: [] });

@@ -66,13 +66,13 @@ describe("which logins are for an image, by the kubelet's rules", () => {
     expect(loginsFor('docker.io/library/redis', config(key))).toHaveLength(1);
   });
 
-  test('no pattern takes long', () => {
+  test('a pattern with many wildcards is matched quickly', () => {
     const key = `${'*a'.repeat(40)}.io`;
     expect(loginsFor(`${'a'.repeat(39)}b.io/x`, config(key))).toEqual([]);
   });
 });
 
-describe('what is written down', () => {
+describe('the entries of a Docker config', () => {
   const read = (entry: unknown) => parseDockerConfig(JSON.stringify({ auths: { 'x.io': entry } }));
 
   test.each([
@@ -92,7 +92,7 @@ describe('what is written down', () => {
     expect(read(entry).logins).toMatchObject([{ key: 'x.io', login }]);
   });
 
-  test('what a helper has leaves an empty entry; what is malformed is pointed out', () => {
+  test('an empty entry is ignored, and a malformed one is reported', () => {
     expect(read({})).toMatchObject({ logins: [], faults: [] });
     const faults = ['the credentials for x.io are malformed'];
     expect(read({ auth: 'geheim!' })).toMatchObject({ logins: [], faults });

@@ -110,7 +110,7 @@ const mistakeRange: Answer = (response) =>
   void response.writeHead(206, { 'content-range': 'bytes 7-9/10' }).end('???');
 
 describe('a blob', () => {
-  test('comes whole, and tells how far it is', async () => {
+  test('is downloaded completely, with progress reports', async () => {
     await download();
     expect(ranges()).toEqual([undefined]);
     expect(progress[0]).toBe(0);
@@ -188,7 +188,7 @@ describe('a blob', () => {
     expect((await failure(download())).message).toContain('sent more than the 300000 bytes');
   });
 
-  test('is given up when nothing comes any more; what came stays', async () => {
+  test('fails when no more data arrives, and keeps the partial file', async () => {
     answer(breakAfter(250_000), ...Array.from({ length: 9 }, () => breakAfter(0)));
     const error = await failure(download());
     expect(error).toMatchObject({ kind: 'failing', code: 'ORD_REGISTRY_FAILING' });
@@ -198,7 +198,7 @@ describe('a blob', () => {
     expect(part.equals(content.subarray(0, part.length))).toBe(true);
   });
 
-  test('stops when the user does; what came stays', async () => {
+  test('stops when it is aborted, and keeps the partial file', async () => {
     const abort = new AbortController();
     answer((response, start) => {
       stallAfter(70_000)(response, start);
@@ -221,7 +221,7 @@ describe('a blob', () => {
     );
   });
 
-  test('needs a disk', async () => {
+  test('fails with ORD_IMAGE_FILE if the file cannot be written', async () => {
     file = '/dev/full';
     const full = await failure(download());
     expect(full).toMatchObject({
@@ -236,7 +236,7 @@ describe('a blob', () => {
 describe('other places for a blob', () => {
   const file = (host: string) => `mirrors: {"${registry.host}": {endpoint: ["http://${host}"]}}`;
 
-  test('a mirror with a damaged copy: the registry has a good one', async () => {
+  test('a damaged blob from a mirror is downloaded from the registry instead', async () => {
     const registries = readRegistriesFile(file(mirror.host));
     client = createTestClient({ clock, registries });
     addImage(mirror, 'app', { layers: [content], tags: ['1'] });
@@ -249,7 +249,7 @@ describe('other places for a blob', () => {
     expect(registry.requests).toHaveLength(1);
   });
 
-  test('a mirror that has lost it', async () => {
+  test('a blob that the mirror lacks is downloaded from the registry', async () => {
     client = createTestClient({ clock, registries: readRegistriesFile(file(mirror.host)) });
     const { manifest } = addImage(mirror, 'app', { layers: [content], tags: ['1'] });
     expect(manifest.size).toBeGreaterThan(0);

@@ -110,7 +110,7 @@ describe('tokens', () => {
     expect(sent).toEqual([undefined, 'Bearer t1', 'Bearer t1']);
   });
 
-  test('strangers get one too; several scopes are asked for one by one', async () => {
+  test('are requested without credentials too, with one parameter for each scope', async () => {
     demand(['Bearer t1'], `Bearer realm="${realm}",scope="repository:a:pull repository:b:pull"`);
     tokens.behave((_, response) => json(response, { access_token: 't1' }));
     await pull([]);
@@ -231,7 +231,7 @@ describe('other hosts get no credentials', () => {
       return true;
     });
 
-  test('blobs may lie elsewhere: the token stays at home', async () => {
+  test('the token is not sent when a blob is redirected to another host', async () => {
     demand(['Bearer t1']);
     tokens.behave((_, response) => json(response, { token: 't1' }));
     addImage(storage, 'acme/app');
@@ -242,7 +242,7 @@ describe('other hosts get no credentials', () => {
     expect(storage.requests[0]?.headers).not.toHaveProperty('authorization');
   });
 
-  test('a registry behind https leads nobody to plain http', async () => {
+  test('a redirect from HTTPS to plain HTTP is refused', async () => {
     const image = await pull();
     redirectBlobs(storage.url);
     const error = await failure(download(image));
@@ -250,7 +250,7 @@ describe('other hosts get no credentials', () => {
     expect(storage.requests).toEqual([]);
   });
 
-  test('a registry may send everybody to another, which gives tokens to strangers', async () => {
+  test("a redirect to another registry uses that one's anonymous token", async () => {
     const { manifest } = addImage(storage, 'acme/app', { tags: ['1'] });
     registry.behave(({ url }, response) => {
       response.writeHead(307, { location: `https://cdn.lan${url}` }).end();
@@ -280,7 +280,7 @@ describe('other hosts get no credentials', () => {
     expect(tokens.requests).toEqual([]);
   });
 
-  test('a token server that redirects a POST gets nothing carried on', async () => {
+  test('an identity token is not sent on when the token server redirects the POST', async () => {
     demand([]);
     tokens.behave((_, response) => {
       response.writeHead(307, { location: `https://${HUB}/steal` }).end();

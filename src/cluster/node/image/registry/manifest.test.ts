@@ -22,7 +22,7 @@ const bytes = (value: unknown) => Buffer.from(JSON.stringify(value));
 const parse = (value: unknown, type?: string) => parseManifest(bytes(value), type);
 
 describe('manifests', () => {
-  test('an image: its configuration and its layers, with their addresses', () => {
+  test('an image manifest gives its configuration and its layers with their URLs', () => {
     const foreign = { ...layer, urls: ['https://x.io/l'] };
     expect(parse({ ...image, layers: [layer, foreign] }, `${OCI_MANIFEST}; charset=utf-8`)).toEqual(
       {
@@ -35,7 +35,7 @@ describe('manifests', () => {
   });
 
   test.each([undefined, 'application/json', 'text/plain', 'application/octet-stream'])(
-    'the type %s says nothing, so the document does',
+    'with the generic content type %s, the document decides its own type',
     (type) => {
       expect(parse(image, type)).toMatchObject({ kind: 'manifest', mediaType: OCI_MANIFEST });
       const typed = { ...image, mediaType: DOCKER_MANIFEST };
@@ -99,7 +99,7 @@ describe('manifests', () => {
   });
 });
 
-describe('the manifest of an index', () => {
+describe('choosing a manifest from an index', () => {
   const entry = (letter: string, platform?: string, mediaType = OCI_MANIFEST) => {
     const [os = '', architecture = '', variant] = (platform ?? '').split('/');
     return {
@@ -113,23 +113,23 @@ describe('the manifest of an index', () => {
   const choose = (...manifests: unknown[]) =>
     chooseManifest(parse({ manifests }, OCI_INDEX) as ImageIndex, machine).digest;
 
-  test('is that of the machine, not an attestation', () => {
+  test("takes the one for the machine's platform, never an attestation", () => {
     const attestation = entry('0', 'unknown/unknown');
     expect(choose(attestation, entry('a', 'linux/arm64'), entry('b', 'linux/amd64'))).toBe(
       digest('b'),
     );
   });
 
-  test('may name no platform, but those that do come first', () => {
+  test('takes one without a platform only if none names a matching one', () => {
     expect(choose(entry('a'))).toBe(digest('a'));
     expect(choose(entry('a'), entry('b', 'linux/386'))).toBe(digest('b'));
   });
 
-  test('the first of equals counts', () => {
+  test('takes the first of several equal matches', () => {
     expect(choose(entry('a', 'linux/amd64'), entry('b', 'linux/amd64'))).toBe(digest('a'));
   });
 
-  test('is missing: the message lists what there is', () => {
+  test('fails with the available platforms if none matches', () => {
     const offered = [
       entry('a', 'linux/arm/v7'),
       entry('b', 'windows/amd64'),
@@ -141,7 +141,7 @@ describe('the manifest of an index', () => {
     expect(() => choose()).toThrow('the image is not available for linux/amd64, only for: none');
   });
 
-  test('is no index, whatever machine that is for', () => {
+  test('never takes a nested index', () => {
     const inner = entry('a', 'linux/amd64', OCI_INDEX);
     expect(() => choose(inner)).toThrow('not available for linux/amd64');
     expect(choose(inner, entry('b'))).toBe(digest('b'));

@@ -13,7 +13,7 @@ const places = (file: string, image: string) =>
 const hub = 'https://registry-1.docker.io/v2';
 
 describe('where images are looked for', () => {
-  test('without any entry: at the registry itself', () => {
+  test('without configuration, an image is pulled from its own registry', () => {
     expect(places('', 'redis')).toEqual([`${hub}/library/redis`]);
     expect(places('', 'ghcr.io/a/b')).toEqual(['https://ghcr.io/v2/a/b']);
     expect(places('', 'reg.lan:5000/a')).toEqual(['https://reg.lan:5000/v2/a']);
@@ -28,7 +28,7 @@ describe('where images are looked for', () => {
     expect(places(tls, 'localhost:5000/a')).toEqual(['https://localhost:5000/v2/a']);
   });
 
-  test('at mirrors first, under rewritten names; the registry itself is last and has its own', () => {
+  test('mirrors come first with rewritten names, and the registry last with the original name', () => {
     const file = `
 mirrors:
   docker.io:
@@ -87,13 +87,13 @@ configs:
     expect(configOf('registry-1.docker.io', registries)?.tls).toBeUndefined();
   });
 
-  test('a registry that the user names with http:// is spoken to so, and only so', () => {
+  test('a registry with an http:// endpoint is contacted only over plain HTTP', () => {
     const file = 'mirrors: {"reg.lan:5000": {endpoint: ["http://reg.lan:5000"]}}';
     expect(places(file, 'reg.lan:5000/a')).toEqual(['http://reg.lan:5000/v2/a']);
     expect([...plainHostsOf(readRegistriesFile(file))]).toEqual(['reg.lan:5000']);
   });
 
-  test('a rewrite to what is no name is an error', () => {
+  test('a rewrite to an invalid name is an error', () => {
     const file = 'mirrors: {docker.io: {endpoint: [https://m.lan], rewrite: {"^a/": "../"}}}';
     expect(() => places(file, 'a/x')).toThrow('registries.yaml rewrites a/x to "../x"');
   });
@@ -113,8 +113,8 @@ configs:
   });
 });
 
-describe('the file', () => {
-  test('logins and certificates, with texts as they are written', () => {
+describe('registries.yaml', () => {
+  test('gives logins and certificate files, and keeps numeric passwords as strings', () => {
     const file = `
 configs:
   "reg.lan:5000":
@@ -140,7 +140,7 @@ configs:
     });
   });
 
-  test('as Windows saves it: UTF-16, a byte-order mark, other ends of lines', () => {
+  test('is read in UTF-16, with a byte order mark and with CRLF', () => {
     const text = 'mirrors:\r\n  quay.io:\r\n    endpoint:\r\n      - https://m.lan\r\n';
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
     const swapped = Buffer.from(utf16).swap16();
@@ -170,7 +170,7 @@ configs:
     expect(() => readRegistriesFile(file)).toThrow(message);
   });
 
-  test('in another encoding is refused: a password would be another', () => {
+  test('is refused in Latin-1, which would change a password', () => {
     const latin = Buffer.from('configs:\n  a: {auth: {password: süß}}', 'latin1');
     expect(() => readRegistriesFile(latin)).toThrow(
       'registries.yaml, the file has characters in line 2 that are not UTF-8; save it as UTF-8',

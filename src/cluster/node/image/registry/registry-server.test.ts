@@ -57,7 +57,7 @@ const failure = (promise: Promise<unknown>) =>
 
 let server: RegistryServer;
 
-describe.skipIf(isSkipped)('a registry for everybody', () => {
+describe.skipIf(isSkipped)('a public registry', () => {
   const big = Buffer.from(Array.from({ length: 400_000 }, (_, index) => (index * index) % 251));
   beforeAll(async () => {
     server = await startRegistryServer();
@@ -79,7 +79,7 @@ describe.skipIf(isSkipped)('a registry for everybody', () => {
       }),
     );
 
-  test('an image with its layers', async () => {
+  test('serves an image with its layers', async () => {
     const client = open();
     const image = await resolve(client, 'shop/app:1');
     expect(image.manifest.mediaType).toBe('application/vnd.oci.image.manifest.v1+json');
@@ -91,7 +91,7 @@ describe.skipIf(isSkipped)('a registry for everybody', () => {
     expect((await resolve(client, `shop/app@${image.digest}`)).config).toEqual(image.config);
   });
 
-  test('the rest of a layer', async () => {
+  test('serves the rest of a partly downloaded layer', async () => {
     const client = open();
     const image = await resolve(client, 'shop/app:1');
     const layer = image.layers[1];
@@ -107,7 +107,7 @@ describe.skipIf(isSkipped)('a registry for everybody', () => {
     expect((await readFile(file)).equals(whole)).toBe(true);
   });
 
-  test("an image in Docker's own format", async () => {
+  test("serves an image in Docker's v2s2 format", async () => {
     await server.push('docker:1', ['first'], 'v2s2');
     const client = open();
     const image = await resolve(client, 'docker:1');
@@ -115,7 +115,7 @@ describe.skipIf(isSkipped)('a registry for everybody', () => {
     expect((await layersOf(client, image))[0]).toContain('first');
   });
 
-  test('no such image', async () => {
+  test('reports a missing image as not found', async () => {
     expect(await failure(resolve(open(), 'shop/app:2'))).toMatchObject({
       notFound: true,
       message: `${server.host}/shop/app:2: not found (${server.host}: manifest unknown)`,
@@ -139,12 +139,12 @@ describe.skipIf(isSkipped)('a registry with certificate and logins', () => {
     await server?.stop();
   });
 
-  test('lets in who has a pull secret', async () => {
+  test('serves an image with a valid pull secret', async () => {
     const image = await resolve(open('me:geheim', certificates), 'app:1');
     expect(image.layers).toHaveLength(1);
   });
 
-  test('and nobody else', async () => {
+  test('denies a pull without a pull secret, or with a wrong password', async () => {
     for (const login of [undefined, 'me:falsch']) {
       const error = await failure(resolve(open(login, certificates), 'app:1'));
       expect(error).toMatchObject({ kind: 'missing', denied: true, notFound: false });
@@ -183,12 +183,12 @@ describe.skipIf(isSkipped)('a registry that wants tokens', () => {
     return gunzipSync(await readFile(file)).toString('latin1');
   };
 
-  test('gives a public image to strangers', async () => {
+  test('serves a public image without credentials', async () => {
     expect(await pull(undefined, 'public/app:1')).toContain('first');
     expect(tokens.questions.at(-1)).toBe('stranger: repository:public/app:pull');
   });
 
-  test('gives the others to who has a pull secret, and to nobody else', async () => {
+  test('serves a private image only with a valid pull secret', async () => {
     expect(await pull('me:geheim', 'team/app:1')).toContain('first');
     expect(tokens.questions.at(-1)).toBe('me: repository:team/app:pull');
     for (const login of [undefined, 'me:falsch']) {

@@ -35,7 +35,7 @@ const stream = (...parts: Buffer[]) => Readable.from(parts);
 const tar = await archive(['a', { name: 'b', content: 'x'.repeat(100_000) }]);
 const packed = gzipSync(tar);
 
-test('what follows the end of the archive and of the packed stream counts and is read', async () => {
+test("bytes after the end of a layer's archive are read and count for its digest", async () => {
   const long = Buffer.concat([tar, Buffer.alloc(100_000, 'y')]);
   const zeros = Buffer.alloc(100_000);
   const source = stream(gzipSync(long), zeros, zeros);
@@ -48,7 +48,7 @@ test('what follows the end of the archive and of the packed stream counts and is
   });
 });
 
-test('a file of several packed pieces, one unpacked, one without an end', async () => {
+test('a layer of several gzip members, or without an end marker, is unpacked', async () => {
   const half = tar.length / 2;
   const pieces = [gzipSync(tar.subarray(0, half)), gzipSync(tar.subarray(half))];
   // As `umoci insert` writes them: also without the padding of the last file.
@@ -58,7 +58,7 @@ test('a file of several packed pieces, one unpacked, one without an end', async 
 });
 
 test.skipIf(missingTools(['zstd']).length > 0 && process.env['NOTHING_MISSING'] !== 'true')(
-  'zstd, also in several frames',
+  'a zstd layer is unpacked, also in several frames, and a truncated one is refused',
   async () => {
     const { execFileSync } = await import('node:child_process');
     const frame = (input: Buffer) => execFileSync('zstd', ['-c'], { input });
@@ -79,18 +79,18 @@ test.each([
   ['with a wrong header', gzipSync(Buffer.alloc(1024, 'x')), /a header is invalid/],
   ['of another kind', Buffer.from('BZh91AY&SY…'), /compressed with bzip2 are not supported/],
   ['with names without end', paxBomb(), /more than 1 MiB of names/],
-])('a layer %s', async (_, bytes, message) => {
+])('a layer is refused if it is %s', async (_, bytes, message) => {
   await expect(add({ source: stream(bytes), diffId: digestOf('') })).rejects.toThrow(message);
 });
 
-test('a layer with too many entries', async () => {
+test('a layer with too many entries is refused', async () => {
   const many = await archive(Array.from({ length: 101 }, (_, index) => `${index}`));
   await expect(add({ source: stream(many), diffId: digestOf(many) })).rejects.toThrow(
     'the layer has more than 100 entries',
   );
 });
 
-test('a small layer that never ends when it is unpacked', async () => {
+test('a decompression bomb is refused at the size limit', async () => {
   const header = (await archive([{ name: 'big', size: 2 ** 32, content: '' }])).subarray(0, 512);
   const zeros = Buffer.alloc(MIB);
   let made = 0;
@@ -106,7 +106,7 @@ test('a small layer that never ends when it is unpacked', async () => {
   endless.destroy();
 });
 
-test('a layer with data after its end', async () => {
+test('a layer with too much data after its archive is refused', async () => {
   const { store: roomy } = await layerBench(OWN_NAMESPACE, {}, onTestFinished);
   const into = roomy.beginImport();
   const rest = Array.from({ length: 70 }, () => Buffer.alloc(MIB));
@@ -119,7 +119,7 @@ test('a layer with data after its end', async () => {
   await into.close();
 });
 
-test('a source that breaks, and one that is not wanted any more', async () => {
+test('unpacking fails when its source breaks or when it is aborted', async () => {
   const broken = Readable.from(
     (function* () {
       yield packed.subarray(0, 100);

@@ -103,7 +103,7 @@ test('a name moves to the image that gets it; the old one stays while it is in u
   expect(second.lowerDirectories.every((path) => existsSync(path))).toBe(true);
 });
 
-test('removing a name; with the last one the image and its digests go', async () => {
+test('removing the last name of an image removes the image and its digests', async () => {
   const { store, directory } = await newBench();
   const built = await imageWith('a', 'b');
   const into = store.beginImport();

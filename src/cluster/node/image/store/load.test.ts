@@ -67,8 +67,8 @@ function ociFiles(blobs: readonly Blob[], manifests: readonly object[]): BuiltEn
   ];
 }
 
-describe('what docker save writes', () => {
-  test('several images with their tags, from a file', async () => {
+describe('loading an archive of docker save', () => {
+  test('stores several images with their tags', async () => {
     const file = join(bench.directory, 'docker.tar');
     writeFileSync(file, await dockerArchive([image, other], [['one:1', 'x/one:2'], ['two:1']]));
     const stored = await load(file);
@@ -80,7 +80,7 @@ describe('what docker save writes', () => {
     expect(bench.store.find('x/one:2')?.config.cmd).toEqual(['one']);
   });
 
-  test('packed, from a stream that can be read only once', async () => {
+  test('accepts gzip from a stream that can be read only once', async () => {
     const packed = gzipSync(await dockerArchive([image], [['piped:1']]));
     const pieces = Array.from({ length: Math.ceil(packed.length / 100) }, (_, index) =>
       packed.subarray(index * 100, index * 100 + 100),
@@ -90,7 +90,7 @@ describe('what docker save writes', () => {
     expect(readdirSync(join(bench.store.directory, 'imports'))).toEqual([]);
   });
 
-  test('a layer that is a link to another image’s', async () => {
+  test('follows a layer that is a link to the layer of another image', async () => {
     const [layer] = image.layers;
     const single = buildImage([layer?.tar ?? Buffer.alloc(0)]);
     const link = { name: 'b/layer.tar', linkname: '../a/layer.tar', type: 'symlink' } as const;
@@ -107,7 +107,7 @@ describe('what docker save writes', () => {
   });
 });
 
-test('a name that is given comes to those of the only image', async () => {
+test('adds a given name to the tags of the only image', async () => {
   const file = join(bench.directory, 'named.tar');
   writeFileSync(file, await dockerArchive([image], [['mine:2']]));
   await load(file, { name: 'docker.io/library/given:1' });
@@ -116,11 +116,11 @@ test('a name that is given comes to those of the only image', async () => {
   }
 });
 
-describe('OCI layouts', () => {
+describe('loading an OCI layout', () => {
   const { manifest, blobs } = ociManifest(image);
   const second = ociManifest(other);
 
-  test('a directory; the tag alone needs a repository', async () => {
+  test('reads a directory, and uses a bare tag only if a repository is given', async () => {
     const annotations = { 'org.opencontainers.image.ref.name': 'v1' };
     const files = ociFiles([...blobs, manifest], [{ digest: manifest.digest, annotations }]);
     const directory = join(bench.directory, 'layout');
@@ -137,7 +137,7 @@ describe('OCI layouts', () => {
     expect(bench.store.find(`docker.io/library/mine@${manifest.digest}`)?.id).toBe(image.id);
   });
 
-  test('beside the list that Docker writes: the image is known by its digest, too', async () => {
+  test("records the manifest digest if Docker's manifest.json is present too", async () => {
     const path = (digest: string) => `blobs/${digest.replace(':', '/')}`;
     const { config, layers } = JSON.parse(manifest.content.toString()) as {
       readonly config: { readonly digest: string };
@@ -153,7 +153,7 @@ describe('OCI layouts', () => {
     expect(bench.store.find(`docker.io/library/saved@${manifest.digest}`)?.id).toBe(image.id);
   });
 
-  test('of an image for several machines the right one, never the attestations', async () => {
+  test('takes the image for the platform from an index, never an attestation', async () => {
     const index = blobOf({
       manifests: [
         { digest: digestOf('proof'), platform: { os: 'unknown', architecture: 'unknown' } },
@@ -192,7 +192,7 @@ test.each([
   ['a Helm chart', ['web/Chart.yaml', 'web/templates/x.yaml'], 'it is a Helm chart'],
   ['an exported container', ['bin/', 'bin/sh', 'etc/passwd'], 'as `docker export` writes them'],
   ['something else', ['x'], 'neither a manifest.json nor an index.json'],
-])('%s is named as what it is', async (_, entries, message) => {
+])('%s is refused with a message that says what it is', async (_, entries, message) => {
   const packed = gzipSync(await archive(entries));
   await expect(load(Readable.from([packed]))).rejects.toThrow(message);
 });

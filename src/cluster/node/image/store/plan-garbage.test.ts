@@ -20,7 +20,7 @@ const snapshot: GarbageSnapshot = {
   claimed: new Set(),
 };
 
-test('images without a name go, and layers that no image needs', () => {
+test('unnamed images and unused layers are collected', () => {
   expect(planGarbage(snapshot, { inUse: [] })).toEqual({
     images: ['c'],
     layers: ['c1', 'left'],
@@ -28,7 +28,7 @@ test('images without a name go, and layers that no image needs', () => {
   });
 });
 
-test('what containers use or an import has claimed stays', () => {
+test('images and layers that containers or an import use are not collected', () => {
   expect(planGarbage(snapshot, { inUse: ['c'] }).layers).toEqual(['left']);
   const claimed = new Set(['c', 'left']);
   expect(planGarbage({ ...snapshot, claimed }, { inUse: [] })).toMatchObject({
@@ -37,11 +37,11 @@ test('what containers use or an import has claimed stays', () => {
   });
 });
 
-test('unused ones go by age', () => {
+test('unused images are collected after the maximum age', () => {
   expect(planGarbage(snapshot, { inUse: [], unusedMs: 8 }).images).toEqual(['a', 'c']);
 });
 
-test('for room no image goes that was loaded by hand: nobody can pull it again', () => {
+test('disk pressure never collects a loaded image, because it cannot be pulled again', () => {
   const images = snapshot.images.map((image) => ({ ...image, isLoaded: image.id === 'a' }));
   const loaded = { ...snapshot, images };
   const plan = planGarbage(loaded, { inUse: [], bytes: 10_000 });
@@ -50,7 +50,7 @@ test('for room no image goes that was loaded by hand: nobody can pull it again',
   expect(planGarbage(loaded, { inUse: [], unusedMs: -1 }).images).toContain('a');
 });
 
-test('for room the least recently used go first, and no more than needed', () => {
+test('disk pressure collects the least recently used images, and no more than needed', () => {
   const images = (bytes: number) => planGarbage(snapshot, { inUse: ['b'], bytes }).images;
   expect(images(31)).toEqual(['c']);
   expect(images(32)).toEqual(['c', 'a']);

@@ -73,7 +73,7 @@ function namesOf(tree: Tree, path = ''): string[] {
 describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(
   'random layers',
   () => {
-    test(`${CASES} images of up to five layers`, async () => {
+    test(`${CASES} random images unpack to the files that a model predicts`, async () => {
       for (let seed = 1; seed <= CASES; seed++) {
         const random = seededRandom(seed);
         const layers: Layer[] = Array.from({ length: 2 + random.integer(4) }, () =>

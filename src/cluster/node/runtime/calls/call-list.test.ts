@@ -56,7 +56,7 @@ test.for([
   expect([status, stderr.trim()]).toEqual([code, text]);
 });
 
-test('an error, zero and a positive result can lead to other places', () => {
+test('a call list can branch on an error, on zero and on a positive result', () => {
   const list = new CallList({ errors: 2 });
   const [zero, positive, failed] = [list.label(), list.label(), list.label()];
   list.call('chdir', [list.text('/')], { onZero: zero });
@@ -75,7 +75,7 @@ test('an error, zero and a positive result can lead to other places', () => {
 test.for([
   ['exit 42', 42],
   ['kill -TERM $$', 143],
-] as const)('the end of `%s` is told as shells do it', ([script, code]) => {
+] as const)('the exit status of `%s` is reported as a shell does', ([script, code]) => {
   const list = new CallList({ errors: 2 });
   const child = fork(list, () => {
     const argv = list.texts(['sh', '-c', script]);
@@ -95,7 +95,7 @@ test('bytes are copied to their end', () => {
   expect(run(list, text)).toEqual({ status: 0, stdout: text, stderr: '' });
 });
 
-test('both processors have a program, others are refused', () => {
+test('there is a system call program for x64 and arm64, and other architectures are refused', () => {
   const machine = (architecture: NodeJS.Architecture) =>
     callerProgram(architecture).readUInt16LE(18);
   expect([machine('x64'), machine('arm64')]).toEqual([62, 183]);

@@ -14,16 +14,16 @@ test.each([
   ['hostname >/data/name; cat "/data/name"', 'hostname >/r/data/name; cat "/r/data/name"'],
   ["open('/etc/app.d/x')", "open('/r/etc/app.d/x')"],
   ['/usr/bin:/data/bin', '/usr/bin:/r/data/bin'],
-])('%s is a path of a volume', (text, expected) => {
+])('%s is recognized as a path in a volume', (text, expected) => {
   expect(told([text]).argv).toEqual([expected]);
 });
 
 test.each(['/database', '/var/data', 'http://host/data', '/etc/appxd', './data', '~/data'])(
-  '%s is none',
+  '%s is not a path in a volume',
   (text) => expect(told([text]).argv).toEqual([text]),
 );
 
-test('variables and the working directory say it too', () => {
+test('volume paths are also rewritten in variables and in the working directory', () => {
   const env = [{ name: 'PGDATA', value: '/data/pg' }];
   expect(told([], { env, workingDir: '/data' })).toMatchObject({
     env: [{ name: 'PGDATA', value: '/r/data/pg' }],
@@ -31,7 +31,7 @@ test('variables and the working directory say it too', () => {
   });
 });
 
-test('who writes $ORDINAL_ROOT is left alone, and so is all else he says', () => {
+test('a container that uses $ORDINAL_ROOT itself gets no path rewritten', () => {
   const env = [{ name: 'PGDATA', value: '/data/pg' }];
   const argv = ['sh', '-c', 'exec postgres -D "$ORDINAL_ROOT"$PGDATA'];
   expect(told(argv, { env })).toMatchObject({ argv, env });

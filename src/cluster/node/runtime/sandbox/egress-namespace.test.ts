@@ -77,14 +77,19 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     const missing = (tool: string) =>
       spawnSync('sh', ['-c', `command -v ${tool}`]).status === 0 ? undefined : `no ${tool} here`;
 
-    test.skipIf(missing('tc'))('by tc', async () => expect(await seen()).toEqual(aside));
+    test.skipIf(missing('tc'))('diverts the packets of pods with tc', async () =>
+      expect(await seen()).toEqual(aside),
+    );
 
-    test.skipIf(missing('nft') ?? missing('tc'))('by nft', async () => {
-      await hide('tc');
-      expect(await seen()).toEqual(aside);
-    });
+    test.skipIf(missing('nft') ?? missing('tc'))(
+      'diverts the packets of pods with nft if tc is missing',
+      async () => {
+        await hide('tc');
+        expect(await seen()).toEqual(aside);
+      },
+    );
 
-    test('without them a connection is refused at once, and the reason is known', async () => {
+    test('refuses connections at once without tc and nft, and reports why', async () => {
       await hide(...['tc', 'nft'].filter((tool) => !missing(tool)));
       const { problem, ...rest } = await seen();
       expect(rest).toEqual({ packets: [], stdout: 'ECONNREFUSED\n' });

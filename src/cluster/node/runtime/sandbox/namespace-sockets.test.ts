@@ -22,7 +22,7 @@ function isRunning(pid: string): boolean {
   }
 }
 
-test('the program that makes sockets ends with who asked for them', async () => {
+test('the helper that creates sockets exits when its parent is killed', async () => {
   const asker = spawn(process.execPath, ['--eval', KILLED_ASKER, SOCKET_PROGRAM], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

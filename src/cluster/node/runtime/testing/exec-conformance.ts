@@ -58,7 +58,7 @@ export function execTests(context: RuntimeTestContext): void {
     expect(output).toEqual({ stdout: '1\n', stderr: '1\n2\n' });
   });
 
-  test('many execs at once and after each other', async () => {
+  test('concurrent and consecutive execs each get their own output', async () => {
     const { runtime } = context;
     const id = await running();
     for (let round = 0; round < 3; round++) {
@@ -117,7 +117,7 @@ export function execTests(context: RuntimeTestContext): void {
     expect(output).toContain('33 101');
   });
 
-  test('of many sizes that a terminal is given at once, the last one stays', async () => {
+  test('after many quick resizes, a terminal has the last size', async () => {
     const { runtime } = context;
     const script = 'until stty size | grep "^2 "; do :; done; read line; stty size';
     const argv = ['sh', '-c', script];
@@ -158,7 +158,7 @@ export function execTests(context: RuntimeTestContext): void {
     expect(await session.exitCode).toBe(0);
   });
 
-  test('who has no more input is let go, the container’s stdin stays open', async () => {
+  test("an attached client is released at the end of its input, and the container's stdin stays open", async () => {
     const { runtime, pod, harness } = context;
     const script = 'read a; read b; echo "$a $b"';
     const config = shellContainer(harness.dir, script, { stdin: true });
@@ -204,7 +204,7 @@ export function execTests(context: RuntimeTestContext): void {
     });
   });
 
-  test('a container with a terminal', async () => {
+  test('a container with tty: true has a terminal, and leaves no process behind', async () => {
     const { runtime, pod, harness } = context;
     const script = 'test -t 0 && test -t 1 && echo terminal; exit 6';
     const config = shellContainer(harness.dir, script, { stdin: true, tty: true });
@@ -217,7 +217,7 @@ export function execTests(context: RuntimeTestContext): void {
     await waitFor('the end of all that served it', isOver);
   });
 
-  test('what does not run can’t be entered', async () => {
+  test('exec and attach fail for a stopped or an unknown container', async () => {
     const { runtime, pod, harness } = context;
     const { status } = await runToEnd(runtime, pod, shellContainer(harness.dir, ':'));
     const code = (value: string) => expect.objectContaining({ code: value });

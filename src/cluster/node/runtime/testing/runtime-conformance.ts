@@ -42,7 +42,7 @@ export function runtimeConformance(open: () => Promise<RuntimeHarness>): void {
   describe('log', () => logTests(context));
   describe('exec and attach', () => execTests(context));
   describe('volumes and users', () => configTests(context));
-  describe('a new agent', () => adoptionTests(context));
+  describe('a restarted runtime', () => adoptionTests(context));
   describe('pods', () => podTests(context));
 }
 
@@ -198,7 +198,7 @@ function logTests(context: RuntimeTestContext): void {
 }
 
 function configTests(context: RuntimeTestContext): void {
-  test('volumes: a directory, a single file, and that they may be missing', async () => {
+  test('a directory and a single file can be mounted, and missing mount points are created', async () => {
     const { runtime, pod, harness } = context;
     const volume = join(harness.dir, 'a volume');
     mkdirSync(volume, { recursive: true });
@@ -261,7 +261,7 @@ function adoptionTests(context: RuntimeTestContext): void {
     expect(logText(config.logPath, 'stdout')).toBe('up\nbye\n');
   });
 
-  test('learns of an end that nobody watched, with its output', async () => {
+  test('reports the exit code and output of a container that ended while it was down', async () => {
     const { runtime, pod, harness } = context;
     const go = join(harness.dir, `go-${pod.id}`);
     const mounts = [{ hostPath: harness.dir, containerPath: '/harness', readOnly: true }];
@@ -279,7 +279,7 @@ function adoptionTests(context: RuntimeTestContext): void {
     expect(logText(config.logPath, 'stdout').split('\n').length).toBe(20001);
   });
 
-  test('a lost shim is an unknown end, and no process stays behind', async () => {
+  test('reports ContainerStatusUnknown if the shim is killed, and leaves no process', async () => {
     const { runtime, pod, harness } = context;
     const config = shellContainer(harness.dir, 'exec sleep 1000');
     const { id, pid } = await runtime.startContainer(pod.id, config);
@@ -293,7 +293,7 @@ function adoptionTests(context: RuntimeTestContext): void {
     });
   });
 
-  test('a container whose start was interrupted is as if it had never been', async () => {
+  test('removes a container whose start was interrupted', async () => {
     const { pod, harness } = context;
     await context.runtime.stop();
     const dir = join(harness.stateDir, 'c', '0123456789ab');
@@ -311,7 +311,7 @@ function adoptionTests(context: RuntimeTestContext): void {
     expect(readdirSync(join(harness.stateDir, 'c'))).toEqual([]);
   });
 
-  test('a half made pod is undone', async () => {
+  test('removes a pod sandbox whose creation was interrupted', async () => {
     const { pod, harness } = context;
     await context.runtime.stop();
     const file = join(harness.stateDir, 'p', pod.id, 'pod.json');
@@ -359,7 +359,7 @@ function podTests(context: RuntimeTestContext): void {
     expect(isAlive(undefined)).toBe(false);
   });
 
-  test('many pods at once', async () => {
+  test('eight pods start concurrently, each with its own hostname', async () => {
     const { runtime, harness } = context;
     const names = Array.from({ length: 8 }, (_, index) => `many-${index}`);
     const statuses = await Promise.all(

@@ -14,7 +14,7 @@ function pod(spec: Partial<PodSpec>, { phase = 'Running', owned = true } = {}): 
   };
 }
 
-test('pods with an end are marked, if somebody replaces them', () => {
+test('a node shutdown marks only scheduled pods that run to completion and have a controller', () => {
   const isMarked = (one: Pod) =>
     isEndedByNode(withShutdownMark(one, '2026-01-01T00:00:00Z') ?? one);
   expect(isMarked(pod({}))).toBe(true);

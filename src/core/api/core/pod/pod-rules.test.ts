@@ -21,7 +21,7 @@ const volume = (source: JsonObject): JsonObject => ({ volumes: [{ name: 'v', ...
 const C = 'spec.containers[0]';
 
 describe('defaults of pods', () => {
-  test('API-923: a plain pod', () => {
+  test('API-923: a minimal pod gets the defaults of Kubernetes', () => {
     const { object, errors } = made();
     expect(errors).toEqual([]);
     expect(object.spec).toEqual({
@@ -73,7 +73,7 @@ describe('defaults of pods', () => {
     expect(firstContainer({ resources })?.resources?.requests).toEqual({ cpu: '1m' });
   });
 
-  test('API-923: probes, hooks and ports', () => {
+  test('API-923: probes, hooks and ports get their defaults', () => {
     const fields = {
       ports: [{ containerPort: 80 }],
       livenessProbe: { grpc: { port: 90 } },
@@ -94,7 +94,7 @@ describe('defaults of pods', () => {
     });
   });
 
-  test('API-923: volumes', () => {
+  test('API-923: volumes get their default source and mode', () => {
     const volumes = [
       { name: 'none' },
       { name: 'cm', configMap: { name: 'c' } },
@@ -168,7 +168,7 @@ describe('defaults of pods', () => {
   });
 });
 
-describe('containers', () => {
+describe('validation of containers', () => {
   test('name and image are required; names are unique across sorts', () => {
     expect(errorsOf({ containers: [{}] })).toEqual([
       `${C}.name: Required value`,
@@ -186,7 +186,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('ports', () => {
+  test('refuses invalid port numbers, names and protocols', () => {
     const ports = [
       { containerPort: 0, name: 'x' },
       { containerPort: 65536, name: 'x' },
@@ -205,7 +205,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('environment', () => {
+  test('refuses invalid environment variables', () => {
     const env = [
       { name: 'a=b' },
       { name: 'A', value: 'x', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } },
@@ -231,7 +231,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('probes and hooks', () => {
+  test('refuses invalid probes and lifecycle hooks', () => {
     expect(
       containerErrors({
         livenessProbe: { exec: {}, tcpSocket: { port: 1 }, successThreshold: 2 },
@@ -256,7 +256,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('only sidecars among init containers have probes', () => {
+  test('allows probes on an init container only if it is a sidecar', () => {
     const probe = { livenessProbe: { exec: { command: ['x'] } } };
     const init = (fields: JsonObject) => errorsOf({ initContainers: [container(fields)] });
     expect(init({ name: 'i', ...probe })).toEqual([
@@ -266,7 +266,7 @@ describe('containers', () => {
     expect(init({ name: 'i', ...probe, restartPolicy: 'Always' })).toEqual([]);
   });
 
-  test('resources', () => {
+  test('refuses invalid requests and limits', () => {
     const resources = {
       requests: { cpu: '2', disk: '1', 'example.com/gpu': '1', memory: '-1' },
       limits: { cpu: '1', 'example.com/gpu': '2' },
@@ -282,7 +282,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('security contexts', () => {
+  test('refuses an invalid or contradictory security context', () => {
     const securityContext = { privileged: true, allowPrivilegeEscalation: false, runAsUser: -1 };
     const errors = containerErrors({ securityContext });
     expect(errors[0]).toBe(
@@ -395,7 +395,7 @@ describe('the spec as a whole', () => {
     expect(errorsOf(spec)).toEqual([`spec.${field}: ${message}`]);
   });
 
-  test('host users: what a user namespace excludes', () => {
+  test('hostUsers: false forbids hostPID', () => {
     expect(errorsOf({ hostUsers: false, hostPID: true })).toEqual([
       'spec.HostPID: Forbidden: when `hostUsers` is false',
     ]);

@@ -13,7 +13,7 @@ describe('updates of pods', () => {
     update<Pod>('pods', body(spec), edit, old === undefined ? {} : { old });
   const FORBIDDEN = /^spec: Forbidden: pod updates may not change fields other than .*\n@@ -/;
 
-  test('API-925: images, added tolerations and shorter deadlines', () => {
+  test('API-925: may change images, add tolerations and shorten the deadline', () => {
     const { errors, object } = change(
       ({ spec }) => {
         spec!.containers[0]!.image = 'app:2';
@@ -26,7 +26,7 @@ describe('updates of pods', () => {
     expect(object.metadata.generation).toBe(2);
   });
 
-  test('API-925: nothing else', () => {
+  test('API-925: may not change other fields of the spec', () => {
     const { errors } = change(({ spec }) => (spec!.containers[0]!.command = ['x']));
     expect(errors).toHaveLength(1);
     expect(errors[0]).toMatch(FORBIDDEN);
@@ -42,7 +42,7 @@ describe('updates of pods', () => {
     ]);
   });
 
-  test('API-925: a gated pod may be narrowed, and gates only go', () => {
+  test('API-925: may narrow the placement of a gated pod and remove scheduling gates, but add none', () => {
     const schedulingGates = [{ name: 'g' }];
     const narrowed = change(({ spec }) => (spec!.nodeSelector = { a: 'b' }), { schedulingGates });
     expect(narrowed.errors).toEqual([]);

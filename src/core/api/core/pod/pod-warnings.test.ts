@@ -114,7 +114,7 @@ it.each<[JsonObject, string[]]>([
   expect(create('pods', body).errors).toEqual(errors);
 });
 
-it('API-923: what is behind a gate that is off is not stored', () => {
+it('API-923: fields behind a disabled feature gate are dropped', () => {
   const { object } = create<Pod>(
     'pods',
     podOf({

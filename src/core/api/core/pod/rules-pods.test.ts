@@ -11,8 +11,8 @@ const body = (spec: JsonObject, annotations: JsonObject = {}): JsonObject => ({
 const errorsOf = (spec: JsonObject, annotations?: JsonObject) =>
   create<Pod>('pods', body(spec, annotations)).errors;
 
-describe('API-314: systems', () => {
-  test('what belongs to Linux is not for Windows', () => {
+describe('API-314: spec.os', () => {
+  test('Linux-only fields are refused for a Windows pod', () => {
     const securityContext = { runAsUser: 1, fsGroup: 1, seLinuxOptions: {}, sysctls: [] };
     const container = {
       name: 'c',
@@ -50,11 +50,11 @@ describe('API-314: systems', () => {
   });
 });
 
-describe('API-314: annotations of profiles', () => {
+describe('API-314: AppArmor and seccomp annotations', () => {
   const key = (container: string) => `container.apparmor.security.beta.kubernetes.io/${container}`;
   const SECCOMP = 'seccomp.security.alpha.kubernetes.io/pod';
 
-  test('name containers and profiles that can be', () => {
+  test('must name an existing container and a valid profile', () => {
     expect(errorsOf({}, { [key('c')]: 'localhost/x', [SECCOMP]: 'runtime/default' })).toEqual([]);
     expect(errorsOf({}, { [key('z')]: 'bad', [SECCOMP]: 'localhost/../x' })).toEqual([
       `metadata.annotations.${SECCOMP}: Invalid value: "../x": must not contain '..'`,

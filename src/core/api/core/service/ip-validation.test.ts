@@ -56,7 +56,7 @@ describe('addresses', () => {
     expect(canonicalIp(text)).toBe(expected);
   });
 
-  test('dual stack is one of each', () => {
+  test('dual stack means one IPv4 and one IPv6 address', () => {
     expect(isDualStack(['1.2.3.4', '::2'])).toBe(true);
     expect(isDualStack(['1.2.3.4', '1.2.3.5'])).toBe(false);
   });

@@ -10,7 +10,7 @@ const made = (spec?: JsonObject) => create<Service>('services', service(spec));
 const errorsOf = (spec: JsonObject) => made(spec).errors;
 
 describe('new services', () => {
-  test('API-923: a plain service', () => {
+  test('API-923: a minimal Service gets the defaults of Kubernetes', () => {
     const { object, errors } = made();
     expect(errors).toEqual([]);
     expect(object.spec).toEqual({
@@ -42,7 +42,7 @@ describe('new services', () => {
     expect(create('services', { ...service(), metadata: { name: '1a' } }).errors).toEqual([]);
   });
 
-  test('ports', () => {
+  test('are refused with missing, invalid or unnamed ports', () => {
     expect(errorsOf({ ports: [] })).toEqual(['spec.ports: Required value']);
     expect(errorsOf({ ports: [{ port: 0 }] })).toEqual([
       'spec.ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive',
@@ -65,7 +65,7 @@ describe('new services', () => {
     ]);
   });
 
-  test('types, affinity and addresses', () => {
+  test('are refused with an invalid type, session affinity or address', () => {
     expect(errorsOf({ type: 'Tunnel' })).toEqual([
       'spec.type: Unsupported value: "Tunnel": supported values: "ClusterIP", "ExternalName", ' +
         '"LoadBalancer", "NodePort"',
@@ -105,7 +105,7 @@ describe('changed services', () => {
     expect(object.spec).toMatchObject(allocated({ ipFamilies: ['IPv4'] }));
   });
 
-  test('families go with the type, also when the addresses were taken away by hand', () => {
+  test('changing the type to ExternalName drops ipFamilies, also if clusterIP is cleared', () => {
     const { object, errors } = change((spec) => {
       Object.assign(spec, { type: 'ExternalName', externalName: 'a.example', clusterIP: '' });
       delete spec.clusterIPs;
@@ -132,7 +132,7 @@ describe('changed services', () => {
     expect(object.spec?.ports?.[0]?.nodePort).toBe(30080);
   });
 
-  test('back to ClusterIP what only node ports need is dropped', () => {
+  test('changing the type to ClusterIP drops nodePort and externalTrafficPolicy', () => {
     const { object, errors } = change((spec) => (spec.type = 'ClusterIP'), {
       type: 'NodePort',
       ports: [{ port: 80, nodePort: 30080 }],

@@ -15,7 +15,7 @@ const claim = (spec: JsonObject = {}): JsonObject => ({
 const errorsOf = (spec: JsonObject) => create(CLAIMS, claim(spec)).errors;
 
 describe('claims', () => {
-  test('API-923: volume mode and phase', () => {
+  test('API-923: default to the volume mode Filesystem and the phase Pending', () => {
     const { object } = create<PersistentVolumeClaim>(CLAIMS, claim());
     expect(object.spec?.volumeMode).toBe('Filesystem');
     expect(object.status).toEqual({ phase: 'Pending' });
@@ -35,7 +35,7 @@ describe('claims', () => {
     expect(kept.object.spec?.dataSource).toEqual(source);
   });
 
-  test('SS-718: access modes, size and names', () => {
+  test('SS-718: are refused with invalid access modes, size or names', () => {
     expect(errorsOf({ accessModes: [], resources: {} })).toEqual([
       'spec.accessModes: Required value: at least 1 access mode is required',
       'spec.resources[storage]: Required value',
@@ -105,7 +105,7 @@ describe('volumes', () => {
   });
   const volumeErrors = (spec: JsonObject) => create(VOLUMES, volume(spec)).errors;
 
-  test('API-923: reclaim policy, mode and phase with its time', () => {
+  test('API-923: default to Retain, Filesystem and Pending, with a transition time', () => {
     const { object } = create<PersistentVolume>(VOLUMES, volume());
     expect(object.spec).toMatchObject({
       persistentVolumeReclaimPolicy: 'Retain',
@@ -115,7 +115,7 @@ describe('volumes', () => {
     expect(object.status).toEqual({ phase: 'Pending', lastPhaseTransitionTime: NOW });
   });
 
-  test('capacity, modes and source', () => {
+  test('are refused with an invalid capacity, access mode or source', () => {
     expect(volumeErrors({ capacity: {} })).toEqual([
       'spec.capacity: Required value',
       'spec.capacity: Unsupported value: null: supported values: "storage"',

@@ -157,7 +157,7 @@ describe('updates', () => {
 });
 
 describe('applies', () => {
-  test('API-644: conflict, force, shared ownership, removal', () => {
+  test('API-644: a conflict needs force, equal values share ownership, and omitted fields are removed', () => {
     const subject = new Subject().apply('a', { x: '1', y: '1' });
     expect(() => subject.apply('b', { x: '2' })).toThrow(ApplyConflictError);
     subject.apply('b', { x: '2' }, { force: true });
@@ -169,7 +169,7 @@ describe('applies', () => {
     expect(subject.data).toEqual({ x: '2' });
   });
 
-  test('API-644: what an updater owns, too, is not removed', () => {
+  test('API-644: an omitted field stays if an updating manager owns it too', () => {
     const subject = new Subject().update('u', { x: '1' }).apply('a', { x: '1' });
     subject.apply('a', undefined);
     expect(subject.data).toEqual({ x: '1' });
@@ -235,7 +235,7 @@ describe('scale', () => {
   const replicas = { 'f:spec': { 'f:replicas': {} } };
   const parent = [entry('a', 'Apply', { 'f:spec': { 'f:replicas': {}, 'f:selector': {} } })];
 
-  test('SS-743: the replicas of the set are those of its scale, and back', () => {
+  test('SS-743: the manager of spec.replicas is mapped from a set to its Scale and back', () => {
     const scale = ownersOfScale(parent as ManagedFieldsEntry[], workload);
     expect(scale).toMatchObject([
       { manager: 'a', apiVersion: 'autoscaling/v1', fieldsV1: replicas },
@@ -243,7 +243,7 @@ describe('scale', () => {
     expect(ownersOfParent(parent as ManagedFieldsEntry[], scale, workload)).toEqual(parent);
   });
 
-  test('SS-743: who scales takes the replicas, in an entry without time', () => {
+  test('SS-743: the manager that scales takes over spec.replicas, in an entry without a time', () => {
     const { time: _, ...scaler } = {
       ...entry('hpa', 'Update', replicas),
       apiVersion: 'autoscaling/v1',

@@ -23,7 +23,7 @@ const abc = ['f:a', 'f:b', 'f:c'];
 const x = ['f:x'];
 
 describe('field sets', () => {
-  test('API-642: a member with members below it holds a dot, whichever came first', () => {
+  test('API-642: a field that is in the set and has children gets a "." entry, in either order', () => {
     const expected = { 'f:a': { '.': {}, 'f:b': {} } };
     expect(fieldSetOf(a, ab)).toEqual(expected);
     expect(fieldSetOf(ab, a)).toEqual(expected);
@@ -38,7 +38,7 @@ describe('field sets', () => {
     expect(isEmptySet(difference(fieldSetOf(ab), fieldSetOf(ab)))).toBe(true);
   });
 
-  test('what an operation leaves alone stays the same object', () => {
+  test('a union or difference that changes nothing returns the same object', () => {
     const set = fieldSetOf(a, ab, abc, x);
     expect(difference(set, fieldSetOf(['f:y'], ['f:x', 'f:y']))).toBe(set);
     expect(union(set, fieldSetOf(ab, x))).toBe(set);
@@ -58,7 +58,7 @@ describe('field sets', () => {
     expect(matching(set, pattern)).toEqual(fieldSetOf([...item, 'f:r', 'f:cpu'], item));
   });
 
-  test('membership and parts', () => {
+  test('hasField(), below() and sameFields() inspect a set', () => {
     const set = fieldSetOf(ab, abc);
     expect([hasField(set, a), hasField(set, ab), hasField(set, abc)]).toEqual([false, true, true]);
     expect(below(set, 'f:a')).toEqual({ 'f:b': { '.': {}, 'f:c': {} } });
@@ -67,7 +67,7 @@ describe('field sets', () => {
     expect(sameFields(set, fieldSetOf(abc))).toBe(false);
   });
 
-  test('paths are listed level by level and printed as upstream does', () => {
+  test('paths are listed by depth, and printed as in Kubernetes', () => {
     const set = fieldSetOf(abc, x, ['f:l', 'k:{"name":"c","port":80}'], ['f:s', 'v:"v"']);
     expect(fieldPaths(set).map(fieldPathText)).toEqual([
       '.x',

@@ -31,7 +31,7 @@ const names = (value: Json) =>
 const specOf = (...list: string[]) => ({ containers: list.map((name) => container(name)) });
 
 describe('compareTyped', () => {
-  test('API-645: changed leaves, added and removed items', () => {
+  test('API-645: reports changed values, and added and removed list items', () => {
     const left = podOf({ hostname: 'a', containers: [container('a'), container('b')] });
     const right = podOf({ hostname: 'b', containers: [container('a'), container('c')] });
     expect(changes(left, right)).toEqual({
@@ -120,7 +120,7 @@ describe('mergeTyped', () => {
     ]);
   });
 
-  test('API-644: what is not mentioned stays, null of a map changes nothing', () => {
+  test('API-644: keeps fields that the configuration omits or sets to null', () => {
     const live = { hostname: 'h', nodeSelector: { a: '1' }, containers: [container('a')] };
     const applied = { nodeSelector: { b: '1' }, containers: null };
     expect(merged(live, applied)).toEqual(
@@ -152,7 +152,7 @@ describe('fieldsOf and removeFields', () => {
     ]);
   });
 
-  test('removing an item and the last member of a map', () => {
+  test('removeFields() removes a list item, and leaves an empty map after its last key', () => {
     const value = { metadata: { labels: { a: '1' } }, ...podOf(specOf('a', 'b')) };
     const gone = fieldSetOf(
       ['f:metadata', 'f:labels', 'f:a'],
@@ -176,7 +176,7 @@ describe('validateTyped', () => {
     }
   };
 
-  test('API-640: unknown members, wrong forms, duplicates', () => {
+  test('API-640: reports unknown fields, wrong types and duplicate keys', () => {
     expect(complaint(podOf(specOf('a')))).toBe('');
     expect(complaint(podOf({ replicaz: 1 }))).toBe('.spec.replicaz: field not declared in schema');
     expect(complaint(podOf({ containers: [container('a'), container('a')] }))).toBe(

@@ -19,7 +19,7 @@ function apply(live: JsonObject, before: JsonObject, manifest: JsonObject): Json
   return applyStrategicMerge(live, patch, { type: 'Pod', model: builtinTypes });
 }
 
-test('what the manifest had and has no more goes; what others have set stays', () => {
+test('fields that left the manifest are removed, and fields that others have set stay', () => {
   const before = podOf([container('a', ['X', 'Y']), container('b', [])], { labels: { l: '1' } });
   const live = podOf(
     [container('a', ['X', 'Y', 'OTHER']), container('b', []), container('c', [])],

@@ -15,7 +15,7 @@ const finalizers = (...operations: Json[]) =>
   (apply(...operations)['metadata'] as JsonObject)['finalizers'];
 
 describe('applyJsonPatch (recorded)', () => {
-  it('API-602: the operations on members', () => {
+  it('API-602: applies add, replace, remove, move and copy to the fields of an object', () => {
     expect(data({ op: 'add', path: '/data/n', value: 'new' })).toEqual({
       a: '1',
       b: '2',
@@ -42,7 +42,7 @@ describe('applyJsonPatch (recorded)', () => {
     expect(apply(escaped)['metadata']).toMatchObject({ annotations: {} });
   });
 
-  it('API-602: positions in lists, from the end too', () => {
+  it('API-602: addresses list positions, also "-" and negative ones', () => {
     expect(finalizers({ op: 'add', path: '/metadata/finalizers/0', value: 'z' })).toEqual([
       'z',
       'e/one',
@@ -95,7 +95,7 @@ describe('applyJsonPatch (recorded)', () => {
     expect('polluted' in {}).toBe(false);
   });
 
-  it('API-602: what is no list of operations is 400', () => {
+  it('API-602: a patch that is not a list of operations is 400', () => {
     expect(() => applyJsonPatch(cm, { op: 'add' })).toThrow(
       'error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp',
     );
@@ -120,7 +120,7 @@ describe('applyJsonPatch (recorded)', () => {
 });
 
 describe('merge patches', () => {
-  it('API-602: null is no operation, absent members copy as null, the whole is an object', () => {
+  it('API-602: a null patch changes nothing, an absent field copies as null, and the root must stay an object', () => {
     expect(applyJsonPatch(cm, null)).toEqual(cm);
     expect(data({ op: 'copy', from: '/data/zz', path: '/data/c' })).toMatchObject({ c: null });
     expect(finalizers({ op: 'remove', path: '/metadata/finalizers/+1' })).toEqual(['e/one']);
@@ -177,7 +177,7 @@ describe('merge patches', () => {
     expect(createMergePatch({ a: 1, b: undefined }, { a: undefined })).toEqual({ a: null });
   });
 
-  it('API-603: what is not touched is shared', () => {
+  it('API-603: the result shares untouched parts with the original', () => {
     const result = applyMergePatch(cm, { data: { a: 'x' } }) as JsonObject;
     expect(result['metadata']).toBe(cm['metadata']);
   });

@@ -19,7 +19,7 @@ describe('API-112: JSON patches', () => {
     expect(() => applyJsonPatch({}, [start, ...double])).toThrow(REFUSED);
   });
 
-  it('a move does not copy what it moves, a test for nothing does not look at everything', () => {
+  it('thousands of move and test operations on a large object stay within the limits', () => {
     const there = { op: 'move', from: '/data', path: '/x' };
     const back = { op: 'move', from: '/x', path: '/data' };
     const none = { op: 'test', path: '/none', value: null };
@@ -27,7 +27,7 @@ describe('API-112: JSON patches', () => {
     expect(applyJsonPatch(large, patch)).toEqual(large);
   });
 
-  it('long lists are not moved along ten thousand times', () => {
+  it('thousands of insertions at the head of a long list are refused', () => {
     const list = { op: 'add', path: '/l', value: times(200_000, () => 1) };
     const first = { op: 'add', path: '/l/0', value: 2 };
     expect(() => applyJsonPatch({}, [list, ...times(9_000, () => first)])).toThrow(REFUSED);

@@ -23,7 +23,7 @@ const buildFenced = (spec: Partial<AnySetSpec> = {}): AnySet => {
   return { ...set, ...kind, spec: { ...(set.spec as AnySetSpec), fencing, ...spec } };
 };
 
-it('OS-601: the guard starts first, and all others stand behind its gate', () => {
+it('OS-601: the guard container starts first, and all other containers mount its gate', () => {
   const set = buildFenced();
   const spec = {
     initContainers: [{ name: 'init', image: 'db' }],
@@ -53,7 +53,7 @@ it('OS-601: it needs an image for the guard', () => {
   expect(guardFaults(buildSet(), DEFAULT_OPTIONS)).toEqual([]);
 });
 
-it('OS-603: a pod that should have ended is looked into, not before', () => {
+it('OS-603: an overdue terminating pod of a fenced set is checked for release, but not earlier', () => {
   const fenced = buildFenced();
   const ending = (set: AnySet, inMs: number): Pod[] => {
     const member = buildMember(set, 0, { state: 'terminating' });

@@ -66,7 +66,7 @@ describe('OS-307: whenScaled: Delete', () => {
     },
   );
 
-  it('applies after that, also if the member is wanted again', () => {
+  it('gives the PVC to the pod after the leave hook, also if the member is wanted again', () => {
     for (const one of [set, setOf()]) {
       const decided = planOf(one, marked(one, { [LEAVING]: 'true', [HOOK_DONE]: 'leave' }));
       expect(actionTexts(decided)).toEqual(['update-claims web-2', 'delete web-2 (condemned)']);
@@ -134,7 +134,7 @@ describe('OS-308: a member that is wanted again', () => {
     ]);
   });
 
-  it('waits for that when the hook is removed', () => {
+  it('stays leaving, with a message, if hooks.leave is removed', () => {
     const without = setOf({ hooks: { join: hooks.join } }, '2');
     const decided = planOf(without, marked(without, BEGUN));
     expect(actionTexts(decided)).toEqual([]);

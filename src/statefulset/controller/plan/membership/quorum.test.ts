@@ -84,13 +84,13 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
     expect(inTurn(set, broken)).toEqual({ before: [], asked: 2, after: [] });
   });
 
-  it('what is not ready may go at any time', () => {
+  it('an unready member is deleted without waiting for the PDB', () => {
     const set = buildOrdinalSet({});
     const pods = members(set, ['ready', 'unready', 'ready'], 'web-old');
     expect(actionTexts(decide(set, pods))).toEqual(['delete web-1 (update)']);
   });
 
-  it('a budget that has not been looked at yet is not enough', () => {
+  it("no member is evicted while the PDB's status is stale", () => {
     const set = buildOrdinalSet({});
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     const budget = budgetOf(2, 3);
@@ -98,21 +98,21 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
     expect(actionsOf(decide(set, pods, { budget: unseen }))).toEqual([]);
   });
 
-  it('a set of two goes one by one', () => {
+  it('a set of two members is updated one at a time', () => {
     const set = buildOrdinalSet({ replicas: 2 });
     const pods = members(set, ['ready', 'ready'], 'web-old');
     expect(inTurn(set, pods)).toMatchObject({ asked: 1, after: ['evict web-1 (update)'] });
   });
 });
 
-describe('OS-323: an update that the quorum never lets come on', () => {
+describe('OS-323: an update that the quorum can never allow', () => {
   it.each([
     [
       { ordinals: { offline: [1] } },
       'minAvailable (Majority) requires 2 ready members, and 1 of 3 are offline',
     ],
     [{ minAvailable: 3 }, 'minAvailable (3) requires 3 ready members'],
-  ])('is held, and says why (%j)', (spec, message) => {
+  ])('has the reason Held and a message with the cause (%j)', (spec, message) => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { onFailure: 'Undo' } };
     const set = buildOrdinalSet({ ...spec, updateStrategy, progressDeadlineSeconds: 1 });
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
@@ -137,23 +137,26 @@ describe('OS-312: scaling down', () => {
     [3, 2, 2],
     [4, 3, 3],
     [5, 4, 3],
-  ])('from %i to %i: who goes counts until it has gone', (from, replicas, asked) => {
-    const set = buildOrdinalSet({ ...parallel, replicas });
-    const pods = members(
-      set,
-      Array.from({ length: from }, () => 'ready'),
-    );
-    const after = [`evict web-${from - 1} (condemned)`];
-    expect(inTurn(set, pods)).toEqual({ before: [], asked, after });
-  });
+  ])(
+    'from %i to %i, the departing member counts for the quorum until it is gone',
+    (from, replicas, asked) => {
+      const set = buildOrdinalSet({ ...parallel, replicas });
+      const pods = members(
+        set,
+        Array.from({ length: from }, () => 'ready'),
+      );
+      const after = [`evict web-${from - 1} (condemned)`];
+      expect(inTurn(set, pods)).toEqual({ before: [], asked, after });
+    },
+  );
 
-  it('several go one after the other, also of a parallel set', () => {
+  it('removes one member at a time, also with the policy Parallel', () => {
     const set = buildOrdinalSet({ ...parallel, replicas: 1 });
     const pods = members(set, ['ready', 'ready', 'ready']);
     expect(inTurn(set, pods).after).toEqual(['evict web-2 (condemned)']);
   });
 
-  it('who is missing goes before a member that is needed', () => {
+  it('removes a failed member before a ready one that the quorum needs', () => {
     const set = buildOrdinalSet({ replicas: 0 });
     expect(inTurn(set, members(set, ['failed', 'ready'])).after).toEqual([
       'delete web-0 (condemned)',
@@ -163,7 +166,7 @@ describe('OS-312: scaling down', () => {
     expect(inTurn(set, left).after).toEqual(['evict web-1 (condemned)']);
   });
 
-  it('but not a leader that nobody has taken over from (OS-321)', () => {
+  it('does not remove a failed leader before another member has taken over (OS-321)', () => {
     const leader = { selector: { matchLabels: { role: 'primary' } } };
     const set = buildOrdinalSet({ ...parallel, replicas: 1, leader });
     const [first, second, third] = members(set, ['unready', 'unready', 'ready']) as [Pod, Pod, Pod];
@@ -174,7 +177,7 @@ describe('OS-312: scaling down', () => {
   });
 
   it.each([{}, { hooks: { leave: { command: ['leave'] } } }])(
-    'a broken member that stays holds up nobody, if a majority of those that stay is ready (%j)',
+    'is not blocked by a broken remaining member if a majority of the rest is ready (%j)',
     (hooks) => {
       const set = buildOrdinalSet({ replicas: 3, ...hooks });
       const all = members(set, ['ready', 'unready', 'ready', 'ready', 'ready']);
@@ -191,12 +194,12 @@ describe('OS-312: scaling down', () => {
     },
   );
 
-  it('the last working members stay when those that replace them are broken', () => {
+  it('keeps the last ready members if the remaining ones are broken', () => {
     const set = buildOrdinalSet({ ...parallel, replicas: 2 });
     expect(inTurn(set, members(set, ['unready', 'unready', 'ready', 'ready'])).after).toEqual([]);
   });
 
-  it('a member is broken after 30 s, or since before the clock was put back', () => {
+  it('counts a member as broken after 30 s, or if it has been unready since a future time', () => {
     const set = buildOrdinalSet({ replicas: 3 });
     const unreadySince = (ms: number) => {
       const pods = members(set, ['ready', 'unready', 'ready', 'ready']);
@@ -210,7 +213,7 @@ describe('OS-312: scaling down', () => {
     expect(unreadySince(NOW_MS + 3_600_000)).toEqual(['evict web-3 (condemned)']);
   });
 
-  it('OS-322: the next one goes when the one before has gone, or its node is lost', () => {
+  it('OS-322: the next member is removed once the previous one is gone, or its node is lost', () => {
     const set = buildOrdinalSet({ ...parallel, replicas: 3 });
     const pods = members(set, ['ready', 'ready', 'ready', 'ready', 'terminating']);
     expect(inTurn(set, pods).after).toEqual([]);
@@ -229,7 +232,7 @@ describe('OS-312: scaling down', () => {
     expect(actionTexts(decide(set, pods, { nowMs: NOW_MS + 3_600_000, budget }))).toEqual([]);
   });
 
-  it('OS-318: a lower member that does not work holds back nobody who goes', () => {
+  it('OS-318: an unready lower member does not block the removal of higher ones', () => {
     const set = buildOrdinalSet({ replicas: 3, minAvailable: 2 });
     const pods = members(set, ['ready', 'unready', 'ready', 'unready', 'ready']);
     expect(inTurn(set, pods).after).toEqual(['evict web-4 (condemned)']);
@@ -238,13 +241,13 @@ describe('OS-312: scaling down', () => {
     expect(texts(waiting, pods)).toEqual([]);
   });
 
-  it('OS-318: nor does a higher one hold back one that is to rest', () => {
+  it('OS-318: an unready higher member does not block a lower one from going offline', () => {
     const set = buildOrdinalSet({ replicas: 5, minAvailable: 3, ordinals: { offline: [0] } });
     const pods = members(set, ['ready', 'ready', 'unready', 'ready', 'ready']);
     expect(inTurn(set, pods).after).toEqual(['evict web-0 (condemned)']);
   });
 
-  it('OS-318: but a member that is replaced waits for the one that comes instead', () => {
+  it('OS-318: a member in ordinals.removed stays until its replacement is ready', () => {
     const set = buildOrdinalSet({ replicas: 2, minAvailable: 1, ordinals: { removed: [1] } });
     const pods = members(set, ['ready', 'ready', 'pending']);
     expect(inTurn(set, pods).after).toEqual([]);
@@ -253,7 +256,7 @@ describe('OS-312: scaling down', () => {
     ]);
   });
 
-  it('before a member leaves, the PDB stops counting it; then it proceeds', () => {
+  it('a member is taken out of the PDB before its leave hook runs', () => {
     const hooks = { leave: { command: ['leave'] } };
     const set = buildOrdinalSet({ replicas: 2, hooks });
     const pods = members(set, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];
@@ -269,7 +272,7 @@ describe('OS-312: scaling down', () => {
   });
 });
 
-it('OS-310: the labels of a pod are compared once, not at every look', () => {
+it("OS-310: a pod's labels are matched against the PDB once, not in every sync", () => {
   let looks = 0;
   const pods = members(buildSet(), ['ready', 'ready', 'ready']).map((pod) => {
     const { labels, ...metadata } = pod.metadata;

@@ -67,7 +67,7 @@ describe('OS-319: sets of one rollout group', () => {
     expect(turnOf(zone('b'), unseen)).toEqual(waits('c status.observedGeneration = 4'));
   });
 
-  it('let one that has begun step back first', () => {
+  it('wait for a later set that has already begun its update', () => {
     expect(turnOf(zone('b'), zone('c', because('Updating')))).toMatchObject({ does: [] });
     expect(turnOf(zone('b'), zone('c', because('Waiting')))).toMatchObject(goes);
   });
@@ -104,7 +104,7 @@ describe('OS-319: sets of one rollout group', () => {
       expect(actionTexts(decide(b, broken, { group }))).toEqual(['delete b-2 (update)']);
     });
 
-    it('repair the former too once that set is available again', () => {
+    it('repair a member that had worked once the other set is available again', () => {
       const decided = decide(worked, broken, { group: [zone('a', { rollout })] });
       expect(actionTexts(decided)).toEqual(['delete b-2 (update)']);
     });

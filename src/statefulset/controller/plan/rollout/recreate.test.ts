@@ -39,7 +39,7 @@ function inProgress(set: StatefulSet): StatefulSet {
 
 describe('plan(): Recreate', () => {
   for (const podManagementPolicy of ['OrderedReady', 'Parallel']) {
-    it(`SS-495: ${podManagementPolicy}: all old pods go at once, condemned ones too`, () => {
+    it(`SS-495: with ${podManagementPolicy}, all old pods are deleted at once, condemned ones too`, () => {
       const set = buildSet({ ...recreate, podManagementPolicy, replicas: 3 });
       const pods = members(set, ['unready', 'ready', 'terminating', 'pending']);
       expect(actionTexts(decide(set, pods))).toEqual([

@@ -77,7 +77,7 @@ const withCondition = (pod: Pod, type: string, reason: string): Pod => ({
 });
 
 describe('OS-315: a member that only needs other CPU and memory', () => {
-  it('is given them, the highest first', () => {
+  it('is resized in place, from the highest ordinal', () => {
     const decided = decideOn(setWith(LARGE));
     expect(actionTexts(decided)).toEqual(['resize web-2']);
     const [action] = actionsOf(decided);
@@ -85,7 +85,7 @@ describe('OS-315: a member that only needs other CPU and memory', () => {
     expect(pod?.spec?.containers[0]?.resources).toEqual(GIVEN);
   });
 
-  it('holds the others until its node has granted them', () => {
+  it('blocks the other members until its node has granted the resources', () => {
     const unseen = decideOn(setWith(LARGE), SMALL, (pod) => given(pod, GIVEN));
     expect(actionTexts(unseen)).toEqual([]);
     expect(waitTexts(unseen)[0]).toContain('Pod/web-2 MemberResizes');
@@ -100,19 +100,19 @@ describe('OS-315: a member that only needs other CPU and memory', () => {
     expect(textsOn(setWith(LARGE), SMALL, seen)).toEqual(['finish web-2 (web-new)']);
   });
 
-  it('is replaced where nobody asks for more, as in a StatefulSet', () => {
+  it('is replaced as in a StatefulSet if in-place resizing is not enabled', () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
     expect(textsOn(setWith(LARGE, { updateStrategy }))).toEqual(['delete web-2 (update)']);
   });
 });
 
-describe('OS-316: until it has them', () => {
-  it('it is neither old nor new', () => {
+describe('OS-316: while a member is being resized', () => {
+  it('it counts as neither current nor updated', () => {
     const { status } = decideOn(setWith(LARGE), SMALL, (pod) => marked(pod));
     expect(status).toMatchObject({ replicas: 3, currentReplicas: 2, updatedReplicas: 0 });
   });
 
-  it('a template that is changed back gives it the old ones', () => {
+  it('reverting the template gives it the old resources again', () => {
     const set = setWith(SMALL);
     const revision = buildRevision(set, { revision: 1, collisionCount: 0 });
     const old = { ...revision, metadata: { ...revision.metadata, name: 'web-old' } };
@@ -124,7 +124,7 @@ describe('OS-316: until it has them', () => {
   });
 });
 
-describe('OS-317: it is replaced', () => {
+describe('OS-317: a member is replaced instead of resized', () => {
   const REPLACED = ['delete web-2 (update)'];
   const withPolicy = (restartPolicy: string) => ({
     resizePolicy: [{ resourceName: 'cpu', restartPolicy }],

@@ -34,8 +34,8 @@ const build = (set: AnySet, ...states: (PodCondition | `+${string}`)[]): Pod[] =
     return { ...pod, metadata: { ...pod.metadata, annotations } };
   });
 
-describe('OS-320: a member more while others are updated', () => {
-  it('is there first, and goes when all are updated', () => {
+describe('OS-320: a surge member', () => {
+  it('is created before the update, and removed when all members are updated', () => {
     const set = buildOrdinalSet();
     const next = (...states: Parameters<typeof build>[1][]) => texts(set, build(set, ...states));
     expect(next('ready', 'ready', 'ready')).toEqual(['create web-3']);
@@ -47,7 +47,7 @@ describe('OS-320: a member more while others are updated', () => {
     expect(next('+ready', '+ready', '+ready')).toEqual([]);
   });
 
-  it('stays for a member that is on its way, though the template is changed back', () => {
+  it('stays while a member is being replaced, even if the template is reverted', () => {
     const set = buildOrdinalSet({}, parallel);
     const revisions = { current: OLD, update: OLD, collisionCount: 0 };
     const pods = build(set, 'ready', 'ready', 'terminating', '+ready');
@@ -62,7 +62,7 @@ describe('OS-320: a member more while others are updated', () => {
     expect(texts(set, pods, { options })).toEqual(['delete web-2 (update)']);
   });
 
-  it('takes no more than there are members to update', () => {
+  it('is created at most once for each member that needs the update', () => {
     const set = buildOrdinalSet({ maxSurge: '100%', partition: 1 }, parallel);
     expect(texts(set, build(set, 'ready', 'ready', 'ready'))).toEqual([
       'create web-3',
@@ -72,14 +72,14 @@ describe('OS-320: a member more while others are updated', () => {
     expect(texts(set, late)).toEqual(['delete web-4 (condemned)', 'delete web-1 (update)']);
   });
 
-  it('comes when those that go have gone: a broken one of them is no help', () => {
+  it('is created only after the pods of a scale-down are gone', () => {
     const set = buildOrdinalSet({ maxUnavailable: 1 }, { replicas: 2 });
     const pods = members(set, ['ready', 'ready', 'unready'], 'web-old');
     expect(texts(set, pods)).toEqual(['delete web-2 (condemned)']);
     expect(texts(set, pods.slice(0, 2))).toEqual(['create web-2']);
   });
 
-  it('does not come where still nobody may go with it (OS-323)', () => {
+  it('is not created if the quorum would still allow no update (OS-323)', () => {
     const resting = { minAvailable: 'Majority', ordinals: { offline: [0] } };
     const set = buildOrdinalSet({}, resting);
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old').slice(1);
@@ -88,13 +88,13 @@ describe('OS-320: a member more while others are updated', () => {
     expect(texts(two, pods)).toEqual(['create web-3']);
   });
 
-  it('stays while the set is paused, and none comes then', () => {
+  it('is kept, but not created, while the set is paused', () => {
     const set = buildOrdinalSet({}, { paused: true });
     expect(texts(set, build(set, 'ready', 'ready', 'ready'))).toEqual([]);
     expect(texts(set, build(set, 'ready', 'ready', '+ready', '+ready'))).toEqual([]);
   });
 
-  it('is not made for a member that is only lost, nor for a new set', () => {
+  it('is not created for a lost pod or for a new set', () => {
     const set = buildOrdinalSet();
     const revisions = { current: NEW, update: NEW, collisionCount: 0 };
     const pods = members(set, ['ready', 'ready', 'ready']);

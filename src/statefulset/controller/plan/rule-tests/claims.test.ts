@@ -39,7 +39,7 @@ describe('claims of a new pod', () => {
     volumeClaimTemplates: [claimTemplate('data', metadata), claimTemplate('log')],
   });
 
-  it('SS-201, SS-202, SS-203, SS-204: name, content, labels; no owner', () => {
+  it("SS-201, SS-202, SS-203, SS-204: a new PVC has the template's name, spec and labels, and no owner", () => {
     expect(claimName('data', set, 12)).toBe('data-web-12');
     const [data, log] = buildClaims(set, 2);
     expect(data).toEqual({
@@ -58,7 +58,7 @@ describe('claims of a new pod', () => {
     });
   });
 
-  it('SS-205, SS-206, SS-207, SS-221: volumes by the names of the templates, claims first', () => {
+  it("SS-205, SS-206, SS-207, SS-221: a pod's volumes are named after the claim templates, and its PVCs are created first", () => {
     const volumes: Volume[] = [
       { name: 'tmp', emptyDir: {} },
       { name: 'data', emptyDir: {} },
@@ -70,7 +70,7 @@ describe('claims of a new pod', () => {
     ]);
   });
 
-  it('SS-209: a claim of that name is used whatever it is', () => {
+  it('SS-209: an existing PVC of that name is used, whatever its spec', () => {
     const one = buildSetWithClaims({ replicas: 1 });
     const foreign = storedClaim('data-web-0', { labels: { other: 'x' } });
     foreign.spec = { accessModes: ['ReadOnlyMany'], storageClassName: 'slow' };
@@ -81,7 +81,7 @@ describe('claims of a new pod', () => {
     expect(claimOwners(decided)).toEqual({});
   });
 
-  it('SS-219: two pairs of template and set can mean the same claim', () => {
+  it('SS-219: different templates and sets can map to the same PVC name', () => {
     const named = (name: string, template: string): StatefulSet => {
       const other = buildSet({ volumeClaimTemplates: [claimTemplate(template)] });
       other.metadata.name = name;
@@ -103,7 +103,7 @@ describe('claims of a pod that exists', () => {
     expect(createdClaims(decided)).toEqual(['data-web-0']);
   });
 
-  it('SS-212: and their owners follow the policy', () => {
+  it("SS-212: the owners of a pending pod's PVCs follow the retention policy", () => {
     const policy = { whenDeleted: 'Delete', whenScaled: 'Retain' };
     const deleting = buildSetWithClaims({
       replicas: 1,
@@ -114,7 +114,7 @@ describe('claims of a pod that exists', () => {
     expect(claimOwners(decided)).toEqual({ 'data-web-0': ['StatefulSet web'] });
   });
 
-  it('SS-213: those of another pod are not, while its storage matches', () => {
+  it('SS-213: missing PVCs of a running pod are not created while its volumes match', () => {
     expect(texts(one, members(one, ['ready']))).toEqual([]);
     expect(texts(one, members(one, ['unready']))).toEqual([]);
   });
@@ -140,7 +140,7 @@ describe('claims of a pod that exists', () => {
     expect(storageMatches(one, pod, 0)).toBe(false);
   });
 
-  it('SS-217, SS-255: there is no action that deletes a claim', () => {
+  it('SS-217, SS-255: no plan contains an action that deletes a PVC', () => {
     const policy = { whenDeleted: 'Delete', whenScaled: 'Delete' };
     const set = buildSetWithClaims({
       ...parallel,
@@ -169,7 +169,7 @@ function setWithPolicy(
 }
 
 describe('owners of claims', () => {
-  it('SS-256: claims of all condemned pods come before the first deletion', () => {
+  it('SS-256: the PVCs of all condemned pods get their owners before the first pod is deleted', () => {
     const set = setWithPolicy('Delete', 'Retain');
     const claim = claimsIn([storedClaim('data-web-1'), storedClaim('data-web-2')]);
     const decided = decide(set, members(set, ['ready', 'ready', 'ready']), { claim });
@@ -188,15 +188,20 @@ describe('owners of claims', () => {
     ['ready', { 'data-web-1': ['StatefulSet web'] }],
     ['pending', { 'data-web-1': ['StatefulSet web'] }],
     ['unready', {}],
-  ] as const)('SS-257: a pod back in range, %s', (state, owners) => {
-    const set = setWithPolicy('Delete', 'Delete', { replicas: 2 });
-    const settled = storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] });
-    const condemned = storedClaim('data-web-1', { ownerReferences: [ownerPod('web-1', 'uid-1')] });
-    const claim = claimsIn([settled, condemned]);
-    expect(claimOwners(decide(set, members(set, ['ready', state]), { claim }))).toEqual(owners);
-  });
+  ] as const)(
+    'SS-257: the PVC owners of a pod that is back in range and %s follow the policy',
+    (state, owners) => {
+      const set = setWithPolicy('Delete', 'Delete', { replicas: 2 });
+      const settled = storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] });
+      const condemned = storedClaim('data-web-1', {
+        ownerReferences: [ownerPod('web-1', 'uid-1')],
+      });
+      const claim = claimsIn([settled, condemned]);
+      expect(claimOwners(decide(set, members(set, ['ready', state]), { claim }))).toEqual(owners);
+    },
+  );
 
-  it('SS-261: a stale claim stops ordered creation; burst continues with other slots', () => {
+  it('SS-261: a stale PVC stops ordered creation, while Parallel continues with the other pods', () => {
     const claim = claimsIn([
       storedClaim('data-web-0', { ownerReferences: [ownerPod('web-0', 'earlier')] }),
     ]);
@@ -206,7 +211,7 @@ describe('owners of claims', () => {
     expect(texts(burst, [], { claim })).toEqual(['create web-1']);
   });
 
-  it('SS-258, SS-456: a pod that a stale claim holds up is not deleted for an update', () => {
+  it('SS-258, SS-456: a pod that a stale PVC blocks is not deleted for an update', () => {
     const claim = claimsIn([
       storedClaim('data-web-0', { ownerReferences: [ownerPod('web-0', 'earlier')] }),
     ]);
@@ -219,7 +224,7 @@ describe('owners of claims', () => {
     expect(texts(set, [], { claim, options: OPTIONS_137 })).toEqual(expected);
   });
 
-  it('SS-262: claims follow the policy with creation, and up to the first unhealthy pod', () => {
+  it('SS-262: PVC owners are corrected at creation, and for pods up to the first unhealthy one', () => {
     const spec = { replicas: 4 };
     const claims = [0, 1, 2, 3].map((ordinal) => storedClaim(`data-web-${ordinal}`));
     const claim = claimsIn(claims);
@@ -243,14 +248,14 @@ describe('owners of claims', () => {
     expect(texts(set, members(set, ['ready']), { claim })).toEqual([]);
   });
 
-  it('SS-264: a pod reference of an earlier pod is out of our hands as well', () => {
+  it('SS-264: a PVC that an earlier pod of the same name owns counts as matching the policy', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const pod = { name: 'web-0', uid: 'uid-0', ordinal: 0 };
     const stale = storedClaim('data-web-0', { ownerReferences: [ownerPod('web-0', 'earlier')] });
     expect(claimMatchesPolicy(set, stale, pod)).toBe(true);
   });
 
-  it('SS-264: nor is anything else of such a claim changed', () => {
+  it('SS-264: a PVC that an earlier set of the same name owns is not changed at all', () => {
     const set = setWithPolicy('Retain', 'Retain');
     const earlier = { ...ownerSet(set), uid: 'earlier' };
     const ownerReferences = [earlier, ownerPod('web-0', 'uid-0')];
@@ -258,7 +263,7 @@ describe('owners of claims', () => {
     expect(texts(set, members(set, ['ready']), { claim })).toEqual([]);
   });
 
-  it('SS-267: an owner that is no controller is no reason to write', () => {
+  it('SS-267: a foreign owner that is not a controller causes no write', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const friend = { apiVersion: 'v1', kind: 'ConfigMap', name: 'f', uid: 'f' };
     const claim = claimsIn([
@@ -331,7 +336,7 @@ describe('owners of claims', () => {
     expect(claimOwners(decided)).toEqual({ 'data-web-0': [], 'data-web-1': [] });
   });
 
-  it('SS-271: without a policy nothing is referred to', () => {
+  it("SS-271: without a retention policy, the set's owner reference is removed from a PVC", () => {
     const set = buildSetWithClaims({ replicas: 1 });
     const owned = storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] });
     const decided = decide(set, members(set, ['ready']), { claim: claimsIn([owned]) });
@@ -344,7 +349,7 @@ describe('owners of claims', () => {
     expect(actionTexts(decided)).toEqual(['delete web-1 (condemned)']);
   });
 
-  it('SS-276: Delete to Retain takes the references back', () => {
+  it('SS-276: changing the policy from Delete to Retain removes the owner references', () => {
     const set = setWithPolicy('Retain', 'Retain', { replicas: 2 });
     const claim = claimsIn([
       storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] }),

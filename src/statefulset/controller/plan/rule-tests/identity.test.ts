@@ -24,7 +24,7 @@ function podFrom(template: object, spec: Partial<StatefulSet['spec']> = {}) {
 }
 
 describe('a new pod', () => {
-  it('SS-101, SS-102, SS-103, SS-104: name, namespace and labels of the ordinal', () => {
+  it('SS-101, SS-102, SS-103, SS-104: has the name, namespace and labels for its ordinal', () => {
     const set = buildSet({ ...parallel, replicas: 3, ordinals: { start: 9 } });
     const created = createdPods(decide(set, [])).map(({ metadata }) => metadata);
     expect(created.map(({ name }) => name)).toEqual(['web-9', 'web-10', 'web-11']);
@@ -33,7 +33,7 @@ describe('a new pod', () => {
     expect(created.map(({ labels }) => labels?.[POD_INDEX])).toEqual(['9', '10', '11']);
   });
 
-  it('SS-105, SS-106: labels of the template, under those of the set', () => {
+  it("SS-105, SS-106: has the labels of the template, which the set's own labels override", () => {
     const labels = { app: 'web', tier: 'db' };
     const taken = { [POD_NAME]: 'x', [POD_INDEX]: 'x', 'controller-revision-hash': 'x' };
     const pod = podFrom({ metadata: { labels: { ...labels, ...taken } } });
@@ -73,7 +73,7 @@ describe('a new pod', () => {
     expect(generated('a'.repeat(253))).toBe('a'.repeat(253));
   });
 
-  it('SS-111, SS-112: hostname and subdomain of the template give way', () => {
+  it("SS-111, SS-112: gets the set's hostname and subdomain, not those of the template", () => {
     const spec = { hostname: 'mine', subdomain: 'mine', containers: [] };
     expect(podFrom({ spec }).spec).toMatchObject({ hostname: 'web-0', subdomain: 'nginx' });
     const headed = podFrom({ spec }, { serviceName: '' }).spec;
@@ -101,7 +101,7 @@ describe('names of pods', () => {
     expect(parsePodName('web-99999999999999999999').ordinal).toBe(-1);
   });
 
-  it('SS-116: a member is one whose parent is the set', () => {
+  it("SS-116: a pod is a member only if its name is the set's name plus an ordinal", () => {
     const member = (name: string) => {
       const pod = buildMember(buildSet(), 0);
       pod.metadata.name = name;
@@ -140,7 +140,7 @@ describe('identity', () => {
     expect(changed((pod) => Object.assign(pod.spec ?? {}, { subdomain: 'x' }))).toBe(true);
   });
 
-  it('SS-118: is put right on a copy; hostname and subdomain stay', () => {
+  it('SS-118: is repaired on a copy of the pod, without changing hostname or subdomain', () => {
     const pods = members(buildSet({ replicas: 1 }), ['ready']);
     const [pod] = pods;
     delete pod?.metadata.labels?.[POD_NAME];

@@ -47,7 +47,7 @@ describe('members', () => {
     ]);
   });
 
-  it('OS-201: holes of any size cost nothing', () => {
+  it('OS-201: a huge range of removed ordinals is skipped without being enumerated', () => {
     const removed = ['1-999999999'];
     expect(ordinalsOf({ replicas: 2, ordinals: { removed } })).toEqual([0, 1_000_000_000]);
   });
@@ -79,7 +79,7 @@ describe('overrides', () => {
   ];
   const overridden = { overrides: [{ ordinals: ['1-2'], template, volumeClaimTemplates }] };
 
-  it('OS-204: some members have their own labels, node, containers and claims', () => {
+  it('OS-204: an override gives some members their own labels, node selector, containers and PVCs', () => {
     const spec = { ...parallel, volumeClaimTemplates: [claimTemplate('data')] };
     const decided = decide(buildOrdinalSet({ ...spec, ...overridden }), []);
     const [first, second] = createdPods(decided);
@@ -135,7 +135,7 @@ describe('updates', () => {
     },
   );
 
-  it('OS-302: not when it is new, going, below the partition or of a paused set', () => {
+  it('OS-302: a broken member is not replaced early if it is updated, terminating, partitioned or paused', () => {
     const set = buildOrdinalSet();
     expect(texts(set, members(set, ['ready', 'unready', 'ready']))).toEqual([]);
     const kept = buildOrdinalSet({
@@ -146,7 +146,7 @@ describe('updates', () => {
     expect(texts(paused, old(paused, ['ready', 'unready', 'ready']))).toEqual([]);
   });
 
-  it('OS-303: the status tells how the update comes on', () => {
+  it('OS-303: the condition Progressing reports whether the update runs, is held or is complete', () => {
     const progress = (set: AnySet, pods: readonly Pod[]) => {
       const { conditions, updatedAvailableReplicas } = decide(set, pods).status;
       return [conditions?.[0]?.reason, updatedAvailableReplicas];
@@ -192,7 +192,7 @@ describe('updates', () => {
 });
 
 describe('the leader', () => {
-  it('OS-306: it is updated when all others are', () => {
+  it('OS-306: is updated after all other members', () => {
     const set = buildOrdinalSet({ leader: { selector: { matchLabels: { role: 'primary' } } } });
     const led = (revisions: readonly string[]) =>
       revisions.map((revision, ordinal) => {
@@ -214,7 +214,7 @@ describe('hooks', () => {
     metadata: { ...pod.metadata, annotations },
   });
 
-  it('OS-307: a member that goes for good is asked to leave before its pod is deleted', () => {
+  it('OS-307: a member that is removed runs the leave hook before its pod is deleted', () => {
     const set = buildOrdinalSet({ hooks, replicas: 2 });
     const [first, second, third] = members(set, ['ready', 'ready', 'unready']) as [Pod, Pod, Pod];
     expect(texts(set, [first, second, third])).toEqual(['hook leave in web-2']);
@@ -274,24 +274,27 @@ describe('hooks', () => {
     labels: { ...metadata.labels, role: 'primary' },
   });
 
-  describe('OS-321: who leads hands over before it goes for good, as the last, to one that stays', () => {
+  describe('OS-321: a leader that is being removed', () => {
     const led = (set: AnySet, leading: number, states: Parameters<typeof members>[1]) =>
       members(set, states).map((pod, at) => (at === leading ? primary(pod) : pod));
     const five = ['ready', 'ready', 'ready', 'ready', 'ready'] as const;
 
-    it.each([{}, parallel])('after scaling down (%j)', (management) => {
-      const set = buildOrdinalSet({ hooks, leader, replicas: 3, ...management });
-      const pods = led(set, 4, five) as [Pod, Pod, Pod, Pod, Pod];
-      expect(texts(set, pods)).toEqual(['hook leave in web-3']);
-      const going = pods.with(3, buildMember(set, 3, { state: 'terminating' }));
-      expect(texts(set, going)).toEqual([]);
-      const alone = pods.toSpliced(3, 1);
-      expect(texts(set, alone)).toEqual(['hook hand-over 1 in web-4']);
-      const done = marked(pods[4], { [HOOK_DONE]: 'hand-over 1' });
-      expect(texts(set, alone.with(3, done))).toEqual(['hook leave in web-4']);
-    });
+    it.each([{}, parallel])(
+      'leaves last in a scale-down, after handing over to a remaining member (%j)',
+      (management) => {
+        const set = buildOrdinalSet({ hooks, leader, replicas: 3, ...management });
+        const pods = led(set, 4, five) as [Pod, Pod, Pod, Pod, Pod];
+        expect(texts(set, pods)).toEqual(['hook leave in web-3']);
+        const going = pods.with(3, buildMember(set, 3, { state: 'terminating' }));
+        expect(texts(set, going)).toEqual([]);
+        const alone = pods.toSpliced(3, 1);
+        expect(texts(set, alone)).toEqual(['hook hand-over 1 in web-4']);
+        const done = marked(pods[4], { [HOOK_DONE]: 'hand-over 1' });
+        expect(texts(set, alone.with(3, done))).toEqual(['hook leave in web-4']);
+      },
+    );
 
-    it('when it is to rest, or was there for an update only', () => {
+    it('hands over before it goes offline, or before it is removed as a surge member', () => {
       const ordinals = { offline: [2] };
       const resting = buildOrdinalSet({ hooks, leader, replicas: 3, ordinals });
       const pods = led(resting, 2, ['ready', 'ready', 'ready']);
@@ -301,7 +304,7 @@ describe('hooks', () => {
       expect(texts(surged, led(surged, 3, five.slice(1)))).toEqual(['hook hand-over 1 in web-3']);
     });
 
-    it('but not when nobody stays, and not before one that stays is ready', () => {
+    it('does not hand over if no member remains, and waits until a remaining one is ready', () => {
       const none = buildOrdinalSet({ hooks: { handOver: hooks.handOver }, leader, replicas: 0 });
       expect(texts(none, led(none, 0, ['ready']))).toEqual(['delete web-0 (condemned)']);
       const set = buildOrdinalSet({ hooks, leader, replicas: 1, ...parallel });
@@ -312,14 +315,14 @@ describe('hooks', () => {
       );
     });
 
-    it('nor while all that stay are offline', () => {
+    it('waits while all remaining members are offline', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1, ordinals: { offline: [0] } });
       const pods = led(set, 1, ['terminating', 'ready']).slice(1);
       expect(texts(set, pods)).toEqual([]);
       expect(waitTexts(decide(set, pods))[0]).toContain('HeirMissing: Pod/web-0 ');
     });
 
-    it('broken or not: nobody else may have all of its data, so its claims stay as well', () => {
+    it('keeps its pod and its PVCs even if it is broken, because it may have the only full copy', () => {
       const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
       const volumeClaimTemplates = [claimTemplate('data')];
       const policy = { persistentVolumeClaimRetentionPolicy, volumeClaimTemplates };
@@ -347,7 +350,7 @@ describe('hooks', () => {
       ]);
     });
 
-    it('a broken leader does not go together with the one that is about to take over', () => {
+    it('is not deleted together with the member that is about to take over, even if it is broken', () => {
       const set = buildOrdinalSet({ leader, replicas: 1, ...parallel });
       const pods = led(set, 2, ['ready', 'ready', 'unready']) as [Pod, Pod, Pod];
       expect(texts(set, pods)).toEqual([]);
@@ -357,7 +360,7 @@ describe('hooks', () => {
       expect(texts(set, gone)).toEqual(['delete web-1 (condemned)']);
     });
 
-    it('also if it has come to lead while it leaves', () => {
+    it('hands over also if it became the leader while it was leaving', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1 });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
       const leaving = marked(second, { [LEAVING]: 'true' });
@@ -366,7 +369,7 @@ describe('hooks', () => {
       expect(texts(set, [first, done])).toEqual(['hook leave in web-1']);
     });
 
-    it('a hand-over is forgotten when its member has to wait, and no longer leads', () => {
+    it('loses its hand-over mark if it has to wait and no longer leads', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 2 });
       const [first, second, third] = led(set, 0, ['ready', 'unready', 'ready']) as [Pod, Pod, Pod];
       const waiting = marked(third, { [HOOK_DONE]: 'hand-over 1' });
@@ -375,7 +378,7 @@ describe('hooks', () => {
       expect(JSON.stringify(actions)).not.toContain(HOOK_DONE);
     });
 
-    it('nobody who is ready goes while the leader ends, or has just been lost', () => {
+    it('blocks the removal of ready members while it terminates, and for 30 s after it is lost', () => {
       const set = buildOrdinalSet({ leader, replicas: 1 });
       const pods = led(set, 2, ['ready', 'ready', 'ready']) as [Pod, Pod, Pod];
       const deletionTimestamp = new Date(NOW_MS).toISOString();
@@ -387,7 +390,7 @@ describe('hooks', () => {
       expect(actionsOf(after(30_000))).toMatchObject([{ type: 'delete-pod', name: 'web-1' }]);
     });
 
-    it('one that leaves and comes back hands over to a member that is yet to rest', () => {
+    it('hands over to a member that is about to go offline, if it is itself wanted again', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 2, ordinals: { offline: [0] } });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
       const leaving = marked(second, { [LEAVING]: 'true' });
@@ -395,7 +398,7 @@ describe('hooks', () => {
       expect(decide(set, [leaving]).status.conditions).toMatchObject([{ reason: 'Held' }]);
     });
 
-    it('again, if it has come to lead again before its pod was deleted', () => {
+    it('hands over a second time if it leads again before its pod is deleted', () => {
       const set = buildOrdinalSet({ hooks, leader, replicas: 1 });
       const [first, second] = led(set, 1, ['ready', 'ready']) as [Pod, Pod];
       const doneAt = (ms: number) => new Date(ms).toISOString();

@@ -47,7 +47,7 @@ describe('rollouts', () => {
     expect(revisionsOf(rollingWith())).toEqual(['web-old', 'web-old', 'web-new']);
   });
 
-  it('SS-1003: partition 1 of the ordinals 5 to 7 holds pod 5', () => {
+  it('SS-1003: with ordinals 5 to 7, partition 1 keeps pod 5 at the old revision', () => {
     const set = buildSet({ ...rollingWith({ partition: 1 }), ordinals: { start: 5 } });
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     expect(texts(set, pods)).toEqual(['delete web-7 (update)']);
@@ -95,7 +95,7 @@ describe('rollouts', () => {
 });
 
 describe('scaling', () => {
-  it('SS-1004: of two unhealthy condemned pods neither goes', () => {
+  it('SS-1004: of two unhealthy condemned pods, neither is deleted', () => {
     const set = buildSet({ replicas: 1 });
     const stuck = members(set, ['ready', 'unready', 'unready']);
     expect(texts(set, stuck)).toEqual([]);

@@ -49,14 +49,14 @@ describe('the update revision', () => {
     ['history limit', (set) => Object.assign(set.spec ?? {}, { revisionHistoryLimit: 1 })],
     ['labels', (set) => Object.assign(set.metadata, { labels: { a: 'b' } })],
     ['annotations', (set) => Object.assign(set.metadata, { annotations: { a: 'b' } })],
-  ])('SS-401: a change of %s makes none', (_, change) => {
+  ])('SS-401: is not new after a change of %s', (_, change) => {
     const newest = stored(buildSet(), 1);
     const set = buildSet();
     change(set);
     expect(decideUpdateRevision(set, [newest], 0)).toEqual({ type: 'use', revision: newest });
   });
 
-  it('SS-401: a change of the template does', () => {
+  it('SS-401: is new after a change of the pod template', () => {
     const decision = decideUpdateRevision(withImage('b'), [stored(withImage('a'), 1)], 0);
     expect(decision).toMatchObject({ type: 'create' });
     const labelled = buildSet();
@@ -72,7 +72,7 @@ describe('the update revision', () => {
     });
   });
 
-  it('SS-513, SS-515: the name has the hash behind 223 bytes of the set', () => {
+  it("SS-513, SS-515: is named with the first 223 bytes of the set's name and a hash", () => {
     const set = withImage('a');
     set.metadata.name = 'n'.repeat(240);
     const { metadata, data } = stored(set, 1);
@@ -81,12 +81,12 @@ describe('the update revision', () => {
     expect(revisionHash(dataText(data), 0)).not.toBe(revisionHash(dataText(data), 1));
   });
 
-  it('SS-517: the first is number 1', () => {
+  it('SS-517: has the number 1 for a new set', () => {
     const decision = decideUpdateRevision(buildSet(), [], 0);
     expect(decision).toMatchObject({ type: 'create', candidate: { revision: 1 } });
   });
 
-  it('SS-518: controlled by the set or by nobody', () => {
+  it('SS-518: is chosen among revisions that the set controls, and orphans', () => {
     const own = stored(buildSet(), 1);
     const orphan = { ...own, metadata: { ...own.metadata, ownerReferences: [] } };
     const [reference] = own.metadata.ownerReferences ?? [];
@@ -121,7 +121,7 @@ describe('the update revision', () => {
     expect(decision).toMatchObject({ type: 'raise', to: 4, revision: { metadata: { name: 'y' } } });
   });
 
-  it('SS-522, SS-523: data that changes nothing is kept, in the newest revision only', () => {
+  it('SS-522, SS-523: reuses the newest revision if its data changes nothing, but not an older one', () => {
     const set = withImage('a');
     if (set.spec) templateDefaults(set.spec.template);
     const empty: ControllerRevision = { ...stored(set, 1), data: { spec: {} } };
@@ -142,7 +142,7 @@ describe('the update revision', () => {
     });
   });
 
-  it('SS-530: back to an earlier template there are still two, and it has number 3', () => {
+  it('SS-530: reuses the old revision with a new number when the template is reverted', () => {
     const [a, b] = [stored(withImage('a'), 1), stored(withImage('b'), 2)];
     const decision = decideUpdateRevision(withImage('a'), [a, b], 0);
     expect(decision).toEqual({ type: 'raise', revision: a, to: 3 });
@@ -193,12 +193,12 @@ describe('history', () => {
     return revisionsToTruncate(set as StatefulSet, history, names).map(({ revision }) => revision);
   };
 
-  it('SS-531: at most limit and live ones stay, the lowest go first', () => {
+  it('SS-531: keeps live revisions and revisionHistoryLimit others, and deletes the oldest first', () => {
     expect(truncated(8, [1, 12])).toEqual([2, 3]);
     expect(truncated(11, [12])).toEqual([]);
   });
 
-  it('SS-532: 0 keeps live ones, negative keeps all, and 10 is the default', () => {
+  it('SS-532: limit 0 keeps only live revisions, a negative limit keeps all, and the default is 10', () => {
     expect(truncated(0, [2, 3, 4, 5, 6, 7, 8, 9, 10])).toEqual([1, 11, 12]);
     expect(truncated(-1, [])).toEqual([]);
     expect(truncated(undefined, [])).toEqual([1, 2]);

@@ -25,7 +25,7 @@ function reaction(
 }
 
 describe('slots', () => {
-  it('SS-303, SS-324: ordered work ends at the first slot that is not settled', () => {
+  it('SS-303, SS-324: OrderedReady stops at the first pod that is not running and ready', () => {
     expect(reaction(4, ['ready', 'unready', 'failed'])).toEqual([]);
     expect(reaction(4, ['ready', 'failed', 'failed'])).toEqual(['delete web-1 (terminal)']);
     expect(reaction(3, ['ready', 'pending'])).toEqual([]);
@@ -34,7 +34,7 @@ describe('slots', () => {
     expect(texts(set, members(set, ['pending', 'ready'], 'web-old'))).toEqual([]);
   });
 
-  it('SS-304: burst slots are one stage of slow start, and none stops the others', () => {
+  it('SS-304: Parallel handles all pods in one slow-start stage, and none blocks the others', () => {
     const set = buildSet({ ...parallel, replicas: 4 });
     const { stages } = decide(set, members(set, ['pending', 'failed', 'terminating']));
     expect(stages.map(({ step, order }) => [step, order])).toEqual([['replicas', 'slow-start']]);
@@ -44,7 +44,7 @@ describe('slots', () => {
     ]);
   });
 
-  it('SS-305: the instant of the snapshot decides, and nothing else', () => {
+  it('SS-305: availability is judged only by the time of the snapshot', () => {
     const set = buildSet({ replicas: 2, minReadySeconds: 30 });
     const pods = members(set, [{ readySeconds: 29 }]);
     const { nowMs } = buildSnapshot(set, pods);
@@ -77,7 +77,7 @@ describe('slots', () => {
     expect(reaction(4, ['ready', 'ready', 'ready'])).toEqual(['create web-3']);
   });
 
-  it('SS-312: and to be available', () => {
+  it('SS-312: ordered creation waits for lower pods to be available for minReadySeconds', () => {
     const spec = { minReadySeconds: 10 };
     expect(reaction(3, [{ readySeconds: 10 }, { readySeconds: 9 }], spec)).toEqual([]);
     expect(reaction(3, [{ readySeconds: 9 }, { readySeconds: 10 }], spec)).toEqual([]);
@@ -95,7 +95,7 @@ describe('slots', () => {
     expect(texts(set, pods)).toEqual(['update web-0', 'update web-1', 'create web-2']);
   });
 
-  it('SS-315: burst waits neither for readiness nor for termination or availability', () => {
+  it('SS-315: Parallel waits neither for readiness, nor for termination, nor for availability', () => {
     const states: PodCondition[] = ['unready', 'terminating', { readySeconds: 1 }, 'pending'];
     const spec = { ...parallel, minReadySeconds: 30 };
     expect(reaction(5, states, spec)).toEqual(['create web-4']);
@@ -129,7 +129,7 @@ describe('slots', () => {
 });
 
 describe('scale-down', () => {
-  it('SS-328: comes after all slots are settled, or after the slots of burst', () => {
+  it('SS-328: starts when all remaining pods are ready, or under Parallel after the creations', () => {
     expect(reaction(2, ['ready', 'unready', 'ready'])).toEqual([]);
     expect(reaction(3, ['ready', 'ready'])).toEqual(['create web-2']);
     const set = buildSet({ ...parallel, replicas: 2 });
@@ -146,7 +146,7 @@ describe('scale-down', () => {
     expect(texts(set, pods)).toEqual(['delete web-5 (condemned)']);
   });
 
-  it('SS-331: the first unavailable pod is a slot before it is a condemned pod', () => {
+  it('SS-331: looks for the first unavailable pod among the members before the condemned pods', () => {
     const first = (replicas: number, states: readonly PodCondition[]) => {
       const set = buildSet({ replicas });
       return findMembers(buildSnapshot(set, members(set, states))).firstUnavailable;
@@ -157,7 +157,7 @@ describe('scale-down', () => {
     expect(first(1, ['ready', 'ready'])).toBeUndefined();
   });
 
-  it('SS-332: an unhealthy condemned pod goes only as the first unavailable one', () => {
+  it('SS-332: deletes an unhealthy condemned pod only if it is the first unavailable pod', () => {
     expect(reaction(1, ['ready', 'ready', 'unready'])).toEqual(['delete web-2 (condemned)']);
     expect(reaction(1, ['ready', 'unready', 'unready'])).toEqual([]);
     const spec = { minReadySeconds: 30 };
@@ -166,13 +166,13 @@ describe('scale-down', () => {
     expect(reaction(0, [{ readySeconds: 30 }, fresh], spec)).toEqual(['delete web-1 (condemned)']);
   });
 
-  it('SS-333: each goes once it is healthy, the last in any state', () => {
+  it('SS-333: deletes a higher pod only once it is healthy, and the last one in any state', () => {
     expect(reaction(0, ['unready', 'unready', 'ready'])).toEqual(['delete web-2 (condemned)']);
     expect(reaction(0, ['unready', 'unready'])).toEqual([]);
     expect(reaction(0, ['unready', 'ready'])).toEqual(['delete web-1 (condemned)']);
   });
 
-  it('SS-334: and so on down', () => {
+  it('SS-334: deletes a ready higher pod before the unready pod 0', () => {
     expect(reaction(0, ['unready', 'ready'])).toEqual(['delete web-1 (condemned)']);
     expect(reaction(0, ['unready'])).toEqual(['delete web-0 (condemned)']);
   });
@@ -183,7 +183,7 @@ describe('scale-down', () => {
     expect(reaction(1, ['ready', 'unready', 'succeeded'])).toEqual([]);
   });
 
-  it('SS-340: comes before updates when ordered, with them in burst', () => {
+  it('SS-340: comes before updates under OrderedReady, and together with them under Parallel', () => {
     const mixed = (spec: Partial<StatefulSet['spec']>, count: number) => {
       const set = buildSet({ replicas: 2, ...spec });
       return texts(set, members(set, Array<PodCondition>(count).fill('ready'), 'web-old'));
@@ -208,7 +208,7 @@ describe('scale-down', () => {
     ]);
   });
 
-  it('SS-341: no replicas means no pods', () => {
+  it('SS-341: a set with zero replicas and no pods plans nothing', () => {
     expect(reaction(0, [])).toEqual([]);
     expect(reaction(0, [], parallel)).toEqual([]);
     expect(decide(buildSet({ replicas: 0 }), []).status).toMatchObject({ replicas: 0 });
@@ -229,7 +229,7 @@ describe('start ordinal', () => {
     expect(created({})).toEqual(['web-0', 'web-1']);
   });
 
-  it('SS-762, SS-763: up from 0 to 4, pod by pod', () => {
+  it('SS-762, SS-763: raising it from 0 to 4 creates the new pods one by one, and then deletes the old ones', () => {
     const set = at(4, 2);
     const step = (ordinals: readonly number[]) => texts(set, pods(set, ordinals));
     expect(step([0, 1])).toEqual(['create web-4']);
@@ -240,7 +240,7 @@ describe('start ordinal', () => {
     expect(texts(set, unready)).toEqual([]);
   });
 
-  it('SS-763, SS-764: down from 3 to 2, and back to 0', () => {
+  it('SS-763, SS-764: lowering it creates the lower pods first, and then deletes the higher ones', () => {
     const lower = at(2, 2);
     expect(texts(lower, pods(lower, [3, 4]))).toEqual(['create web-2']);
     expect(texts(lower, pods(lower, [2, 3, 4]))).toEqual(['delete web-4 (condemned)']);
@@ -276,7 +276,7 @@ describe('start ordinal', () => {
     });
   });
 
-  it('SS-767: partition and currentReplicas count from there', () => {
+  it('SS-767: partition and currentReplicas are counted from the start ordinal', () => {
     const revisionsOf = (updateStrategy: object, currentReplicas = 0) => {
       const set = buildSet({ ...parallel, replicas: 3, ordinals: { start: 5 }, updateStrategy });
       set.status = { replicas: 3, currentReplicas };

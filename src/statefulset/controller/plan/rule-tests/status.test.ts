@@ -12,7 +12,7 @@ import {
 } from '../testing/set-builder.ts';
 
 describe('counts', () => {
-  it('SS-541, SS-548: generation, revisions and collisions', () => {
+  it('SS-541, SS-548: the status has observedGeneration, both revisions and the collision count', () => {
     const set = buildSet();
     set.metadata.generation = 7;
     const { update } = buildSnapshot(set, []).revisions;
@@ -39,7 +39,7 @@ describe('counts', () => {
     expect(decide(set, pods).status).toMatchObject({ replicas: 4, readyReplicas: 3 });
   });
 
-  it('SS-544: available are ready ones of some age', () => {
+  it('SS-544: availableReplicas counts pods that have been ready for minReadySeconds', () => {
     const states = [{ readySeconds: 30 }, { readySeconds: 29 }, 'unready'] as const;
     const counted = (minReadySeconds: number) => {
       const set = buildSet({ minReadySeconds });
@@ -71,7 +71,7 @@ describe('counts', () => {
     });
   });
 
-  it('SS-546: deletions for the update are taken off the current pods, down below zero', () => {
+  it('SS-546: pods deleted for the update are subtracted from currentReplicas, even below zero', () => {
     const set = buildSet();
     const { status } = decide(set, members(set, ['ready', 'ready', 'ready'], 'web-third'));
     expect(status.currentReplicas).toBe(0);
@@ -134,7 +134,7 @@ describe('writing', () => {
     expect(statusDiffers(set, { ...stored, [field]: value })).toBe(true);
   });
 
-  it('SS-549, SS-550: nothing else is', () => {
+  it('SS-549, SS-550: a difference only in conditions or in the collision count causes no write', () => {
     expect(statusDiffers(set, stored)).toBe(false);
     expect(statusDiffers(set, { ...stored, observedGeneration: 1 })).toBe(false);
     expect(statusDiffers(set, { ...stored, collisionCount: 1 })).toBe(false);

@@ -103,14 +103,14 @@ describe('rolling update, one by one', () => {
     expect(after(30)).toEqual(['delete web-1 (update)']);
   });
 
-  it('SS-442: nothing is updated behind a partition of all slots', () => {
+  it('SS-442: a partition of at least replicas updates no pod', () => {
     const spec = rolling({ partition: 3 });
     expect(deletedFor(spec, ['ready', 'ready', 'ready'])).toEqual([]);
     expect(deletedFor(rolling({ partition: 99 }), ['ready', 'ready', 'ready'])).toEqual([]);
     expect(revisionsOf(spec)).toEqual(['web-old', 'web-old', 'web-old']);
   });
 
-  it('SS-443: a lower partition continues downwards, a higher one takes nothing back', () => {
+  it('SS-443: lowering the partition continues the update, and raising it reverts no pod', () => {
     const ready: PodCondition[] = ['ready', 'ready', 'ready'];
     expect(deletedFor(rolling({ partition: 1 }), ready, { updated: [2] })).toEqual([
       'delete web-1 (update)',
@@ -174,7 +174,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-453: the highest old pods go within what is left of the budget', () => {
+  it('SS-453: the highest outdated pods are deleted, up to the remaining budget', () => {
     const ready = Array<PodCondition>(5).fill('ready');
     expect(deletedFor(limited(2), ready, { options: GATE_136 })).toEqual([
       'delete web-4 (update)',
@@ -211,7 +211,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-456, SS-455: in 1.37 broken old pods go whatever the budget is', () => {
+  it('SS-456, SS-455: in 1.37, broken outdated pods are deleted regardless of the budget', () => {
     const states: PodCondition[] = ['ready', 'unready', 'unready', 'ready'];
     expect(deletedFor(limited(1), states, { options: GATE_136 })).toEqual([]);
     expect(deletedFor(limited(1), states, { options: OPTIONS_137 })).toEqual([
@@ -226,7 +226,7 @@ describe('maxUnavailable', () => {
     ]);
   });
 
-  it('SS-456, SS-422: without a block, what would come back old is not deleted for ever', () => {
+  it('SS-456, SS-422: without a rollingUpdate block, a pod that would return at the old revision is not deleted', () => {
     const spec = { ...parallel, ...rolling() };
     const states: PodCondition[] = ['unready', 'ready', 'ready'];
     expect(deletedFor(spec, states, { options: OPTIONS_137 })).toEqual([]);
@@ -240,21 +240,24 @@ describe('maxUnavailable', () => {
     { replicas: 5, max: 2, unready: [4], left: [0, 1, 2, 3] },
     { replicas: 5, max: 3, unready: [3], terminating: [4], left: [0, 1, 2, 4] },
     { replicas: 5, max: 3, unready: [4], terminating: [3], left: [0, 1, 2, 3] },
-  ])('SS-459: the update step alone, ordered, %j', ({ replicas, max, left, ...states }) => {
-    const set = buildSet({ replicas, ...rolling({ partition: 0, maxUnavailable: max }) });
-    const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
-    const pods = ordinals.map((ordinal): Pod => {
-      const terminating = states.terminating?.includes(ordinal) ?? false;
-      const state = states.unready.includes(ordinal) ? 'unready' : 'ready';
-      const condition = terminating ? 'terminating' : state;
-      return buildMember(set, ordinal, { state: condition, revision: 'web-old' });
-    });
-    const snapshot = buildSnapshot(set, pods, { options: OPTIONS_137 });
-    const { stages } = updateOutdated(snapshot, findMembers(snapshot), { blocker: undefined });
-    const tasks = stages.flatMap((stage) => stage.tasks);
-    const deleted = tasks.map(({ ordinal }) => ordinal);
-    expect(ordinals.filter((ordinal) => !deleted.includes(ordinal))).toEqual(left);
-  });
+  ])(
+    'SS-459: under OrderedReady, the update step deletes the expected pods for %j',
+    ({ replicas, max, left, ...states }) => {
+      const set = buildSet({ replicas, ...rolling({ partition: 0, maxUnavailable: max }) });
+      const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
+      const pods = ordinals.map((ordinal): Pod => {
+        const terminating = states.terminating?.includes(ordinal) ?? false;
+        const state = states.unready.includes(ordinal) ? 'unready' : 'ready';
+        const condition = terminating ? 'terminating' : state;
+        return buildMember(set, ordinal, { state: condition, revision: 'web-old' });
+      });
+      const snapshot = buildSnapshot(set, pods, { options: OPTIONS_137 });
+      const { stages } = updateOutdated(snapshot, findMembers(snapshot), { blocker: undefined });
+      const tasks = stages.flatMap((stage) => stage.tasks);
+      const deleted = tasks.map(({ ordinal }) => ordinal);
+      expect(ordinals.filter((ordinal) => !deleted.includes(ordinal))).toEqual(left);
+    },
+  );
 
   it('SS-461: scale-down and replacement of terminal pods do not look at it', () => {
     const set = buildSet({ replicas: 3, ...limited(1) });
@@ -285,7 +288,7 @@ describe('completion', () => {
   const waiting = ['web-old', 0];
   const completed = ['web-new', 3];
 
-  it('SS-481: all replicas there, ready and updated', () => {
+  it('SS-481: a rollout is complete when all replicas exist, are ready and are updated', () => {
     expect(finished()).toEqual(completed);
     expect(finished({ updatedReplicas: 2 })).toEqual(waiting);
     expect(finished({ readyReplicas: 2 })).toEqual(waiting);
@@ -327,7 +330,7 @@ describe('completion', () => {
     expect(result).toMatchObject({ currentRevision: 'web-old', updateRevision: 'web-new' });
   });
 
-  it('SS-484: no replicas complete at once, partition or not', () => {
+  it('SS-484: a set with zero replicas completes at once, even with a partition', () => {
     const spec = { replicas: 0, ...rolling({ partition: 2 }) };
     const none = { replicas: 0, readyReplicas: 0, updatedReplicas: 0 };
     expect(finished(none, { spec })).toEqual(['web-new', 0]);

@@ -64,14 +64,14 @@ function grown(
   return { actions: actionTexts(decided), reason, dueAtMs: decided.dueAtMs };
 }
 
-describe('OS-401: a larger template', () => {
+describe('OS-401: a larger size in the claim template', () => {
   const small = [0, 1, 2].map((ordinal) => claimOf(ordinal, '1Gi'));
 
   it.each<PodCondition[]>([
     ['ready', 'ready', 'unready'],
     ['ready', 'unready', 'ready'],
     ['pending', 'ready', 'ready'],
-  ])('reaches members that do not work at once: %s, %s, %s', (...states) => {
+  ])('is applied at once to the PVCs of unhealthy members: %s, %s, %s', (...states) => {
     const set = buildOrdinalSet();
     const broken = states.findIndex((state) => state !== 'ready');
     const { actions, reason } = grown(set, members(set, states), { claims: small });
@@ -79,7 +79,7 @@ describe('OS-401: a larger template', () => {
     expect(reason).toBe('Updating');
   });
 
-  it('is reached when all volumes have their sizes, not before', () => {
+  it('is Complete only when all volumes have the new capacity', () => {
     const set = buildOrdinalSet(parallel);
     const pods = members(set, ['ready', 'ready', 'ready']);
     const growing = [claimOf(0, '2Gi'), claimOf(1, '2Gi'), claimOf(2, '2Gi', '1Gi')];
@@ -96,7 +96,7 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
   const old = (set: AnySet) =>
     members(set, ['ready', 'ready', 'ready']).map((pod) => bornAt(pod, NOW_MS - 60_000));
 
-  it('all claims ask for more first; then the members are replaced as in an update', () => {
+  it('all PVCs are expanded first, and then the members are replaced as in an update', () => {
     const set = buildOrdinalSet();
     const [first, second] = [held(0), held(1)];
     const begun = grown(set, old(set), { claims: [first, claimOf(1, '1Gi'), claimOf(2, '1Gi')] });
@@ -122,7 +122,7 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
   it.each([
     ['before it was held', 0],
     ['after it was held', 3_601_000],
-  ])('a clock that was put back %s holds nothing up', (_, heldInMs) => {
+  ])('setting the clock back %s does not block the replacement', (_, heldInMs) => {
     const set = buildOrdinalSet({ replicas: 1 });
     const claims = [held(0, { sinceMs: NOW_MS + heldInMs })];
     const member = (ms: number) => [bornAt(buildMember(set, 0), ms)];
@@ -132,7 +132,7 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
     expect(grown(set, member(NOW_MS + 1000), { claims }).actions).toEqual([]);
   });
 
-  it('one that does not work is replaced at once, and none of a paused set', () => {
+  it('an unready member is replaced at once, but no member of a paused set', () => {
     const set = buildOrdinalSet();
     const pods = old(set).with(0, bornAt(buildMember(set, 0, { state: 'unready' }), 0));
     const claims = [held(0), claimOf(1, '2Gi'), claimOf(2, '2Gi')];

@@ -126,7 +126,7 @@ it('OS-405: a member that is lost before its turn comes back with what it has', 
   expect(planned(starting, slow)).toEqual([]);
 });
 
-it('OS-406: the old volume is let go when the member works, and before the next one', () => {
+it('OS-406: the old volume is released when the member is ready, before the next one migrates', () => {
   const annotations = { [OLD_VOLUME]: 'of-old Delete' };
   const claims = [...slow.slice(0, 2), bound('data-web-2', { of: 'fast', annotations })];
   expect(planned([...withoutLast, buildMember(set, 2, { state: 'unready' })], claims)).toEqual([]);
@@ -159,7 +159,7 @@ it('OS-303: a set is not complete while a member waits to migrate back', () => {
   expect(['fast', 'slow'].map(reasonWith)).toEqual(['Complete', 'Updating']);
 });
 
-it('OS-407: who changes their mind gets the member back as it was', () => {
+it('OS-407: reverting the storage class abandons the copy, and the member keeps its old volume', () => {
   const back = fastSet({ volumeClaimTemplates: [ofClass('slow', claimTemplate('data'))] });
   expect(planned(withoutLast, [...slow, next()], back)).toEqual(['abandon data-web-2']);
   expect(planned(withoutLast, [...slow, next(copied)], back)).toEqual(['abandon data-web-2']);
@@ -173,7 +173,7 @@ it('OS-407: a copy is of no use when the member has run since', () => {
   expect(planned(all, [...slow, next(copied)])[0]).toBe('abandon data-web-2');
 });
 
-it('OS-407: a member that is scaled away, or put to rest, in the middle leaves no copy', () => {
+it('OS-407: the copy is abandoned if its member is scaled away or taken offline meanwhile', () => {
   const gone = fastSet({ replicas: 2 });
   const left = (copies: ReturnType<typeof next>[], claims = [...slow, ...copies], of = gone) =>
     texts(of, withoutLast, { claim: claimsIn(claims), copies }).filter((one) => / .*-2$/.test(one));

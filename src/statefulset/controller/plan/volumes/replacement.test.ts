@@ -45,7 +45,7 @@ it('OS-413: members are replaced one at a time, while the others have a quorum',
   expect(steps(['unready'])).toBe('held');
 });
 
-it('OS-413: a member that has only just become ready does not stand for a copy of the data', () => {
+it('OS-413: a member that has been ready for under 30 s does not count as a copy of the data', () => {
   expect(steps(['ready', 'unready', { readySeconds: 29 }])).toBe('- held -');
   expect(steps(['ready', 'unready', { readySeconds: 30 }])).toBe('- delete -');
   expect(steps([{ readySeconds: 1 }, 'unready', 'ready', 'ready', 'ready'])).toBe('- held - - -');

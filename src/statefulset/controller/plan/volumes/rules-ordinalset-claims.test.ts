@@ -20,7 +20,7 @@ import {
 } from '../testing/rules-test-kit.ts';
 
 describe('claims', () => {
-  it('OS-324: are taken from a pod that is wanted again, though a lower one holds all up', () => {
+  it('OS-324: lose the pod as their owner when it is wanted again, even while a lower pod blocks', () => {
     const set = buildOrdinalSet({
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },
       volumeClaimTemplates: [claimTemplate('data')],
@@ -64,7 +64,7 @@ describe('claims', () => {
     expect(grown({ volumeClaimTemplates: [template('512Mi')] }, small)).toEqual([]);
   });
 
-  it('OS-402, OS-403: members get new volumes, and lose old ones, by being replaced', () => {
+  it('OS-402, OS-403: adding or removing a claim template replaces the members', () => {
     const data = buildOrdinalSet({ volumeClaimTemplates: [claimTemplate('data')] });
     const none = buildOrdinalSet();
     const claim = claimsIn([0, 1, 2].map((ordinal) => storedClaim(`data-web-${ordinal}`)));

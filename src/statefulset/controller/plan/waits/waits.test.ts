@@ -48,7 +48,7 @@ describe('waits of slots', () => {
     expect(decide(set, members(set, ['ready', 'ready', 'ready'])).waits).toEqual([]);
   });
 
-  it('SS-303: all slots behind an unsettled one share one wait', () => {
+  it('SS-303: all pods after an unready one are reported as one wait for it', () => {
     const set = buildSet({ replicas: 1000 });
     expect(waitTexts(decide(set, members(set, ['ready', 'unready'])))).toEqual([
       `Pod/web-1 PodNotReady: Pod/web-1 ${READY}`,
@@ -57,7 +57,7 @@ describe('waits of slots', () => {
     expect(waitTexts(decide(set, []))).toEqual([`Pod/web-1…999 EarlierSlot: Pod/web-0 ${READY}`]);
   });
 
-  it('SS-322: pods behind the stop report their own state, and gaps report the stop', () => {
+  it('SS-322: existing pods after the blocking one report their own state, and missing ones the blocker', () => {
     const set = buildSet({ replicas: 5 });
     const pods = [0, 1, 3].map((ordinal) =>
       buildMember(set, ordinal, { state: ordinal === 1 ? 'ready' : 'unready' }),
@@ -70,7 +70,7 @@ describe('waits of slots', () => {
     ]);
   });
 
-  it('SS-306, SS-310, SS-311: finished, terminating and not running pods', () => {
+  it('SS-306, SS-310, SS-311: finished, terminating and non-running pods each have their own reason', () => {
     const set = buildSet({ replicas: 1 });
     const texts = (state: PodCondition) => waitTexts(decide(set, members(set, [state])));
     expect(texts('failed')).toEqual(['Pod/web-0 PodTerminal: Pod/web-0 metadata.uid = absent']);
@@ -84,14 +84,14 @@ describe('waits of slots', () => {
     ]);
   });
 
-  it('SS-310: since when is the request for deletion, not the end of the grace period', () => {
+  it('SS-310: the wait for a terminating pod starts at the delete request, not at deletionTimestamp', () => {
     const set = buildSet({ replicas: 1 });
     const pod = buildMember(set, 0, { state: 'terminating' });
     pod.metadata.deletionGracePeriodSeconds = 30;
     expect(decide(set, [pod]).waits[0]?.sinceMs).toBe(NOW_MS - 30_000);
   });
 
-  it('SS-312: a pod that is not available yet opens the gate by itself', () => {
+  it('SS-312: the wait for minReadySeconds has the time at which it will end', () => {
     const set = buildSet({ replicas: 1, minReadySeconds: 30 });
     const pods = members(set, [{ readySeconds: 10 }]);
     expect(decide(set, pods).waits).toMatchObject([
@@ -123,7 +123,7 @@ describe('waits for claims', () => {
     persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },
   });
 
-  it('SS-258: a stale claim holds its pod, and the pod the ones behind it', () => {
+  it('SS-258: a stale PVC blocks its pod, and that pod blocks the later ones', () => {
     const reference = { apiVersion: 'v1', kind: 'Pod', name: 'web-0', uid: 'earlier' };
     const stale = claimOf('data-web-0', { metadata: { ownerReferences: [reference] } });
     expect(waitTexts(decide(set, [], { ...STEADY, claim: () => stale }))).toEqual([
@@ -132,7 +132,7 @@ describe('waits for claims', () => {
     ]);
   });
 
-  it('SS-210: a claim that is being deleted', () => {
+  it("SS-210: a terminating PVC is reported as the reason for its pod's wait", () => {
     const claim = (name: string) =>
       claimOf(name, { metadata: { name, deletionTimestamp: formatTime(NOW_MS) } });
     expect(waitTexts(decide(set, [], { ...STEADY, claim }))[0]).toBe(
@@ -156,20 +156,20 @@ describe('waits for claims', () => {
 describe('waits of condemned pods', () => {
   const set = buildSet({ replicas: 1 });
 
-  it('SS-335: they wait for the slots first', () => {
+  it('SS-335: they wait for the remaining pods to be ready first', () => {
     expect(waitTexts(decide(set, members(set, ['unready', 'ready', 'ready'])))).toEqual([
       `Pod/web-0 PodNotReady: Pod/web-0 ${READY}`,
       `Pod/web-1…2 SlotsFirst: Pod/web-0 ${READY}`,
     ]);
   });
 
-  it('SS-330: then for the one with the highest ordinal', () => {
+  it('SS-330: lower ones wait for the condemned pod with the highest ordinal', () => {
     expect(waitTexts(decide(set, members(set, ['ready', 'ready', 'ready', 'ready'])))).toEqual([
       'Pod/web-1…2 HigherCondemned: Pod/web-3 metadata.uid = absent',
     ]);
   });
 
-  it('SS-332: an unhealthy one waits for its own health if another comes first', () => {
+  it('SS-332: an unhealthy one waits to be ready if it is not the first unavailable pod', () => {
     expect(waitTexts(decide(set, members(set, ['ready', 'unready', 'unready'])))).toEqual([
       `Pod/web-2 NotFirstUnavailable: Pod/web-2 ${READY}`,
       'Pod/web-1 HigherCondemned: Pod/web-2 metadata.uid = absent',
@@ -184,7 +184,7 @@ describe('waits of an update', () => {
   const texts = (set: StatefulSet, pods: readonly Pod[], options = {}) =>
     waitTexts(decide(set, pods, { options: { ...DEFAULT_OPTIONS, ...options } }));
 
-  it('SS-432, SS-481: the others of the rollout wait for the pod before them', () => {
+  it('SS-432, SS-481: outdated pods wait for the pod that is being updated', () => {
     const set = buildSet();
     const behind = `Pod/web-0…1 UpdateOrder: Pod/web-2 ${READY}`;
     expect(texts(set, members(set, all, 'web-old'))).toEqual([behind, incomplete]);
@@ -201,7 +201,7 @@ describe('waits of an update', () => {
     ]);
   });
 
-  it('SS-441, SS-445: pods below the partition, and the completion', () => {
+  it('SS-441, SS-445: pods below the partition, and the completion, wait for a lower partition', () => {
     const set = buildSet(rolling({ partition: 2 }));
     const field = 'StatefulSet/web spec.updateStrategy.rollingUpdate.partition';
     const pods = [...members(set, ['ready', 'ready'], 'web-old'), buildMember(set, 2)];
@@ -211,7 +211,7 @@ describe('waits of an update', () => {
     ]);
   });
 
-  it('SS-471, SS-472: OnDelete', () => {
+  it('SS-471, SS-472: under OnDelete, outdated pods are reported as waiting for the strategy', () => {
     const set = buildSet({ updateStrategy: { type: 'OnDelete' } });
     const field = 'StatefulSet/web spec.updateStrategy.type = RollingUpdate';
     expect(texts(set, members(set, all, 'web-old'))).toEqual([
@@ -223,7 +223,7 @@ describe('waits of an update', () => {
     );
   });
 
-  it('SS-453: the budget', () => {
+  it('SS-453: pods beyond maxUnavailable are reported as waiting for the update budget', () => {
     const set = buildSet({ ...rolling({ maxUnavailable: 2 }), replicas: 5 });
     const pods = members(set, [...all, 'ready', 'ready'], 'web-old');
     expect(texts(set, pods, { maxUnavailable: true })).toEqual([
@@ -234,7 +234,7 @@ describe('waits of an update', () => {
 });
 
 describe('GATES', () => {
-  it('SS-838: each gate cites one rule and says what is wanted', () => {
+  it('SS-838: each kind of wait cites a rule, and names the field and the value that it waits for', () => {
     for (const { rule, field, wanted, why } of Object.values(GATES)) {
       expect(rule).toMatch(/^(SS|OS)-\d+$/);
       expect(field).toMatch(/^(metadata|spec|status)\./);

@@ -39,7 +39,7 @@ test.for<[string, object[], Pod[], (string | undefined)[]]>([
     [pod({ labels, ownerReferences: of('db.example.com/v1', 'Db') })],
     ['Db web-1 creates its pods'],
   ],
-])('what keeps %s from being blocked', ([, live, pods, obstacles]) => {
+])('the obstacle to blocking the pods of %s is reported', ([, live, pods, obstacles]) => {
   const found = claimWorkloads(['files'], { live: live as Pod[], stored: [], pods });
   expect(found.map(blockerObstacle)).toEqual(obstacles);
 });

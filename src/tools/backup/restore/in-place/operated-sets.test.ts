@@ -19,7 +19,7 @@ const setOf = (name: string, owner: string) => ({
 test.each([
   ['the only set of its owner gets its records back', 'other', 1],
   ['one of two sets does not, because the records describe the other one too', 'shop', 0],
-])('restored without its owner, %s', async (_, ownerOfSecond, count) => {
+])('when a set is restored without its owner, %s', async (_, ownerOfSecond, count) => {
   const items = [setOf('shop-a', 'shop'), setOf('second', ownerOfSecond)] as const;
   const api = { get: async () => items[0], list: async () => ({ items, metadata: {} }) };
   const client = { resource: () => api } as unknown as Client;

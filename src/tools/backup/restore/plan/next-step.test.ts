@@ -75,7 +75,7 @@ test.for<[string, Partial<ClaimProgress>, string]>([
     'data: refuse',
   ],
   ['appeared with a volume that existed', { live: claim(), isKnownUnused }, 'data: refuse'],
-])('a PVC that %s', ([, changes, expected]) => {
+])('the state and the treatment of a PVC that %s are classified', ([, changes, expected]) => {
   const state = claimState(facts(changes), 'nightly');
   expect(`${state}: ${Object.values(treatmentOf(state)).join(', ')}`).toBe(expected);
 });
@@ -100,10 +100,13 @@ test.for<[string, ClassifiedMember, number[]]>([
   ['has started empty', member('data', { live: claim({}, { uid: 'new' }) }), []],
   ['is being deleted', member('terminating'), []],
   ['is half overwritten', member('incomplete'), []],
-])('the members to restore if one lacks its PVC, and the other %s', ([, other, expected]) => {
-  const all = [member('missing'), other];
-  expect(lackingMembers(all, 'nightly').map((one) => all.indexOf(one))).toEqual(expected);
-});
+])(
+  'lackingMembers() chooses the members to restore if one lacks its PVC and the other %s',
+  ([, other, expected]) => {
+    const all = [member('missing'), other];
+    expect(lackingMembers(all, 'nightly').map((one) => all.indexOf(one))).toEqual(expected);
+  },
+);
 
 test.for<[string, ClassifiedMember, boolean, boolean]>([
   ['has data', member('data'), false, true],
@@ -117,16 +120,19 @@ test.for<[string, ClassifiedMember, boolean, boolean]>([
     false,
   ],
   ['has got its own volume back since', member('kept', { unfinished }), false, true],
-])('whether a restore stores a member that %s', ([, one, isRunning, expected]) => {
-  expect(hasUnsavedData(one, isRunning)).toBe(expected);
-});
+])(
+  'hasUnsavedData() decides whether a restore first saves a member that %s',
+  ([, one, isRunning, expected]) => {
+    expect(hasUnsavedData(one, isRunning)).toBe(expected);
+  },
+);
 
 test.for([
   ['is still there', [claim()], 0],
   ['was deleted', [], 1],
   ['is being deleted', [deleted], 1],
   ['was created again', [claim({}, { uid: 'b' })], 1],
-] as const)('the final check of a PVC that %s', ([, live, count]) => {
+] as const)('the final check reports whether a PVC is gone that %s', ([, live, count]) => {
   expect(goneClaims([claim()], live)).toHaveLength(count);
 });
 
@@ -142,7 +148,7 @@ test.for<[string, Partial<ClaimProgress>[], string, string[]?]>([
   ['waits before it fills', [{}, { live: deleted }], 'wait', ['1']],
   ['fills only what is left', [{ live: claim(RESTORED) }, { fills: 2 }], 'fill', ['1']],
   ['gives up on a PVC that is deleted each time', [{ fills: 3 }], 'give-up', ['0']],
-])('a restore %s', ([, all, action, claims]) => {
+])('the next step is chosen so that a restore %s', ([, all, action, claims]) => {
   const step = nextStep(
     all.map((one, index) => facts({ ...one, name: `${index}` })),
     'nightly',

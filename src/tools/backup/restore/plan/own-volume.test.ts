@@ -29,9 +29,12 @@ test.for([
     claim({ 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(claim()) }),
     'wiki',
   ],
-] as const)('the volume of a PVC that %s', ([, stored, name]) => {
-  expect(namedVolumeOf(stored)).toBe(name);
-});
+] as const)(
+  'namedVolumeOf() tells whether a PVC that %s has named its volume',
+  ([, stored, name]) => {
+    expect(namedVolumeOf(stored)).toBe(name);
+  },
+);
 
 test.for([
   ['the named one', [volume('media'), volume('wiki')], 'wiki'],

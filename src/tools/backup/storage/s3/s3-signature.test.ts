@@ -24,6 +24,6 @@ it('signs as the example in the documentation of S3', () => {
   );
 });
 
-it('names are written as the signature wants them', () => {
+it('object keys are percent-encoded as Signature Version 4 requires', () => {
   expect(encodeS3("a b+c*(d)'é~_-.")).toBe('a%20b%2Bc%2A%28d%29%27%C3%A9~_-.');
 });

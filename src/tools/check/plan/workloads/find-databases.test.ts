@@ -82,6 +82,9 @@ test.each<[string, string, object, string[]]>([
   ['example.com/v1', 'Ledger', { storage: { size: '1Gi' } }, ['files']],
   ['example.com/v1', 'Ledger', { storage: { enabled: false, size: '1Gi' } }, []],
   ['example.com/v1', 'LedgerBackup', { storage: { size: '1Gi' } }, []],
-])('the custom resource %s %s with %j stands for %j', (apiVersion, kind, spec, workloads) => {
-  expect(workloadsOf([customResource(apiVersion, kind, spec)])).toEqual(workloads);
-});
+])(
+  'the custom resource %s %s with %j has the workloads %j',
+  (apiVersion, kind, spec, workloads) => {
+    expect(workloadsOf([customResource(apiVersion, kind, spec)])).toEqual(workloads);
+  },
+);

@@ -26,7 +26,7 @@ test.each([
   ['a\n${QUOTE}', "a\nit's"],
   ['${PORT}', 80],
   ['a: ${PORT}', 'a: 80'],
-])('Flux makes of %s the value %s', (text, value) => {
+])("Flux's substitution turns %s into %s", (text, value) => {
   expect(substituteValue(text, (name) => VALUES.get(name))).toBe(value);
 });
 

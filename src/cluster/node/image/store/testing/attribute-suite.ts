@@ -16,7 +16,7 @@ export function attributeSuite(bench: LayerBench): void {
     return bench.prefix.length > 0 && id >= RANGE ? 65_534 : id;
   };
 
-  test('attributes: owners, modes, times and extended attributes, those of links too', async () => {
+  test('unpacking keeps owners, modes, times and extended attributes, also of links', async () => {
     const image = await bench.imageOf([
       { name: './', mode: 0o751, uid: 5, gid: 6, mtime: 11 },
       { name: 'd/', mode: 0o1770, gid: 7, pax: { uid: '3000000', mtime: '12.5' } },
@@ -45,7 +45,7 @@ export function attributeSuite(bench: LayerBench): void {
     expect(await runInImage(bench, image, ['python3', '-c', script])).toBe("b'b=c\\n'\n");
   });
 
-  test('capabilities of programs, with bytes that are no text', async () => {
+  test('unpacking keeps the binary file capabilities of programs', async () => {
     const value = '\x01\0\0\x02\0 '.padEnd(20, '\0');
     const pax = { 'SCHILY.xattr.security.capability': value };
     const image = await bench.imageOf([{ name: 'ping', mode: 0o755, pax }]);
@@ -54,7 +54,7 @@ export function attributeSuite(bench: LayerBench): void {
     expect(text.trim()).toBe(Buffer.from(value).toString('hex'));
   });
 
-  test('an image can’t speak to the overlay by extended attributes', async () => {
+  test('overlay attributes in a layer are ignored, so they hide no files', async () => {
     const names = ['trusted.overlay.opaque', 'user.overlay.opaque'];
     const pax = Object.fromEntries(names.map((name) => [`SCHILY.xattr.${name}`, 'y']));
     const image = await bench.imageOf(['d/', 'd/x'], [{ name: 'd/', pax }, 'd/y']);
@@ -66,7 +66,7 @@ export function attributeSuite(bench: LayerBench): void {
     '--sparse-version=0.0',
     '--sparse-version=0.1',
     '--sparse-version=1.0',
-  ])('a file with holes, as tar %s writes it', async (form) => {
+  ])('a sparse file from tar %s is unpacked with its holes', async (form) => {
     const file = join(bench.directory, `holes${form}`);
     writeFileSync(file, 'begin');
     truncateSync(file, 5_000_000);
@@ -81,7 +81,7 @@ export function attributeSuite(bench: LayerBench): void {
     expect(statSync(name).blocks).toBeLessThan(100);
   });
 
-  test('a directory that a layer does not describe stays as it was', async () => {
+  test('a directory that a layer only implies keeps its attributes from lower layers', async () => {
     const described = { name: 'd/', mode: 0o700, uid: 3, gid: 4, mtime: 20 };
     const image = await bench.imageOf(['x', described, 'd/a'], ['d/b', 'd/n/c', 'd/.wh.a']);
     const find = ['find', 'd', '-type', 'd', '-printf', '%p %m %U %G %Ts\\n'];
@@ -93,7 +93,7 @@ export function attributeSuite(bench: LayerBench): void {
     ]);
   });
 
-  test('later attributes of a directory count, also when something in it was replaced', async () => {
+  test('the last entry of a directory decides its attributes, also after a file in it is replaced', async () => {
     const image = await bench.imageOf([
       { name: 'd/', mode: 0o700, mtime: 1 },
       'd/e/',
@@ -106,7 +106,7 @@ export function attributeSuite(bench: LayerBench): void {
     expect(text).toBe('555 2\n');
   });
 
-  test('hard links: in a layer, to links, to files below, and to what is replaced later', async () => {
+  test('hard links work within a layer, to symlinks, to lower layers and to replaced files', async () => {
     const image = await bench.imageOf(
       ['a', 's -> a', 'c'],
       [hardLink('b', 'a'), hardLink('t', 's'), 'c', hardLink('d', '/c'), hardLink('e', 'b'), 'a'],
@@ -124,7 +124,7 @@ export function attributeSuite(bench: LayerBench): void {
     expect(inodes.get('a')).not.toBe(inodes.get('b'));
   });
 
-  test('names of other bytes, long ones, and files with line breaks', async () => {
+  test('non-ASCII names, long names and names with line breaks are unpacked', async () => {
     const long = `${'ü'.repeat(100)}/${'x'.repeat(200)}`;
     const names = ['ü', 'a\nb', long, `${long}-link`];
     const image = await bench.imageOf([...names.slice(0, 3), hardLink(`${long}-link`, long)]);

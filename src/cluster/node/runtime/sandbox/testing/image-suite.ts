@@ -70,7 +70,7 @@ export function imageTests(context: Context): void {
     expect(await output(context, 'cat /etc/motd', { layers: layers() })).toBe('top\n');
   });
 
-  test('exec, a user by the image’s own names, volumes through its links', async () => {
+  test("exec runs as a user that the image names, and mounts follow the image's symlinks", async () => {
     const { runtime, pod, harness } = context;
     const volume = join(harness.dir, 'image-volume');
     mkdirSync(volume, { recursive: true });
@@ -113,7 +113,7 @@ export function imageTests(context: Context): void {
     expect(await output(context, script, config)).toBe('data kept\ndata/written\n');
   });
 
-  test('an image as a volume', async () => {
+  test('an image can be mounted as a read-only volume', async () => {
     const [hostPath, containerPath] = ['', '/image'];
     const mounts = [{ hostPath, containerPath, layers: layers(), readOnly: true }];
     const script = 'cat /image/etc/motd; ls /image/bin/id; echo x >/image/x';
@@ -122,7 +122,7 @@ export function imageTests(context: Context): void {
     );
   });
 
-  test('an image with one program and nothing else', async () => {
+  test('an image that contains only one program runs, and has no shell', async () => {
     const { runtime, pod, harness } = context;
     const only = programLayer(join(harness.dir, 'layers/only'), ['id']);
     const config = { ...shellContainer(harness.dir, ''), argv: ['/bin/id', '-u'], layers: [only] };

@@ -48,7 +48,7 @@ export function processSpaceTests(context: Context): void {
     expect(stats.memoryBytes).toBeGreaterThan(0);
   });
 
-  test('shareProcessNamespace: what a container leaves behind ends with it', async () => {
+  test('with shareProcessNamespace, the children of a container end with it', async () => {
     const { runtime, harness } = context;
     const pod = await sharingPod();
     const other = await running(context, pod.id, { name: 'other' });
@@ -62,7 +62,7 @@ export function processSpaceTests(context: Context): void {
     expect(await untilExited(runtime, other)).toMatchObject({ exitCode: 143 });
   });
 
-  test('shareProcessNamespace: the dead are buried, and the pod ends whole', async () => {
+  test('with shareProcessNamespace, zombies are reaped, and stopping the pod ends all processes', async () => {
     const { runtime, harness } = context;
     const pod = await sharingPod();
     const id = await running(context, pod.id, { name: 'main' });
@@ -80,7 +80,7 @@ export function processSpaceTests(context: Context): void {
     await waitFor('the end of the pod’s process', () => !isAlive(pause));
   });
 
-  test('a target: its processes are seen, its end is the end', async () => {
+  test('a debug container sees the processes of its target, and ends with it', async () => {
     const { runtime, pod } = context;
     const target = await running(context, pod.id, { name: 'target' });
     const debug = await running(context, pod.id, { name: 'debug', targetId: target });
@@ -92,7 +92,7 @@ export function processSpaceTests(context: Context): void {
     await expect(runtime.startContainer(pod.id, late)).rejects.toThrow(/late is to share are not/);
   });
 
-  test('a target keeps running when the container that looks at it ends', async () => {
+  test('a target keeps running when its debug container ends', async () => {
     const { runtime, pod } = context;
     const target = await running(context, pod.id, { name: 'target' });
     const debug = await running(context, pod.id, { name: 'debug', targetId: target });
@@ -101,7 +101,7 @@ export function processSpaceTests(context: Context): void {
     expect(await execOutput(runtime, target, NAMES)).not.toContain(': debug;');
   });
 
-  test('hostPID: the machine’s processes are seen; only its own end with a container', async () => {
+  test("with hostPID, a container sees the machine's processes, and only its own end with it", async () => {
     const { runtime, harness } = context;
     const pod = await runtime.runPodSandbox(podConfig({ processes: 'node' }));
     const other = await running(context, pod.id, { name: 'other' });
@@ -116,7 +116,7 @@ export function processSpaceTests(context: Context): void {
     expect(await untilExited(runtime, other)).toMatchObject({ exitCode: 143 });
   });
 
-  test('a shared pod keeps running with a new kubelet', async () => {
+  test('a pod with a shared process namespace keeps running across a kubelet restart', async () => {
     const { runtime, harness } = context;
     const pod = await sharingPod();
     const first = await running(context, pod.id, { name: 'first' });

@@ -23,7 +23,7 @@ export function propagationTests(context: Context): void {
     return (await runtime.startContainer(pod.id, config)).id;
   };
 
-  test('what a driver mounts is seen by the node and by who asks, and outlives it', async () => {
+  test('a Bidirectional mount reaches the node and HostToContainer mounts, and outlives its pod', async () => {
     const { runtime, harness } = context;
     const shared = join(harness.dir, 'shared');
     mkdirSync(join(shared, 'place'), { recursive: true });
@@ -44,7 +44,7 @@ export function propagationTests(context: Context): void {
     expect(await execOutput(runtime, observer, LOOK)).toBe('nothing\n');
   });
 
-  test('an observer mounts for itself only', async () => {
+  test('a mount in a HostToContainer volume does not propagate to other containers', async () => {
     const { runtime, harness } = context;
     const shared = join(harness.dir, 'observed');
     mkdirSync(join(shared, 'place'), { recursive: true });

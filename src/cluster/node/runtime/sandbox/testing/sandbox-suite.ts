@@ -153,7 +153,7 @@ function identityTests(context: Context): void {
     await waitFor('the log', () => logText(config.logPath, 'stdout') === 'from the hook\n');
   });
 
-  test('out of memory the kernel weighs a command in a container as its program', async () => {
+  test('an exec process has the oom_score_adj of its container', async () => {
     const { runtime, pod, harness } = context;
     const config = { ...shellContainer(harness.dir, 'exec sleep 1000'), oomScoreAdj: 500 };
     const { id } = await runtime.startContainer(pod.id, config);
@@ -279,7 +279,7 @@ function networkTests(context: Context): void {
 }
 
 function fileSystemTests(context: Context): void {
-  test('the host’s programs copy-on-write, its private directories empty', async () => {
+  test("the host's programs are visible copy-on-write, and its private directories are empty", async () => {
     const { harness } = context;
     const name = `ordinal-test-${harness.dir.split('-').at(-1)}`;
     const script = `touch /usr/${name} /etc/${name}; ls /usr/${name}
@@ -300,7 +300,7 @@ function fileSystemTests(context: Context): void {
     );
   });
 
-  test('volumes at their paths, through links and in each other, read-only ones too', async () => {
+  test('volumes are mounted at their paths, also through symlinks, nested and read-only', async () => {
     const { harness } = context;
     const [outer, inner] = ['outer', 'inner'].map((name) => join(harness.dir, name));
     mkdirSync(join(outer ?? '', 'sub'), { recursive: true });
@@ -370,7 +370,7 @@ function fileSystemTests(context: Context): void {
     expect(readFileSync(hostPath, 'utf8')).toBe('done\n');
   });
 
-  test('where overlays are refused: own /etc files, volumes and /tmp all the same', async () => {
+  test('without overlayfs, a container still has its own /etc files, volumes and /tmp', async () => {
     const { harness, pod } = context;
     await context.runtime.stop();
     context.runtime = harness.create({ rootLevel: 'read-only' });
@@ -396,7 +396,7 @@ function fileSystemTests(context: Context): void {
 }
 
 function rightsTests(context: Context): void {
-  test('capabilities: the usual ones, fewer or more', async () => {
+  test('a container has the default capabilities, changed by add, drop and privileged', async () => {
     const none = { capabilities: { add: [], drop: ['ALL'] } };
     const mask = (text: string) => BigInt(`0x${/([0-9a-f]{16})/.exec(text)?.[1]}`);
     const bounding = async (overrides: Partial<ContainerConfig>) =>
@@ -437,19 +437,19 @@ function rightsTests(context: Context): void {
     expect(await output(context, script)).toMatch(/^f\n.*not permitted\n.*not permitted\n$/s);
   });
 
-  test('what tells about the machine is masked, unless it is asked for', async () => {
+  test('/proc/timer_list and /sys/firmware are masked by default', async () => {
     const script = 'cat /proc/timer_list | wc -c; ls /sys/firmware | wc -l';
     expect(await output(context, script)).toBe('0\n0\n');
   });
 
-  test('seccomp: the usual profile refuses what it refuses elsewhere', async () => {
+  test('the seccomp profile RuntimeDefault refuses unshare', async () => {
     const script = 'grep Seccomp: /proc/self/status; unshare --user true && echo made';
     expect(await output(context, script)).toBe('Seccomp:\t2\nmade\n');
     const refused = await output(context, script, { seccomp: 'RuntimeDefault' });
     expect(refused).toMatch(/^Seccomp:\t2\nunshare: .*not permitted\n$/);
   });
 
-  test('supplementary groups', async ({ skip }) => {
+  test('a container has its supplementary groups', async ({ skip }) => {
     skip(context.harness.abilities.rootless, 'an ordinary user has no other groups to give');
     const user = { uid: 1234, gid: 1235, supplementalGroups: [3000, 4000] };
     expect(await output(context, 'id -G', { user })).toBe('1235 3000 4000\n');
