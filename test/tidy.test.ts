@@ -182,7 +182,7 @@ test('source files that only tests use are named as tests or fixtures', () => {
   expect(unused.map(({ path }) => path)).toEqual([]);
 });
 
-test('every export is imported somewhere, and every exported function by more than tests', () => {
+test('every export is imported somewhere', () => {
   /** It has the names of another module, which it replaces. */
   const actor = 'src/cluster/storage/testing/model-files.ts';
   const taken = new Map<string, Set<string>>();
@@ -203,6 +203,32 @@ test('every export is imported somewhere, and every exported function by more th
     );
   expect(idle).toEqual([]);
 });
+
+test('no export of the product is used only by tests', () => {
+  const product = files.filter(({ isTest }) => !isTest);
+  const imports = product.flatMap(importedNames);
+  const whole = new Set(imports.flatMap(([target, names]) => (names === true ? [target] : [])));
+  const taken = new Set(
+    imports.flatMap(([target, names]) =>
+      names === true ? [] : names.map((name) => `${target}: ${name}`),
+    ),
+  );
+  const unused = product
+    .filter(({ path }) => /^(src|operators)\//.test(path) && !entryPoints.includes(path))
+    .filter(({ path }) => !whole.has(path) && !forTestsOnly[path])
+    .flatMap((file) =>
+      exportsOf(file)
+        .filter((name) => !taken.has(`${file.path}: ${name}`) && !isUsedInFile(file, name))
+        .map((name) => `${file.path}: ${name}`),
+    );
+  expect(unused).toEqual([]);
+});
+
+/** True if the code of the file has the name once more than in its declaration. */
+function isUsedInFile({ lines }: SourceFile, name: string): boolean {
+  const word = new RegExp(`\\b${name}\\b`);
+  return lines.filter((line) => word.test(codeOf(line))).length > 1;
+}
 
 /** A type that describes what a file exports is exported with it. */
 function isOwnType({ lines }: SourceFile, name: string): boolean {

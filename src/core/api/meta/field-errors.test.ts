@@ -12,7 +12,6 @@ import {
   required,
   tooLong,
   tooMany,
-  tooShort,
   typeInvalid,
 } from './field-errors.ts';
 import { goQuote } from './go-quote.ts';
@@ -67,7 +66,6 @@ describe('field errors', () => {
       'FieldValueTooLong',
       'Too long: may not be more than 1 character',
     ],
-    [tooShort(path, 2), 'FieldValueTooShort', 'Too short: must be at least 2 characters'],
     [tooMany(path, 3, 2), 'FieldValueTooMany', 'Too many: 3: must have at most 2 items'],
     [internalFieldError(path, 'oops'), 'InternalError', 'Internal error: oops'],
   ])('API-314: %o', (error, reason, message) => {

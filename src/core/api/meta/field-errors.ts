@@ -180,12 +180,6 @@ export function tooLong(
   ]);
 }
 
-/** A value of fewer than `limit` characters. */
-export function tooShort(path: FieldLike, limit: number): StatusCause {
-  const detail = `must be at least ${counted(limit, 'character')}`;
-  return cause('FieldValueTooShort', path, ['Too short', detail]);
-}
-
 /** A list of `actual` items where `limit` are allowed. */
 export function tooMany(path: FieldLike, actual: number, limit: number): StatusCause {
   const detail = `must have at most ${counted(limit, 'item')}`;

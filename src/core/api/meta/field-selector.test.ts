@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
   checkFieldSelector,
-  formatFieldSelector,
   matchesFields,
   parseFieldSelector,
   requiredFieldValue,
@@ -31,7 +30,6 @@ describe('field selectors', () => {
       { field: 'a', operator: '=', value: 'x,y=\\' },
       { field: 'b', operator: '=', value: '1' },
     ]);
-    expect(formatFieldSelector(selector)).toBe('a=x\\,y\\=\\\\,b=1');
     expect(requiredFieldValue(selector, 'b')).toBe('1');
     expect(requiredFieldValue(parseFieldSelector('b!=1'), 'b')).toBeUndefined();
   });

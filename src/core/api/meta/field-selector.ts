@@ -98,11 +98,3 @@ export function matchesFields(
 export function requiredFieldValue(selector: FieldSelector, field: string): string | undefined {
   return selector.find((term) => term.field === field && term.operator === '=')?.value;
 }
-
-export function formatFieldSelector(selector: FieldSelector): string {
-  return selector
-    .map(({ field, operator, value }) => {
-      return `${field}${operator}${value.replaceAll(/[\\,=]/g, (character) => `\\${character}`)}`;
-    })
-    .join(',');
-}

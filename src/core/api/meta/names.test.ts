@@ -6,7 +6,6 @@ import {
   validateDns1123Label,
   validateDns1123Subdomain,
   validateDns1123SubdomainWithUnderscore,
-  validateEnvVarName,
   validateHttpHeaderName,
   validateId,
   validateLabelValue,
@@ -85,8 +84,6 @@ describe('other names', () => {
     ]);
     expect(validateRelaxedEnvVarName('')).toEqual(['environment variable name must be non-empty']);
     expect(validateRelaxedEnvVarName('é')).toHaveLength(1);
-    expect(validateEnvVarName('9a')).toHaveLength(1);
-    expect(validateEnvVarName('..')).toEqual(["must not be '..'"]);
   });
 
   it('API-314: validates port names and numbers', () => {

@@ -9,7 +9,6 @@ const RFC1035_LABEL = '[a-z]([-a-z0-9]*[a-z0-9])?';
 const WILDCARD_SUBDOMAIN = `\\*\\.${SUBDOMAIN}`;
 const QUALIFIED = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
 const LABEL_VALUE = `(${QUALIFIED})?`;
-const ENV_VAR = '[-._a-zA-Z][-._a-zA-Z0-9]*';
 const CONFIG_KEY = '[-._a-zA-Z0-9]+';
 const PERCENT = '[0-9]+%';
 const HEADER_NAME = '[-A-Za-z0-9]+';
@@ -75,12 +74,6 @@ const labelValue = rule(
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' " +
     "or '.', and must start and end with an alphanumeric character",
   ['MyValue', 'my_value', '12345'],
-);
-const envVarName = rule(
-  ENV_VAR,
-  "a valid environment variable name must consist of alphabetic characters, digits, '_', " +
-    "'-', or '.', and must not start with a digit",
-  ['my.env-name', 'MY_ENV.NAME', 'MyEnvName1'],
 );
 const configMapKey = rule(
   CONFIG_KEY,
@@ -195,13 +188,6 @@ export function validateLabelValue(value: string): string[] {
 function dotPrefix(value: string): string[] {
   if (value === '.' || value === '..') return [`must not be '${value}'`];
   return value.startsWith('..') ? ["must not start with '..'"] : [];
-}
-
-/**
- * The strict rule for environment variable names, which applies to the keys that `envFrom` imports.
- */
-export function validateEnvVarName(value: string): string[] {
-  return [...check(value, envVarName), ...dotPrefix(value)];
 }
 
 /** The rule for `env[].name`: printable ASCII without `=`. */
