@@ -18,7 +18,7 @@ import {
   type NodeMonitorPeriods,
 } from './cluster/controllers/nodelifecycle/nodelifecycle-controller.ts';
 import { startEmbedded } from './cluster/embedded/embedded.ts';
-import { withoutNodes } from './cluster/embedded/without-nodes.ts';
+import { nodelessOptions } from './cluster/embedded/without-nodes.ts';
 import type { OperatorDefinition } from './operator/framework/define-operator.ts';
 import type { StartedOperator, TrialOptions } from './operator/framework/harness/start-operator.ts';
 import { createMemoryStore } from './cluster/storage/memory-store.ts';
@@ -100,8 +100,8 @@ async function startInOwnProcess(
   options: ControlPlaneOptions,
   logger: Logger,
 ): Promise<ControlPlane> {
-  const { startTiedCluster } = await import('./cluster/host/lifecycle/tied-cluster.ts');
-  return await startTiedCluster(argumentsFor(options), logger);
+  const { startTemporaryCluster } = await import('./cluster/host/lifecycle/tied-cluster.ts');
+  return await startTemporaryCluster(argumentsFor(options), logger);
 }
 
 /** Converts the options to arguments of `ordinal up`, which has the same defaults. */
@@ -130,7 +130,7 @@ function argumentsFor(options: ControlPlaneOptions): string[] {
 
 async function startInProcess(options: ControlPlaneOptions, logger: Logger): Promise<ControlPlane> {
   const embedded = await startEmbedded({
-    ...withoutNodes(),
+    ...nodelessOptions(),
     clock: systemClock,
     random: systemRandom,
     logger,

@@ -4,7 +4,7 @@ import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods, statefulSets } from '../../src/core/api/resources.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { TransportRequest } from '../../src/core/client/transport.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';
@@ -39,14 +39,15 @@ export function watchCollector({
   const setOfPod = new Map<string, { set: string; name: string }>();
   history.onEvent(({ entry }, resource) => {
     if (resource === statefulSets || resource === ordinalSets)
-      learnPolicies(viewOf<StatefulSet>(entry).object, policies);
-    if (resource === ordinalSets) memberships.push(memberOrdinals(viewOf<AnySet>(entry).object));
+      learnPolicies(storedObjectOf<StatefulSet>(entry).object, policies);
+    if (resource === ordinalSets)
+      memberships.push(memberOrdinals(storedObjectOf<AnySet>(entry).object));
     if (resource === persistentVolumeClaims) {
-      const uid = uidOf(viewOf(entry).object);
+      const uid = uidOf(storedObjectOf(entry).object);
       if (!since.has(uid)) since.set(uid, Math.max(memberships.length - 1, 0));
     }
     if (resource !== pods) return;
-    const pod = viewOf(entry).object;
+    const pod = storedObjectOf(entry).object;
     const owner = pod.metadata.ownerReferences?.find(({ controller }) => controller);
     if (owner) setOfPod.set(uidOf(pod), { set: owner.uid, name: keyOf(pod) });
   });

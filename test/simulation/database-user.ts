@@ -4,7 +4,7 @@ import type { Pod } from '../../src/core/api/generated/types.ts';
 import { nameOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { pods } from '../../src/core/api/resources.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import { isExtra } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';
@@ -25,9 +25,9 @@ export class DatabaseUser {
     history.onEvent(({ type, entry }, resource) => {
       if (type === 'delete') return;
       if (resource === ordinalSets) {
-        this.hasStoppedAll ||= runningOrdinals(viewOf<AnySet>(entry).object).length === 0;
+        this.hasStoppedAll ||= runningOrdinals(storedObjectOf<AnySet>(entry).object).length === 0;
       }
-      const pod = resource === pods ? viewOf<Pod>(entry).object : undefined;
+      const pod = resource === pods ? storedObjectOf<Pod>(entry).object : undefined;
       if (!pod || !isPrimary(pod)) return;
       this.lastPrimary = isExtra(pod) ? undefined : ordinalOf(nameOf(pod));
     });

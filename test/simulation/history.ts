@@ -1,7 +1,7 @@
 // Everything the store has ever published, as the simulation knows it: what caches, watches and
 // restarts are compared with.
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import { collectionPrefix } from '../../src/cluster/apiserver/registry/object-keys.ts';
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { daemonSets, jobs } from '../../src/core/api/other-resources.ts';
@@ -107,7 +107,7 @@ export class History {
     if (type === 'put') sum = (sum + fingerprint(key, String(entry.revision))) >>> 0;
     points.push({ revision: entry.revision, fingerprint: sum });
     events.push(event);
-    if (type === 'put') objects.set(key, viewOf(entry).object);
+    if (type === 'put') objects.set(key, storedObjectOf(entry).object);
     else objects.delete(key);
     for (const listener of this.#listeners) listener(event, resource);
   }

@@ -15,7 +15,7 @@ import {
   uidOf,
 } from '../../src/core/api/meta/object.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Cluster } from './cluster.ts';
 import type { History } from './history.ts';
 import { setResource } from './scenario.ts';
@@ -134,7 +134,7 @@ function wrongClaims(set: StatefulSet, owned: readonly Pod[], history: History):
  */
 function wasShared(claimName: string, set: StatefulSet, history: History): boolean {
   return history.events(pods).some(({ entry }) => {
-    const pod = viewOf<Pod>(entry).object;
+    const pod = storedObjectOf<Pod>(entry).object;
     const owner = controllerOf(pod)?.name ?? nameOf(set);
     if (owner === nameOf(set)) return false;
     return pod.spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === claimName);

@@ -2,7 +2,7 @@
 // has deleted them for an update. Decisions are judged by what the controller saw; this is judged
 // by the actual state.
 import type { Pod, StatefulSet } from '../../src/core/api/generated/types.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { pods } from '../../src/core/api/resources.ts';
 import type { Decision } from './engine-audit.ts';
@@ -29,7 +29,7 @@ export class RolloutBudget {
     this.#history = history;
     history.onEvent(({ previous }, resource) => {
       // Whoever came back has come back, whatever happens to it now.
-      if (resource === pods && previous) this.#noteIfUp(viewOf<Pod>(previous).object);
+      if (resource === pods && previous) this.#noteIfUp(storedObjectOf<Pod>(previous).object);
     });
   }
 

@@ -2,7 +2,7 @@
 // full. It keeps what the real engine keeps, in the real encoding, so that the store above it can
 // be killed between any two steps.
 import type { Random } from '../../src/core/base/random.ts';
-import { KeptRecords } from '../../src/cluster/storage/kept-records.ts';
+import { LiveRecords } from '../../src/cluster/storage/kept-records.ts';
 import { FrameEncoder, MARK_BYTES, readFrame } from '../../src/cluster/storage/log-format.ts';
 import {
   EMPTY_HEAD,
@@ -118,7 +118,7 @@ function stepsOf(group: CommitGroup, sequence: number): Buffer[] {
 /** Whole groups only; what comes after the last of them is a torn tail. */
 function parse(file: Buffer): { contents: StoreContents; length: number } {
   const segment = { number: 1, end: 0, records: 0, bytes: 0 };
-  const kept = new KeptRecords();
+  const kept = new LiveRecords();
   let head: StoreHead = EMPTY_HEAD;
   for (;;) {
     const frame = readFrame(file, segment.end, MARK);

@@ -1,7 +1,7 @@
 // Watches the server as a raw client and compares with what the store has published: ordered,
 // unique, reliable, resumable, bookmarkable (API-505 … API-514).
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
-import { viewOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
 import {
   groupVersion,
   resourcePath,
@@ -161,7 +161,7 @@ class ObservedWatch {
       const wanted = `${expected.type} at ${entry.revision}`;
       this.#fail(`${type} at ${version} instead of ${wanted}`);
     }
-    if (type !== 'DELETED' && viewOf(entry).object.metadata.uid !== metadata.uid) {
+    if (type !== 'DELETED' && storedObjectOf(entry).object.metadata.uid !== metadata.uid) {
       this.#fail(`the object at ${version} is another one`);
     }
   }
@@ -202,8 +202,8 @@ class ObservedWatch {
 
 /** What a change is to a watcher with the selection, if anything. */
 function seenAs({ type, entry, previous }: StoreEvent, { selects }: Selection) {
-  const before = previous !== undefined && selects(viewOf(previous).object);
-  const after = type === 'put' && selects(viewOf(entry).object);
+  const before = previous !== undefined && selects(storedObjectOf(previous).object);
+  const after = type === 'put' && selects(storedObjectOf(entry).object);
   if (after) return before ? 'MODIFIED' : 'ADDED';
   return before ? 'DELETED' : undefined;
 }

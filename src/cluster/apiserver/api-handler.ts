@@ -30,7 +30,7 @@ import type { Random } from '../../core/base/random.ts';
 import { WEBHOOK_LINE_PATH } from '../../core/base/webhook-line.ts';
 import type { Store } from '../storage/store.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
-import { askForObject } from './aggregation/ask-for-object.ts';
+import { requestRemoteObject } from './aggregation/ask-for-object.ts';
 import { MASTERS_GROUP } from './api-request.ts';
 import { admitConnect } from './admission/admit-part.ts';
 import type { ApiHandler, ApiRequest, ApiResponse } from './api-request.ts';
@@ -39,9 +39,9 @@ import { requestAttributes } from './authorization/attributes.ts';
 import { createAuthorizer, requireAllowed, type Authorizer } from './authorization/authorizer.ts';
 import { createCustomResources, type CustomResources } from './custom-resources/custom-registry.ts';
 import { loadEngines } from './custom-resources/load-engines.ts';
-import { untilRedefined } from './custom-resources/until-redefined.ts';
-import { untilConverted } from './custom-resources/webhook-store.ts';
-import { createSettling, type SettleDefinitions } from './custom-resources/settle-definitions.ts';
+import { endWatchOnCrdChange } from './custom-resources/until-redefined.ts';
+import { retryWithConversion } from './custom-resources/webhook-store.ts';
+import { createCrdReconciler, type ReconcileCrds } from './custom-resources/settle-definitions.ts';
 import { deprecationOf } from './deprecation.ts';
 import { handleComponentStatus } from './handlers/component-status.ts';
 import { handleCreate } from './handlers/create.ts';
@@ -68,10 +68,10 @@ import { collectionPrefix } from './registry/object-keys.ts';
 import { builtinTable, type ResourceTable } from './registry/resource-table.ts';
 import type { PageExpiry } from './registry/expire-pages.ts';
 import { createServiceAllocator } from './registry/service-allocator.ts';
-import type { MoreAuthorities } from './identity/trust.ts';
+import type { ExtraCaSource } from './identity/trust.ts';
 import { createWebhookClient } from './webhooks/webhook-client.ts';
-import { createWebhookLines, type WebhookLines } from './webhooks/webhook-lines.ts';
-import { warned } from './handlers/warned.ts';
+import { createWebhookTunnels, type WebhookTunnels } from './webhooks/webhook-lines.ts';
+import { withWarningsOnError } from './handlers/warned.ts';
 import { methodNotAllowed, parseRequestInfo, resourceNotServed } from './request-info.ts';
 import type { RequestInfo } from './request-info.ts';
 
@@ -85,7 +85,7 @@ export interface ApiHandlerOptions {
   /** Connects to webhooks outside the cluster. Default: a direct connection. */
   readonly dialOutside?: OutsideDialer | undefined;
   /** CAs that webhook clients trust in addition to those of Node.js. */
-  readonly moreAuthorities?: MoreAuthorities | undefined;
+  readonly moreAuthorities?: ExtraCaSource | undefined;
   /** Default `10.96.0.0/12`. */
   readonly clusterIpRange?: string;
   readonly featureGates?: RuleContext['featureGates'];
@@ -136,7 +136,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
   const { store, clock, random, logger, dialNode, tokenIssuer, aggregation } = options;
   const clusterIpRange = options.clusterIpRange ?? DEFAULT_CLUSTER_IP_RANGE;
   const customResources = options.customResources ?? createCustomResources(store);
-  const lines = createWebhookLines(clock, options.dialOutside);
+  const lines = createWebhookTunnels(clock, options.dialOutside);
   const context: HandlerContext = {
     store,
     customResources,
@@ -172,7 +172,7 @@ export function createApiHandler(options: ApiHandlerOptions): ApiHandler {
   const deleteAll = async (resource: ResourceDefinition, namespace: string) => {
     await handler(deleteRequest(resource, namespace));
   };
-  const settle = createSettling({ store, clock, random, logger, deleteAll });
+  const settle = createCrdReconciler({ store, clock, random, logger, deleteAll });
   return handler;
 }
 
@@ -193,8 +193,8 @@ function deleteRequest(resource: ResourceDefinition, namespace: string): ApiRequ
 interface Serving {
   readonly resourceMetrics: boolean;
   readonly customResources: CustomResources;
-  readonly settle: SettleDefinitions;
-  readonly lines: WebhookLines;
+  readonly settle: ReconcileCrds;
+  readonly lines: WebhookTunnels;
   readonly aggregation: Aggregation | undefined;
 }
 
@@ -210,7 +210,7 @@ async function handle(
   const remote = serving.aggregation?.apis.find(info);
   if (remote && serving.aggregation) {
     const { clock } = context;
-    return askForObject(serving.aggregation.client, remote, { request, info, clock });
+    return requestRemoteObject(serving.aggregation.client, remote, { request, info, clock });
   }
   if (resourceMetrics && info.group === podMetrics.group && info.version === podMetrics.version) {
     return handleMetrics(context, request, info);
@@ -228,7 +228,7 @@ async function handle(
   const handler = handlerOf(target);
   const admitted = admitConnect(context, target);
   if (admitted) await admitted;
-  const response = await warned(
+  const response = await withWarningsOnError(
     () => deprecationOf(resource),
     () => runHandler(context, target, handler),
   );
@@ -243,7 +243,7 @@ async function handle(
 function acceptLine(
   { authorizer }: HandlerContext,
   { path, user }: ApiRequest,
-  lines: WebhookLines,
+  lines: WebhookTunnels,
 ): ApiResponse {
   assert(path.startsWith(WEBHOOK_LINE_PATH), `${path} is the path of a resource`);
   // Requires `post`, because read-only roles have `get` on all paths.
@@ -275,10 +275,10 @@ async function runHandler(
   if (webhookStore && info.verb === 'watch') {
     // A watch lists its objects when it opens and cannot be retried then, so convert them first.
     const prefix = collectionPrefix(resource, info.namespace);
-    await untilConverted(webhookStore, () => webhookStore.list(prefix));
+    await retryWithConversion(webhookStore, () => webhookStore.list(prefix));
   }
-  const response = await (webhookStore ? untilConverted(webhookStore, run) : run());
-  return response.kind === 'watch' ? untilRedefined(store, resource, response) : response;
+  const response = await (webhookStore ? retryWithConversion(webhookStore, run) : run());
+  return response.kind === 'watch' ? endWatchOnCrdChange(store, resource, response) : response;
 }
 
 const READS: readonly Verb[] = ['get', 'list', 'watch'];

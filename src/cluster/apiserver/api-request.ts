@@ -141,7 +141,7 @@ export interface PortForwardResponse {
 /**
  * Accepts a reverse tunnel, over which the server calls the webhooks of an operator in development.
  */
-export interface WebhookLineResponse {
+export interface WebhookTunnelResponse {
   readonly kind: 'line';
   offer(line: Duplex): void;
 }
@@ -161,14 +161,14 @@ export type ApiResponse =
   | StreamResponse
   | ProcessResponse
   | PortForwardResponse
-  | WebhookLineResponse
+  | WebhookTunnelResponse
   | PlainResponse;
 
 /** Handles one request of an authenticated user. Throws StatusError. */
 export type ApiHandler = (request: ApiRequest) => Promise<ApiResponse>;
 
 /** Wraps a synthesized object (Status, Scale, …) that is not in the store. */
-export function unstored(object: KubernetesObject | JsonObject): StoredObject {
+export function asSynthesizedObject(object: KubernetesObject | JsonObject): StoredObject {
   const value = object as KubernetesObject;
   let encoded: Buffer | undefined;
   return {

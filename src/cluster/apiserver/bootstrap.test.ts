@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { EndpointSlice, Endpoints } from '../../core/api/generated/types.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { bootstrapObjects } from './bootstrap.ts';
-import { keepPublished } from './keep-published.ts';
+import { createServiceRepair } from './keep-published.ts';
 import { createTestApi, type TestApi } from './testing/test-api.ts';
 
 const ENDPOINTS = '/api/v1/namespaces/default/endpoints/kubernetes';
@@ -57,7 +57,7 @@ test('the Service and its endpoints come back when they are deleted or changed',
   await start(endpoint);
   const { handler, store, clock } = api;
   const published = { handler, apiServerIp: '10.96.0.1', targetPort: 443, endpoint };
-  const keeper = keepPublished({ ...published, store, clock, logger: silentLogger });
+  const keeper = createServiceRepair({ ...published, store, clock, logger: silentLogger });
   await keeper.start();
   const service = '/api/v1/namespaces/default/services/kubernetes';
   for (const path of [service, ENDPOINTS, SLICE]) await api.ok(`DELETE ${path}`);

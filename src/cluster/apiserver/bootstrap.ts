@@ -107,7 +107,7 @@ function publishAuthorities(
 }
 
 /** The name of the API server's Service, Endpoints and EndpointSlice. */
-export const ADVERTISED = { namespace: 'default', name: 'kubernetes' };
+export const API_SERVICE_NAME = { namespace: 'default', name: 'kubernetes' };
 
 /**
  * Publishes the API server's address in the Endpoints and EndpointSlice of the Service
@@ -122,14 +122,20 @@ function advertise(
   const legacy: Endpoints = {
     apiVersion: 'v1',
     kind: 'Endpoints',
-    metadata: { ...ADVERTISED, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    metadata: {
+      ...API_SERVICE_NAME,
+      labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' },
+    },
     ...subsets,
   };
   const ready = { endpoints: [{ addresses: [host], conditions: { ready: true } }], ports };
   const slice: EndpointSlice = {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
-    metadata: { ...ADVERTISED, labels: { 'kubernetes.io/service-name': ADVERTISED.name } },
+    metadata: {
+      ...API_SERVICE_NAME,
+      labels: { 'kubernetes.io/service-name': API_SERVICE_NAME.name },
+    },
     addressType: 'IPv4',
     ...ready,
   };
@@ -143,7 +149,7 @@ function advertise(
 function withdraw(handler: ApiHandler): Promise<void>[] {
   return [endpoints, endpointSlices].map(async (resource) => {
     try {
-      await handler(request('DELETE', resourcePath(resource, ADVERTISED), undefined));
+      await handler(request('DELETE', resourcePath(resource, API_SERVICE_NAME), undefined));
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }

@@ -8,7 +8,7 @@ import { internalError, statusError, StatusError } from '../../core/api/meta/sta
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources } from '../../core/api/resources.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
-import { askRemote, passBack } from './aggregation/pass-on.ts';
+import { forwardToRemote, forwardResponse } from './aggregation/pass-on.ts';
 import type { RemoteApi } from './aggregation/remote-apis.ts';
 import type { ApiHandler, ApiRequest, ApiResponse, UserInfo } from './api-request.ts';
 import { createAuditor, type AuditedRequest, type Auditor, type AuditLog } from './audit/audit.ts';
@@ -216,10 +216,10 @@ async function serveRemote(
   requireAllowed(authorizer, user, attributes);
   const isLong = info !== undefined && isLongRunning(info);
   const limitMs = isLong ? undefined : requestLimit(exchange.query);
-  const work = askRemote(client, { exchange, api, user, sourceIP: audited.sourceIP });
+  const work = forwardToRemote(client, { exchange, api, user, sourceIP: audited.sourceIP });
   const answer = await (limitMs === undefined ? work : withinLimit(clock, limitMs, work));
   if (!answer) return;
-  const running = passBack(exchange, answer);
+  const running = forwardResponse(exchange, answer);
   if (!isLong && !answer.upgraded) return;
   exchange.onClose(metrics.longRunning());
   auditor?.started(exchange, audited);

@@ -5,11 +5,11 @@ import { builtinResources } from '../../core/api/resources.ts';
 import { remoteDocuments } from './aggregation/remote-openapi.ts';
 import { createLiveDiscovery } from './discovery/discovery.ts';
 import { createDispatcher, type Dispatcher, type DispatcherOptions } from './dispatcher.ts';
-import { createHttpsEdge, type HttpsEdge, type Tls } from './https-edge.ts';
+import { createHttpsServer, type HttpsServer, type Tls } from './https-edge.ts';
 import { createMetrics } from './metrics.ts';
 import { createLiveOpenApi } from './openapi/openapi.ts';
 
-export type EdgeOptions = Pick<
+export type HttpsServersOptions = Pick<
   DispatcherOptions,
   | 'handler'
   | 'authenticator'
@@ -33,10 +33,10 @@ export type EdgeOptions = Pick<
   readonly componentMetrics?: { render(): string };
 };
 
-export interface Edges {
-  readonly own: HttpsEdge;
+export interface HttpsServers {
+  readonly own: HttpsServer;
   /** The edge that serves the connections that the caller has accepted. */
-  readonly external: HttpsEdge;
+  readonly external: HttpsServer;
 }
 
 type Listed = () => readonly ResourceDefinition[];
@@ -55,7 +55,7 @@ function joined(fixed: readonly ResourceDefinition[], others: Listed = () => NON
   };
 }
 
-function dispatcherOf(options: EdgeOptions): Dispatcher {
+function dispatcherOf(options: HttpsServersOptions): Dispatcher {
   const { clock, aggregation } = options;
   const resources = options.resources ?? builtinResources;
   return createDispatcher({
@@ -78,11 +78,15 @@ function dispatcherOf(options: EdgeOptions): Dispatcher {
   });
 }
 
-export function createEdges(options: EdgeOptions): Edges {
+export function createHttpsServers(options: HttpsServersOptions): HttpsServers {
   let shared: Dispatcher | undefined;
   const dispatcher = () => (shared ??= dispatcherOf(options));
   return {
-    own: createHttpsEdge({ ...options, dispatcher }),
-    external: createHttpsEdge({ ...options, dispatcher, tls: options.externalTls ?? options.tls }),
+    own: createHttpsServer({ ...options, dispatcher }),
+    external: createHttpsServer({
+      ...options,
+      dispatcher,
+      tls: options.externalTls ?? options.tls,
+    }),
   };
 }

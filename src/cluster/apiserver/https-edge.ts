@@ -9,12 +9,12 @@ import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Dispatcher, LongRunning } from './dispatcher.ts';
 import { handleUpgrade } from './streaming/upgrade.ts';
-import { spareConnections } from './wire/cancelled-requests.ts';
+import { drainCancellingClients } from './wire/cancelled-requests.ts';
 import { createExchange, type Exchange } from './wire/exchange.ts';
 import { endIdleConnections } from './wire/idle-connections.ts';
 import { createLongHeaders } from './wire/long-headers.ts';
 import type { Reply } from './wire/reply.ts';
-import { answerUnreadable } from './wire/unreadable-requests.ts';
+import { handleMalformedRequests } from './wire/unreadable-requests.ts';
 
 /** The server's key and certificate, and the CAs that verify client certificates, all in PEM. */
 export interface Tls {
@@ -23,7 +23,7 @@ export interface Tls {
   readonly ca: string | string[];
 }
 
-export interface HttpsEdgeOptions {
+export interface HttpsServerOptions {
   readonly tls: Tls;
   /** Creates the dispatcher. Called once, on first use. */
   readonly dispatcher: () => Dispatcher;
@@ -31,7 +31,7 @@ export interface HttpsEdgeOptions {
   readonly logger: Logger;
 }
 
-export interface HttpsEdge {
+export interface HttpsServer {
   accept(socket: Socket): void;
   /** Initializes the server ahead of the first connection. */
   prepare(): void;
@@ -182,15 +182,20 @@ async function endOpen(open: Open, clock: Clock): Promise<void> {
   for (const connection of connections) connection.destroy();
 }
 
-export function createHttpsEdge({ tls, dispatcher, clock, logger }: HttpsEdgeOptions): HttpsEdge {
+export function createHttpsServer({
+  tls,
+  dispatcher,
+  clock,
+  logger,
+}: HttpsServerOptions): HttpsServer {
   const open = nothingOpen();
   const wire = () => {
     const http = createHttpServer(tls, clock);
     trackOpen(http, open);
     limitHeaderTime(http, clock);
     endIdleConnections(http, clock);
-    spareConnections(http, clock);
-    answerUnreadable(http, clock);
+    drainCancellingClients(http, clock);
+    handleMalformedRequests(http, clock);
     serveHttp(http, { dispatcher: dispatcher(), clock, open });
     return http;
   };

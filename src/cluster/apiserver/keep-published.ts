@@ -6,7 +6,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { Store, Watch } from '../storage/store.ts';
-import { ADVERTISED, publishServer, type BootstrapOptions } from './bootstrap.ts';
+import { API_SERVICE_NAME, publishServer, type BootstrapOptions } from './bootstrap.ts';
 import { objectKey } from './registry/object-keys.ts';
 
 /**
@@ -16,14 +16,14 @@ import { objectKey } from './registry/object-keys.ts';
 const DELAY_MS = 1_000;
 const RETRY_MS = 5_000;
 
-export interface KeepOptions extends BootstrapOptions {
+export interface ServiceRepairOptions extends BootstrapOptions {
   readonly store: Store;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** Creates the repair task. Start it after `bootstrapObjects`, and pass the same options. */
-export function keepPublished(options: KeepOptions): Runnable {
+export function createServiceRepair(options: ServiceRepairOptions): Runnable {
   const { store, clock, logger } = options;
   const watches = new Map<string, Watch>();
   let timer: Timer | undefined;
@@ -57,7 +57,7 @@ export function keepPublished(options: KeepOptions): Runnable {
   return {
     async start() {
       for (const resource of [services, endpoints, endpointSlices]) {
-        follow(objectKey(resource, ADVERTISED));
+        follow(objectKey(resource, API_SERVICE_NAME));
       }
     },
     async stop() {

@@ -50,7 +50,7 @@ function goType(resource: ResourceDefinition, suffix = ''): string {
 }
 
 /** 406 for PartialObjectMetadata requested on a list (API-324). */
-export function notSingle(resource: ResourceDefinition): StatusError {
+export function listNotObjectError(resource: ResourceDefinition): StatusError {
   const type = goType(resource, 'List');
   return statusError(
     'NotAcceptable',
@@ -59,7 +59,7 @@ export function notSingle(resource: ResourceDefinition): StatusError {
 }
 
 /** 406 for PartialObjectMetadataList requested on a single object (API-324). */
-export function notList(resource: ResourceDefinition): StatusError {
+export function objectNotListError(resource: ResourceDefinition): StatusError {
   const type = goType(resource);
   return statusError(
     'NotAcceptable',

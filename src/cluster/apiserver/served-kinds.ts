@@ -76,14 +76,14 @@ import {
 import { storageClassRules } from '../../core/api/storage/storage-class-rules.ts';
 import { podGraceSeconds } from './handlers/deletion.ts';
 import {
-  endDefinition,
-  endNamespace,
+  beginCrdDeletion,
+  beginNamespaceDeletion,
   JOBS_ORPHAN,
   refuseSystemPriority,
   type KindBehaviour,
 } from './handlers/kind-behaviour.ts';
 import { checkRevisionBytes } from './handlers/revision-bytes.ts';
-import { followService } from './registry/service-addresses.ts';
+import { syncServiceAddresses } from './registry/service-addresses.ts';
 import * as admission from './table/admission-tables.ts';
 import * as batch from './table/batch-tables.ts';
 import type { KindTable } from './table/column.ts';
@@ -122,7 +122,7 @@ function kind<T extends KubernetesObject>(
 export const servedKinds: readonly ServedKind[] = [
   kind(known.namespaces, namespaceRules, {
     table: core.namespaceTable,
-    beginEnd: endNamespace,
+    beginEnd: beginNamespaceDeletion,
     returnsDeleted: true,
   }),
   kind(known.nodes, nodeRules, { table: core.nodeTable }),
@@ -133,7 +133,7 @@ export const servedKinds: readonly ServedKind[] = [
   }),
   kind(known.services, serviceRules, {
     table: network.serviceTable,
-    follow: followService,
+    follow: syncServiceAddresses,
     returnsDeleted: true,
   }),
   kind(known.endpoints, endpointsRules, { table: network.endpointsTable }),
@@ -247,7 +247,7 @@ export const servedKinds: readonly ServedKind[] = [
     table: device.resourceSliceTable,
     returnsDeleted: true,
   }),
-  kind(others.customResourceDefinitions, definitionRules, { beginEnd: endDefinition }),
+  kind(others.customResourceDefinitions, definitionRules, { beginEnd: beginCrdDeletion }),
   kind(others.apiServices, apiServiceRules, { table: policy.apiServiceTable }),
   kind(others.mutatingWebhooks, mutatingWebhookRules, { table: policy.webhookTable }),
   kind(others.validatingWebhooks, validatingWebhookRules, { table: policy.webhookTable }),

@@ -5,7 +5,12 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { configMaps, pods } from '../../core/api/resources.ts';
 import { notFound } from '../../core/api/meta/status-error.ts';
-import { unstored, type ApiRequest, type ApiResponse, type ApiWatchSink } from './api-request.ts';
+import {
+  asSynthesizedObject,
+  type ApiRequest,
+  type ApiResponse,
+  type ApiWatchSink,
+} from './api-request.ts';
 import { startEdgeServer, type EdgeServer } from './testing/edge-server.ts';
 
 let edge: EdgeServer;
@@ -37,7 +42,7 @@ async function handler(request: ApiRequest): Promise<ApiResponse> {
       resource: configMaps,
       open(given) {
         sink = given;
-        given.events([{ type: 'ADDED', stored: unstored(configMap('first')) }]);
+        given.events([{ type: 'ADDED', stored: asSynthesizedObject(configMap('first')) }]);
         return { stop: () => (watchStopped += 1) };
       },
     };
@@ -47,14 +52,14 @@ async function handler(request: ApiRequest): Promise<ApiResponse> {
     const items = [configMap('a', { a: 'x'.repeat(size) }), configMap('b')];
     if (query.has('shared')) for (const item of items) item.data = shared;
     const metadata = { resourceVersion: '9' };
-    return { kind: 'list', resource: configMaps, metadata, items: items.map(unstored) };
+    return { kind: 'list', resource: configMaps, metadata, items: items.map(asSynthesizedObject) };
   }
   return {
     kind: 'object',
     code: request.method === 'POST' ? 201 : 200,
     resource: path.includes('/pods/') ? pods : configMaps,
     subresource: '',
-    stored: unstored(configMap('cm')),
+    stored: asSynthesizedObject(configMap('cm')),
     warnings: query.has('warn') ? ['unknown field "a\\b"', 'naïve\nline'] : [],
   };
 }
@@ -314,7 +319,7 @@ describe('streams', () => {
           reply.on('data', (text: string) => {
             lines.push(...text.trim().split('\n'));
             if (lines.length === 1) {
-              const stored = unstored(configMap('second'));
+              const stored = asSynthesizedObject(configMap('second'));
               sink?.events([
                 { type: 'MODIFIED', stored },
                 { type: 'DELETED', stored },

@@ -7,7 +7,7 @@ import {
 } from 'node:net';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import type { EdgeOptions, Edges } from './edges.ts';
+import type { HttpsServersOptions, HttpsServers } from './edges.ts';
 
 /** An address to bind, or the descriptor of a socket that somebody else has bound. */
 type OwnAddress = { readonly host: string; readonly port: number } | { readonly fd: number };
@@ -18,7 +18,7 @@ type OwnAddress = { readonly host: string; readonly port: number } | { readonly 
  */
 export type ListenAddress = OwnAddress | { readonly external: AddressInfo };
 
-export type ServerOptions = EdgeOptions & {
+export type ServerOptions = HttpsServersOptions & {
   readonly listen: ListenAddress;
   /** Called once, for the first connection. Connections wait until it has resolved. */
   readonly beforeServing?: () => Promise<void>;
@@ -58,15 +58,15 @@ function openListener(address: OwnAddress, onSocket: (socket: Socket) => void) {
 export function createServer(options: ServerOptions): ApiServer {
   const listeners: TcpServer[] = [];
   const waiting = new Set<Socket>();
-  let loading: Promise<Edges> | undefined;
-  let edges: Edges | undefined;
+  let loading: Promise<HttpsServers> | undefined;
+  let edges: HttpsServers | undefined;
   let stopping: Promise<void> | undefined;
 
   const load = async () => {
     await options.beforeServing?.();
-    return (edges = (await import('./edges.ts')).createEdges(options));
+    return (edges = (await import('./edges.ts')).createHttpsServers(options));
   };
-  const acceptAt = (edge: keyof Edges) => (socket: Socket) => {
+  const acceptAt = (edge: keyof HttpsServers) => (socket: Socket) => {
     if (edges) return edges[edge].accept(socket);
     waiting.add(socket.on('error', () => {}));
     (loading ??= load()).then(

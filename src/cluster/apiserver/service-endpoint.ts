@@ -13,7 +13,7 @@ import { endpointSlices, pods, services } from '../../core/api/resources.ts';
 import type { Store } from '../storage/store.ts';
 import type { NodeDialer, OutsideDialer } from './dialers.ts';
 import { getObject, listObjects } from './registry/object-store.ts';
-import type { MoreAuthorities } from './identity/trust.ts';
+import type { ExtraCaSource } from './identity/trust.ts';
 
 export interface ServiceNetwork {
   readonly store: Store;
@@ -21,7 +21,7 @@ export interface ServiceNetwork {
   /** Connects to hosts outside the cluster. Default: a direct connection. */
   readonly dialOutside?: OutsideDialer | undefined;
   /** Additional trusted CAs. Default: none. */
-  readonly moreAuthorities?: MoreAuthorities | undefined;
+  readonly moreAuthorities?: ExtraCaSource | undefined;
 }
 
 export interface ServiceEndpoint {
@@ -43,7 +43,7 @@ export interface ServiceTarget {
 export const HTTPS_PORT = 443;
 
 /** An endpoint outside the cluster. */
-export function outsideEndpoint(
+export function externalEndpoint(
   { host, port }: { host: string; port: number },
   network: ServiceNetwork,
 ): ServiceEndpoint {
@@ -63,7 +63,7 @@ export function findServiceEndpoint(
   const found = getObject<Service>(network.store, target)?.object;
   if (!found) throw new Error(`service ${JSON.stringify(name)} not found`);
   const { type, externalName = '', ports = [] } = found.spec ?? {};
-  if (type === 'ExternalName') return outsideEndpoint({ host: externalName, port }, network);
+  if (type === 'ExternalName') return externalEndpoint({ host: externalName, port }, network);
   // Check the protocol too, because a UDP port may have the same number.
   const wanted = ports.find((own) => own.port === port && (own.protocol ?? 'TCP') === 'TCP');
   if (!wanted) throw new Error(`no service port ${port} found for service ${JSON.stringify(name)}`);
@@ -111,7 +111,7 @@ async function dialBackend(
   const pod = kind === 'Pod' ? getObject<Pod>(network.store, target)?.object : undefined;
   const nodeName = pod?.spec?.nodeName ?? '';
   if (nodeName !== '') return network.dialNode(nodeName).dial({ namespace, pod: name }, port);
-  return (outsideEndpoint({ host, port }, network).dial ?? (() => open(host, port)))();
+  return (externalEndpoint({ host, port }, network).dial ?? (() => open(host, port)))();
 }
 
 function open(host: string, port: number): Promise<Duplex> {

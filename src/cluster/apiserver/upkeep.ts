@@ -4,7 +4,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 
-export interface UpkeepTask {
+export interface PeriodicTask {
   /** The task's name in log messages. */
   readonly name: string;
   /** The pause between runs, and before the first one. */
@@ -18,7 +18,7 @@ export interface UpkeepOptions {
 }
 
 /** Runs each task periodically. A failed task, as on a full disk, is retried at its next run. */
-export function createUpkeep(tasks: readonly UpkeepTask[], options: UpkeepOptions): Runnable {
+export function createUpkeep(tasks: readonly PeriodicTask[], options: UpkeepOptions): Runnable {
   const runners = tasks.map((task) => new TaskRunner(task, options));
   return {
     async start() {
@@ -31,13 +31,13 @@ export function createUpkeep(tasks: readonly UpkeepTask[], options: UpkeepOption
 }
 
 class TaskRunner {
-  readonly #task: UpkeepTask;
+  readonly #task: PeriodicTask;
   readonly #options: UpkeepOptions;
   #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  constructor(task: UpkeepTask, options: UpkeepOptions) {
+  constructor(task: PeriodicTask, options: UpkeepOptions) {
     this.#task = task;
     this.#options = options;
   }

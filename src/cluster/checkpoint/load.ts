@@ -20,16 +20,16 @@ import {
 import { assertUsable } from '../host/directory/directory-mark.ts';
 import { markDirectory, releaseDirectory } from '../host/directory/directory-owner.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
-import { placeArguments } from '../host/lifecycle/cluster-location.ts';
+import { clusterLocationArguments } from '../host/lifecycle/cluster-location.ts';
 import { readLastStart, rememberOptions } from '../host/lifecycle/last-options.ts';
-import { assertNotOfRoot } from '../host/lifecycle/root-cluster.ts';
+import { assertNotRootCluster } from '../host/lifecycle/root-cluster.ts';
 import { takeDirectory } from '../host/lifecycle/take-directory.ts';
 import type { UpOptions } from '../host/lifecycle/up-options.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { importedLogPath } from '../storage/copy-store.ts';
 import { BodyReader, type Part } from './body-reader.ts';
 import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpoint-file.ts';
-import { hasStore, needsDisk, notInContainer } from './local-cluster.ts';
+import { hasStore, memoryStoreError, containerUnsupportedError } from './local-cluster.ts';
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
 import { removeTree, withStaging, type Staging } from './staging.ts';
 import { unpackDisks } from './unpack-disks.ts';
@@ -46,11 +46,11 @@ export interface LoadOptions {
 export async function seedCluster(file: string, asked: UpOptions & LoadOptions): Promise<void> {
   const { dataDir, warn, given } = asked;
   const checkpoint = openCheckpoint(resolve(file));
-  if (asked.durability === 'memory') throw needsDisk();
+  if (asked.durability === 'memory') throw memoryStoreError();
   const saved = given.has('nodes') ? {} : savedOptions(checkpoint.options);
-  if (wantsContainer({ ...asked, ...saved })) throw notInContainer();
+  if (wantsContainer({ ...asked, ...saved })) throw containerUnsupportedError();
   const directory = dataDirectory(dataDir);
-  assertNotOfRoot(directory, 'up');
+  assertNotRootCluster(directory, 'up');
   const refuseCluster = () => {
     if (hasStore(directory) || readServerRecord(directory)) throw clusterExists(directory, file);
   };
@@ -73,7 +73,7 @@ export async function seedCluster(file: string, asked: UpOptions & LoadOptions):
 }
 
 function clusterExists({ root }: DataDirectory, file: string): OrdinalError {
-  const reset = ordinalCommand('reset', '--to', file, ...placeArguments(root));
+  const reset = ordinalCommand('reset', '--to', file, ...clusterLocationArguments(root));
   return new OrdinalError(
     'ORD_CHECKPOINT',
     `there is already a cluster in ${root}; nothing was changed`,

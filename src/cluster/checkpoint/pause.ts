@@ -2,7 +2,7 @@
 // its stdin closes, so they resume even if this command is killed.
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { partsOf } from '../host/directory/copied-process-records.ts';
+import { runtimeRecordDirectories } from '../host/directory/copied-process-records.ts';
 import type { DataDirectory } from '../host/directory/data-directory.ts';
 import type { ServerRecord } from '../host/directory/server-record.ts';
 import { isRunning } from '../host/process/known-process.ts';
@@ -60,7 +60,7 @@ export async function whilePaused<T>(
 
 /** Skips frozen processes, so that resuming does not undo `ordinal break`. */
 function runningPodProcesses(directory: DataDirectory): number[] {
-  return partsOf(directory, 'c')
+  return runtimeRecordDirectories(directory, 'c')
     .map((path) => readIdentity(join(path, 'shim')))
     .flatMap((shim) => (shim && isAlive(shim) ? descendantPids(shim.pid) : []))
     .filter((pid) => processStat(pid)?.state !== 'T');

@@ -7,7 +7,7 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { daemonSets } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, pods, replicaSets, secrets, statefulSets } from '../../core/api/resources.ts';
-import { changeIfThere, listObjects } from '../apiserver/registry/object-store.ts';
+import { changeIfExists, listObjects } from '../apiserver/registry/object-store.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
@@ -49,7 +49,7 @@ export async function prepareStore(directory: string): Promise<PreparedStore> {
       ({ metadata }) => metadata.labels?.[LINK_LABEL] !== undefined,
     );
     for (const link of links)
-      await changeIfThere(store, targetOf(secrets, link), () => ({ action: 'delete' }));
+      await changeIfExists(store, targetOf(secrets, link), () => ({ action: 'delete' }));
     return { imageNames: imagesOf(listObjects<Pod>(store, pods, '')), removedLinks: links.length };
   } finally {
     await store.stop();
@@ -70,7 +70,7 @@ async function changeAll<T extends KubernetesObject>(
   const changed = listObjects<T>(store, resource, '').flatMap((object) => change(object) ?? []);
   await Promise.all(
     changed.map((object) =>
-      changeIfThere(store, targetOf(resource, object), () => ({ action: 'put', object })),
+      changeIfExists(store, targetOf(resource, object), () => ({ action: 'put', object })),
     ),
   );
 }

@@ -17,7 +17,7 @@ import { enterClusterNamespace } from '../node/runtime/sandbox/cluster-namespace
 import { volumeCopier } from '../node/volume/volume-copies.ts';
 import { copyStore, exportLog } from '../storage/copy-store.ts';
 import { assertReplaceable, CheckpointWriter, type Contents } from './checkpoint-file.ts';
-import { hasStore, localCluster, needsDisk } from './local-cluster.ts';
+import { hasStore, localCluster, memoryStoreError } from './local-cluster.ts';
 import type { OwnedFiles } from './owned-files.ts';
 import { whilePaused } from './pause.ts';
 import { savedOptions } from './plan/saved-options.ts';
@@ -43,7 +43,7 @@ export interface Saved {
 /** The file appears only when it is complete. Throws OrdinalError. */
 export async function saveCheckpoint(file: string, options: SaveOptions): Promise<Saved> {
   const directory = localCluster(options.dataDir, 'save');
-  if (!hasStore(directory)) throw needsDisk();
+  if (!hasStore(directory)) throw memoryStoreError();
   const path = resolve(file);
   assertReplaceable(path);
   const draft = `${path}.${process.pid}.new`;

@@ -11,7 +11,7 @@ import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
 import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { createCertificateSigner } from '../apiserver/identity/certificate-signer.ts';
-import { keepPublished } from '../apiserver/keep-published.ts';
+import { createServiceRepair } from '../apiserver/keep-published.ts';
 import { KubeletPorts } from '../apiserver/kubelet/kubelet-ports.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { firstAddressOf } from '../apiserver/registry/ip-range.ts';
@@ -23,20 +23,20 @@ import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createIngress } from './http-routing.ts';
-import { measureOnNodes, runThroughNodes } from './hooks.ts';
+import { measureOnNodes, runInPodViaNodes } from './hooks.ts';
 import { layOutNodes } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
 import { createTraffic, createPolicies } from './network.ts';
 import {
   attachToMachines,
-  breakMachines,
+  machineFaultBackend,
   type Machine,
   createMachines,
   type MachineParts,
 } from './machines.ts';
-import { settleNodes, labelControlPlane } from './nodes.ts';
+import { markAbsentNodesNotReady, labelControlPlane } from './nodes.ts';
 import { createOperators } from './operators.ts';
-import { settleVolumes } from '../apiserver/registry/settle-volumes.ts';
+import { relocateVolumes } from '../apiserver/registry/settle-volumes.ts';
 
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 
@@ -82,7 +82,7 @@ export async function completeCluster(
     bootstrapDefaults(options, clusterIpRangeOf(options)),
   ]);
   if (isNew) await options.store.compact(options.store.revision);
-  await start(keepPublished({ ...options, ...published }));
+  await start(createServiceRepair({ ...options, ...published }));
   onDefaults();
   if (!isNew) await settleOldData(options, starter);
 
@@ -121,11 +121,11 @@ async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
 
 /** Updates the data of a previous server: outdated CRDs, absent nodes and moved volume paths. */
 async function settleOldData(options: EmbeddedOptions, client: Client): Promise<void> {
-  await settleVolumes(options);
+  await relocateVolumes(options);
   const definitions = definitionsFor(options);
   await Promise.all(definitions.map((definition) => updateDefinition(client, definition)));
   const started = new Set(options.nodes.map(({ name }) => name));
-  await settleNodes({ client, clock: options.clock, started });
+  await markAbsentNodesNotReady({ client, clock: options.clock, started });
 }
 
 function publishedBy(
@@ -160,9 +160,9 @@ function createComponents(
     ...options,
     links,
     snapshotBackend: options.snapshotBackend,
-    runInPod: runThroughNodes(connections),
+    runInPod: runInPodViaNodes(connections),
     measureVolumes: measureOnNodes(connections),
-    breakageBackend: breakMachines(machines, options.volumeDisks),
+    breakageBackend: machineFaultBackend(machines, options.volumeDisks),
     attachDisk: attachToMachines(machines),
     rootCa: certificates.ca,
     signCertificate: createCertificateSigner(

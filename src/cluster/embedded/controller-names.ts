@@ -51,13 +51,13 @@ export const OWN_CONTROLLERS = [
 const HTTP_CONTROLLERS = ['ingress', 'gateway'];
 
 /** Controllers that are started elsewhere, such as by operators.ts and links.ts. */
-export const STARTED_ELSEWHERE: readonly string[] = [
+export const SEPARATELY_STARTED_CONTROLLERS: readonly string[] = [
   ...HTTP_CONTROLLERS,
   'serviceimport',
   ...OPERATOR_NAMES,
 ];
 
-const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...STARTED_ELSEWHERE];
+const controllerNames: readonly string[] = [...OWN_CONTROLLERS, ...SEPARATELY_STARTED_CONTROLLERS];
 
 /**
  * The controllers that `*` omits in a cluster without embedded nodes. In such a cluster, the client

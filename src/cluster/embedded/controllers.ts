@@ -64,7 +64,7 @@ import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, type Need } from '../../core/client/load-when-needed.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
-import { STARTED_ELSEWHERE, type OWN_CONTROLLERS } from './controller-names.ts';
+import { SEPARATELY_STARTED_CONTROLLERS, type OWN_CONTROLLERS } from './controller-names.ts';
 
 export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | 'emulatedVersion'> {
   /** The root CA certificate in PEM, which is published to all namespaces. */
@@ -227,7 +227,7 @@ export function createControllers(
   context: ControllerContext,
   settings: ControllerSettings,
 ): Runnable[] {
-  const own = [...selected].filter((name) => !STARTED_ELSEWHERE.includes(name));
+  const own = [...selected].filter((name) => !SEPARATELY_STARTED_CONTROLLERS.includes(name));
   return own.map((name) => {
     const factory = FACTORIES[name as Name] as Factory | undefined;
     if (!factory)

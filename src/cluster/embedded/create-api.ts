@@ -29,7 +29,7 @@ import {
   createServiceAccountTokenIssuer,
   type ServiceAccountTokenIssuer,
 } from '../apiserver/identity/service-account-tokens.ts';
-import type { MoreAuthorities } from '../apiserver/identity/trust.ts';
+import type { ExtraCaSource } from '../apiserver/identity/trust.ts';
 import type { PageExpiry } from '../apiserver/registry/expire-pages.ts';
 import { getObject } from '../apiserver/registry/object-store.ts';
 import { createServer, type ListenAddress } from '../apiserver/server.ts';
@@ -51,7 +51,7 @@ export interface ApiOptions extends MachineSettings {
   /**
    * CAs that clients of webhooks and aggregated API servers trust, in addition to Node.js's own.
    */
-  readonly moreAuthorities?: MoreAuthorities | undefined;
+  readonly moreAuthorities?: ExtraCaSource | undefined;
   /** Names of the controllers to run (selectControllers). */
   readonly controllers: ReadonlySet<string>;
   readonly featureGates: RuleContext['featureGates'];

@@ -32,7 +32,10 @@ import {
   type VolumeSnapshotClass,
 } from '../../core/api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER, WORLD_WRITABLE } from '../../core/api/storage/volume-disk.ts';
-import { createKnown, type KnownOptions } from '../apiserver/defaults/create-known.ts';
+import {
+  createBundledObject,
+  type BundledObjectOptions,
+} from '../apiserver/defaults/create-known.ts';
 import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
@@ -57,7 +60,7 @@ const ANNOTATION_OWNERSHIP = [
   },
 ];
 
-export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
+export interface DefaultObjects extends Omit<BundledObjectOptions, 'manager'> {
   readonly controllers: ReadonlySet<string>;
   readonly nodes: readonly unknown[];
   /** The API server address for pods. Undefined if pods have no network of their own. */
@@ -71,7 +74,7 @@ export interface DefaultObjects extends Omit<KnownOptions, 'manager'> {
 export async function createDefaultObjects(options: DefaultObjects): Promise<void> {
   const known = { ...options, manager: OUR_AGENT };
   const create = <T extends KubernetesObject>(resource: ResourceDefinition<T>, objects: T[]) =>
-    objects.map((object) => createKnown(known, resource, object));
+    objects.map((object) => createBundledObject(known, resource, object));
   // A controller creates ServiceAccounts, but the first one must exist immediately.
   const hasAccounts = options.controllers.has('serviceaccount');
   const hasNodes = options.nodes.length > 0;

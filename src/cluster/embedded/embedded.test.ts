@@ -18,7 +18,7 @@ import { FakeRuntime } from '../node/testing/fake-runtime.ts';
 import { createMemoryStore } from '../storage/memory-store.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { startEmbedded, type Embedded } from './embedded.ts';
-import { withoutNodes } from './without-nodes.ts';
+import { nodelessOptions } from './without-nodes.ts';
 
 const DEFINITION = { name: 'ordinalsets.apps.ordinal.dev' };
 
@@ -28,7 +28,7 @@ afterEach(() => embedded.stop());
 async function start(more: Partial<EmbeddedOptions> = {}): Promise<void> {
   const listeners = [{ address: '127.0.0.1', port: 0 }];
   embedded = await startEmbedded({
-    ...withoutNodes(),
+    ...nodelessOptions(),
     clock: systemClock,
     random: systemRandom,
     logger: silentLogger,

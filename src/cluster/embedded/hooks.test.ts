@@ -2,8 +2,8 @@ import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import type { Pod } from '../../core/api/generated/types.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { connectionUntil } from '../node/connection-until.ts';
-import { runThroughNodes } from './hooks.ts';
+import { abortableConnection } from '../node/connection-until.ts';
+import { runInPodViaNodes } from './hooks.ts';
 
 const pod: Pod = {
   apiVersion: 'v1',
@@ -25,8 +25,8 @@ it.each(['connection', 'controller'] as const)(
       );
       return Promise.resolve({ stdout: new PassThrough(), exitCode, kill: () => {} });
     };
-    const node = connectionUntil(ends.connection.signal, { exec } as unknown as NodeConnection);
-    const run = runThroughNodes(new Map([['node', node]]));
+    const node = abortableConnection(ends.connection.signal, { exec } as unknown as NodeConnection);
+    const run = runInPodViaNodes(new Map([['node', node]]));
     await expect(run(pod, { command: ['leave'] }, ends.controller.signal)).rejects.toThrow(
       'it has ended',
     );

@@ -7,7 +7,7 @@ import { fullerOf } from '../../statefulset/controller/plan/volumes/fill-level.t
 import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
 import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../core/workload/run-hook.ts';
 
-export function runThroughNodes(connections: ReadonlyMap<string, NodeConnection>): RunInPod {
+export function runInPodViaNodes(connections: ReadonlyMap<string, NodeConnection>): RunInPod {
   return async (pod, { command, container = pod.spec?.containers[0]?.name ?? '' }, signal) => {
     const connection = connections.get(pod.spec?.nodeName ?? '');
     if (!connection) throw new Error(`the agent of node "${pod.spec?.nodeName}" is not connected`);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Node } from '../../core/api/generated/types.ts';
 import { present } from '../../core/base/pure/assert.ts';
-import { withMarks } from './lay-out-nodes.ts';
+import { withLabelsAndTaints } from './lay-out-nodes.ts';
 
 const taint = (key: string) => ({ key, effect: 'NoSchedule' });
 
@@ -9,9 +9,9 @@ test('node labels and taints that leave the configuration are removed, and other
   const metadata = { labels: { own: '1' } };
   const node: Node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints: [taint('own')] } };
   const first = { labels: { old: '1' }, taints: [taint('old')] };
-  const marked = present(withMarks(node, first), 'a change');
-  expect(withMarks(marked, first)).toBe(undefined);
-  const next = withMarks(marked, { labels: { new: '1' }, taints: [taint('new')] });
+  const marked = present(withLabelsAndTaints(node, first), 'a change');
+  expect(withLabelsAndTaints(marked, first)).toBe(undefined);
+  const next = withLabelsAndTaints(marked, { labels: { new: '1' }, taints: [taint('new')] });
   expect(next?.metadata.labels).toEqual({ own: '1', new: '1' });
   expect(next?.spec?.taints).toEqual([taint('own'), taint('new')]);
 });

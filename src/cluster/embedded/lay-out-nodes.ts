@@ -4,7 +4,7 @@ import { isSameTaint } from '../../core/api/core/node/taint.ts';
 import type { Node } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { nodes } from '../../core/api/resources.ts';
-import { withNewest, type NodeWriter } from '../controllers/nodelifecycle/change-node.ts';
+import { writeNodeWithRetry, type NodeWriter } from '../controllers/nodelifecycle/change-node.ts';
 import type { Layout, NodeLayout } from './layout.ts';
 
 /**
@@ -25,18 +25,21 @@ export async function layOutNodes(
   const { items } = await api.list();
   const layOut = async (node: Node) => {
     const { labels = {}, taints = [] } = layout.nodes[names.indexOf(nameOf(node))] ?? {};
-    const changed = withMarks(node, { labels, taints });
+    const changed = withLabelsAndTaints(node, { labels, taints });
     if (changed) await api.update(changed);
   };
   const ours = items.filter((node) => names.includes(nameOf(node)));
-  await Promise.all(ours.map((node) => withNewest(writer, node, layOut)));
+  await Promise.all(ours.map((node) => writeNodeWithRetry(writer, node, layOut)));
 }
 
 /**
  * Returns undefined if these labels and taints were applied before, which preserves later user
  * edits.
  */
-export function withMarks({ metadata, spec, ...rest }: Node, marks: Marks): Node | undefined {
+export function withLabelsAndTaints(
+  { metadata, spec, ...rest }: Node,
+  marks: Marks,
+): Node | undefined {
   const [text, told] = [JSON.stringify(marks), metadata.annotations?.[LAID_OUT]];
   if (text === told) return undefined;
   const before = readMarks(told);

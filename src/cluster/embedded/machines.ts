@@ -27,13 +27,13 @@ import type { BreakageBackend, NodeBreakage } from '../faults/breakage-backend.t
 import { requireOwnDisks } from '../faults/require-own-disks.ts';
 import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
-import { connectionUntil } from '../node/connection-until.ts';
+import { abortableConnection } from '../node/connection-until.ts';
 import type { ImageService } from '../node/image/image-service.ts';
 import type { KubeletSettings, NodeAgent, NodeAgentOptions } from '../node/kubelet.ts';
 import { podDirectories } from '../node/pod-directories.ts';
 import type { ContainerRuntime } from '../node/runtime/runtime.ts';
-import { holdersOf } from '../node/volume/disk-holders.ts';
-import { loseMemory } from '../node/volume/lose-memory.ts';
+import { diskHoldersOf } from '../node/volume/disk-holders.ts';
+import { dropMemoryVolumes } from '../node/volume/lose-memory.ts';
 import type { VolumeDisks } from '../node/volume/volume-disks.ts';
 import { linkedVolumes } from '../node/volume/volume-users.ts';
 
@@ -178,7 +178,7 @@ export class Machine implements Runnable {
    */
   async revokeDisk(volume: PersistentVolume): Promise<void> {
     const { node, disks } = this.#options;
-    for (const { podUid, revoke } of await holdersOf(podDirectories(node.stateDir), volume)) {
+    for (const { podUid, revoke } of await diskHoldersOf(podDirectories(node.stateDir), volume)) {
       // A server that is starting does not know yet which containers are running.
       if (!this.#started) throw new Error(`node ${node.name} has not started yet`);
       await this.#started;
@@ -245,7 +245,7 @@ export class Machine implements Runnable {
       const onNode = await admin
         .resource(pods)
         .list({ fieldSelector: `spec.nodeName=${node.name}` });
-      await loseMemory(podDirectories(node.stateDir).podsDirectory, onNode.items);
+      await dropMemoryVolumes(podDirectories(node.stateDir).podsDirectory, onNode.items);
     } finally {
       await node.runtime.stop();
     }
@@ -303,7 +303,7 @@ export class Machine implements Runnable {
   #connect({ connection }: NodeAgent): void {
     const { connections, node } = this.#options;
     this.#connected = new AbortController();
-    connections.set(node.name, connectionUntil(this.#connected.signal, connection));
+    connections.set(node.name, abortableConnection(this.#connected.signal, connection));
   }
 
   #disconnect(): void {
@@ -391,7 +391,7 @@ export async function createMachines(
 }
 
 /** The backend through which the Breakage controller injects faults. */
-export function breakMachines(
+export function machineFaultBackend(
   machines: ReadonlyMap<string, Machine>,
   disks: VolumeDisks | undefined,
 ): BreakageBackend {

@@ -7,7 +7,7 @@ import { ManualClock } from '../../core/base/manual-clock.ts';
 import { seededRandom } from '../../core/base/random.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
-import { closeAbsentNodes, settleNodes } from './nodes.ts';
+import { taintAbsentNodes, markAbsentNodesNotReady } from './nodes.ts';
 
 test('absent nodes of ours are not ready and take nothing; third-party nodes are left alone', async () => {
   const clock = new ManualClock();
@@ -29,12 +29,12 @@ test('absent nodes of ours are not ready and take nothing; third-party nodes are
     findCondition(api.get(nodes, { name })?.status?.conditions, 'Ready')?.status;
 
   const settlement = { client, clock, started: new Set(['ours-0']) };
-  await settleNodes(settlement);
+  await markAbsentNodesNotReady(settlement);
   expect(['ours-0', 'ours-1', 'theirs'].map(readyOf)).toEqual(['True', 'Unknown', 'True']);
-  await closeAbsentNodes(settlement);
+  await taintAbsentNodes(settlement);
   expect(taintsOf('ours-1')).toEqual([TAINT.unreachable, TAINT.outOfService]);
   expect([...taintsOf('ours-0'), ...taintsOf('theirs')]).toEqual([]);
 
-  await settleNodes({ client, clock, started: new Set(['ours-0', 'ours-1']) });
+  await markAbsentNodesNotReady({ client, clock, started: new Set(['ours-0', 'ours-1']) });
   expect(taintsOf('ours-1')).not.toContain(TAINT.outOfService);
 });

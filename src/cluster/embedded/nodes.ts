@@ -9,11 +9,11 @@ import { nodes, pods } from '../../core/api/resources.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
 import type { Client } from '../../core/client/client.ts';
-import { changeTaints, withNewest } from '../controllers/nodelifecycle/change-node.ts';
+import { changeTaints, writeNodeWithRetry } from '../controllers/nodelifecycle/change-node.ts';
 import { markPodsNotReady } from '../controllers/nodelifecycle/mark-pods-not-ready.ts';
-import { silentConditions } from '../controllers/nodelifecycle/plan/node-health.ts';
+import { unknownConditions } from '../controllers/nodelifecycle/plan/node-health.ts';
 
-export interface NodeSettlement {
+export interface AbsentNodeContext {
   readonly client: Client;
   readonly clock: Clock;
   /** Names of the nodes that this server starts. */
@@ -33,7 +33,7 @@ const UNREACHABLE: Taint = { key: TAINT.unreachable, effect: 'NoSchedule' };
 const OUT_OF_SERVICE: Taint = { key: TAINT.outOfService, effect: 'NoSchedule' };
 
 /** Resolves when absent nodes and their pods are not ready. Call it before the scheduler starts. */
-export async function settleNodes(settlement: NodeSettlement): Promise<void> {
+export async function markAbsentNodesNotReady(settlement: AbsentNodeContext): Promise<void> {
   const { client, clock, started } = settlement;
   const { items } = await client.resource(nodes).list();
   const back = items.filter((node) => started.has(nameOf(node)));
@@ -44,8 +44,8 @@ export async function settleNodes(settlement: NodeSettlement): Promise<void> {
     ),
     ...absent.map(async (node) => {
       await changeTaints(settlement, node, () => ({ add: [UNREACHABLE], remove: [] }));
-      await withNewest(settlement, node, async (newest) => {
-        const conditions = silentConditions(newest, formatTime(clock.now()));
+      await writeNodeWithRetry(settlement, node, async (newest) => {
+        const conditions = unknownConditions(newest, formatTime(clock.now()));
         const status = { ...newest.status, conditions };
         await client.resource(nodes).updateStatus({ ...newest, status });
       });
@@ -62,7 +62,7 @@ export async function settleNodes(settlement: NodeSettlement): Promise<void> {
 /**
  * Taints the absent nodes as out of service. Call this only when none of their containers is left.
  */
-export async function closeAbsentNodes(settlement: NodeSettlement): Promise<void> {
+export async function taintAbsentNodes(settlement: AbsentNodeContext): Promise<void> {
   const { items } = await settlement.client.resource(nodes).list();
   const absent = items.filter((node) => isOurs(node) && !settlement.started.has(nameOf(node)));
   await Promise.all(

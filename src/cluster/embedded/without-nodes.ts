@@ -3,7 +3,7 @@ import { NODE_MONITOR_PERIODS } from '../controllers/nodelifecycle/nodelifecycle
 import { noVolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 
-export function withoutNodes() {
+export function nodelessOptions() {
   const files = new Map<string, string>();
   return {
     certificateFiles: {

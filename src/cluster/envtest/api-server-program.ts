@@ -3,12 +3,12 @@ import { isIP } from 'node:net';
 import { gitVersion } from '../../core/api/emulated-version.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { createConsoleLogger } from '../../core/base/console-logger.ts';
-import { MORE_AUTHORITIES } from '../host/network/extra-cas.ts';
+import { EXTRA_CA_VARIABLE } from '../host/network/extra-cas.ts';
 import type { ProgramHost } from '../host/run-program.ts';
 import { findDataDirectory } from './find-data-directory.ts';
 import { flagError, Flags } from './flags.ts';
 import { holdPort } from './hold-port.ts';
-import { printWarnings, runUntilStopped, type Started } from './run-until-stopped.ts';
+import { printWarnings, runUntilStopped, type RunningProgram } from './run-until-stopped.ts';
 import { SAVED_AUTHORITIES } from './scripts.ts';
 import { readVariables } from './variables.ts';
 
@@ -23,7 +23,7 @@ const DEBUG_VERBOSITY = 4;
 
 export function main({ keepCompiledCode }: ProgramHost): Promise<never> {
   const authorities = process.env[SAVED_AUTHORITIES];
-  if (authorities) process.env[MORE_AUTHORITIES] = authorities;
+  if (authorities) process.env[EXTRA_CA_VARIABLE] = authorities;
   return runUntilStopped(NAME, async () => {
     const started = await startApiServer(new Flags(process.argv.slice(2)));
     systemClock.schedule(KEEP_CODE_AFTER_MS, keepCompiledCode);
@@ -31,7 +31,7 @@ export function main({ keepCompiledCode }: ProgramHost): Promise<never> {
   });
 }
 
-async function startApiServer(flags: Flags): Promise<Started> {
+async function startApiServer(flags: Flags): Promise<RunningProgram> {
   const variables = readVariables(process.env);
   if (flags.text('version') !== undefined) {
     process.stdout.write(`Kubernetes ${gitVersion(variables.emulatedVersion)}\n`);

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { errorMessage } from '../../core/base/errors.ts';
 import { flagError, Flags } from './flags.ts';
 import { listen } from './listen.ts';
-import { printWarnings, type Started } from './run-until-stopped.ts';
+import { printWarnings, type RunningProgram } from './run-until-stopped.ts';
 
 /** Where the API server asks for the data directory. */
 export const DATA_DIRECTORY_PATH = '/ordinal/data-dir';
@@ -20,7 +20,7 @@ const CLIENT_URLS = 'listen-client-urls';
 const FULFILLED = ['advertise-client-urls', 'listen-peer-urls', 'unsafe-no-fsync'];
 
 /** Throws OrdinalError `ORD_ENVTEST` and `ORD_LISTEN`. */
-export async function startEtcd(words: readonly string[]): Promise<Started> {
+export async function startEtcd(words: readonly string[]): Promise<RunningProgram> {
   const flags = new Flags(words);
   const urls = flags.list(CLIENT_URLS);
   const addresses = (urls.length > 0 ? urls : ['http://localhost:2379']).map(addressOf);

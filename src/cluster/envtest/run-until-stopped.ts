@@ -19,12 +19,15 @@ function untilStopRequested(): Promise<void> {
   });
 }
 
-export interface Started {
+export interface RunningProgram {
   stop(): Promise<void>;
 }
 
 /** Starts the program, stops it on request, and ends the process. */
-export async function runUntilStopped(name: string, start: () => Promise<Started>): Promise<never> {
+export async function runUntilStopped(
+  name: string,
+  start: () => Promise<RunningProgram>,
+): Promise<never> {
   tolerateUnreadOutput();
   const requested = untilStopRequested();
   try {

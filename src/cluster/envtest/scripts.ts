@@ -1,7 +1,7 @@
 // The shell scripts that envtest runs as `etcd`, `kube-apiserver` and `kubectl`. They answer
 // `--help` themselves, because envtest asks for it before every start.
 import { shellQuote } from '../../core/base/pure/shell-words.ts';
-import { MORE_AUTHORITIES } from '../host/network/extra-cas.ts';
+import { EXTRA_CA_VARIABLE } from '../host/network/extra-cas.ts';
 
 /** The second line of each script. */
 export const SCRIPT_MARK = '# Written by `ordinal envtest`.';
@@ -58,8 +58,8 @@ ${SCRIPT_MARK}
 for word; do
   case $word in -h | --help) printf '%s\\n' ${shellQuote(help)}; exit 0 ;; esac
 done
-export ${SAVED_AUTHORITIES}="\${${MORE_AUTHORITIES}-}"
-unset ${MORE_AUTHORITIES}
+export ${SAVED_AUTHORITIES}="\${${EXTRA_CA_VARIABLE}-}"
+unset ${EXTRA_CA_VARIABLE}
 exec ${command.map(shellQuote).join(' ')} "$@"
 `;
 }

@@ -4,12 +4,12 @@ import type { Logger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { selectControllers } from '../embedded/controller-names.ts';
 import { startEmbedded } from '../embedded/embedded.ts';
-import { withoutNodes } from '../embedded/without-nodes.ts';
+import { nodelessOptions } from '../embedded/without-nodes.ts';
 import { createAuditFile, readAuditPolicyFile } from '../host/lifecycle/audit-file.ts';
-import { moreAuthorities, moreAuthoritiesPath } from '../host/network/extra-cas.ts';
+import { extraCaSource, extraCaPath } from '../host/network/extra-cas.ts';
 import { createMemoryStore } from '../storage/memory-store.ts';
 import type { HeldPort } from './hold-port.ts';
-import type { Started } from './run-until-stopped.ts';
+import type { RunningProgram } from './run-until-stopped.ts';
 import { createSavedStore } from './saved-store.ts';
 import type { ServerFlags } from './server-flags.ts';
 
@@ -25,7 +25,7 @@ export interface InProcessOptions {
 export async function startInProcess(
   { apiServer, admission, audit, featureGates, emulatedVersion }: ServerFlags,
   { port, controllers, dataDirectory, warnings, logger }: InProcessOptions,
-): Promise<Started> {
+): Promise<RunningProgram> {
   const policy = await readAuditPolicyFile(audit?.policy);
   const auditFile = audit && createAuditFile({ path: audit.log, logger });
   const store =
@@ -33,7 +33,7 @@ export async function startInProcess(
       ? createMemoryStore({ logger })
       : createSavedStore(dataDirectory, logger);
   const embedded = await startEmbedded({
-    ...withoutNodes(),
+    ...nodelessOptions(),
     clock: systemClock,
     random: systemRandom,
     logger,
@@ -41,7 +41,7 @@ export async function startInProcess(
     listen: { external: port.address },
     apiServer: { ...apiServer, warnings },
     layout: { nodes: [], ports: [], admission },
-    moreAuthorities: moreAuthorities(moreAuthoritiesPath(process.env)),
+    moreAuthorities: extraCaSource(extraCaPath(process.env)),
     controllers: selectControllers(controllers, { hasNodes: false }),
     featureGates: new Map(Object.entries(featureGates)),
     emulatedVersion,

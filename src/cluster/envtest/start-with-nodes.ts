@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ApiServerSettings } from '../embedded/api-server-settings.ts';
 import type { Layout } from '../embedded/layout.ts';
-import { startTiedCluster } from '../host/lifecycle/tied-cluster.ts';
-import type { Started } from './run-until-stopped.ts';
+import { startTemporaryCluster } from '../host/lifecycle/tied-cluster.ts';
+import type { RunningProgram } from './run-until-stopped.ts';
 import type { ServerFlags } from './server-flags.ts';
 import type { Variables } from './variables.ts';
 
@@ -20,7 +20,7 @@ export interface WithNodesOptions {
 export async function startWithNodes(
   { apiServer, admission, audit, featureGates, emulatedVersion }: ServerFlags,
   { variables, warnings, logger }: WithNodesOptions,
-): Promise<Started> {
+): Promise<RunningProgram> {
   // Pass the settings in a file, because they contain keys and other users can read a process's
   // arguments.
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-envtest-'));
@@ -48,7 +48,7 @@ export async function startWithNodes(
   try {
     writeFileSync(apiServerFile, JSON.stringify(settings), { mode: 0o600 });
     const words = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
-    return await startTiedCluster(words, logger);
+    return await startTemporaryCluster(words, logger);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

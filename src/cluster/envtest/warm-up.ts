@@ -7,13 +7,13 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import { startEmbedded } from '../embedded/embedded.ts';
-import { withoutNodes } from '../embedded/without-nodes.ts';
+import { nodelessOptions } from '../embedded/without-nodes.ts';
 import { createMemoryStore } from '../storage/memory-store.ts';
 
 export async function warmUp(): Promise<void> {
   await Promise.all([import('./server-flags.ts'), import('./start-in-process.ts')]);
   const embedded = await startEmbedded({
-    ...withoutNodes(),
+    ...nodelessOptions(),
     clock: systemClock,
     random: systemRandom,
     logger: silentLogger,

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { cacheDirectory } from '../host/directory/cache-directory.ts';
 import { serverFlags } from '../host/lifecycle/process-settings.ts';
-import { programMark, programPath } from '../host/program-path.ts';
+import { programBuildHash, programPath } from '../host/program-path.ts';
 import { envtestScripts, SCRIPT_MARK } from './scripts.ts';
 import { readVariables } from './variables.ts';
 
@@ -34,7 +34,7 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
     etcd: [process.execPath, programPath('envtest-etcd')],
     apiServer: [process.execPath, ...serverFlags(), programPath('envtest-api-server')],
   });
-  const build = programMark('envtest-api-server');
+  const build = programBuildHash('envtest-api-server');
   const folder = resolve(chosenFolder ?? cacheFolder({ scripts, variables, build }));
   const files = Object.entries(scripts).map(([name, text]) => ({ path: join(folder, name), text }));
   try {

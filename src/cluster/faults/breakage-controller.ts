@@ -28,7 +28,7 @@ import { createController } from '../../core/client/controller.ts';
 import { watchMapped } from '../../core/client/watches.ts';
 import type { BreakageBackend, NodeBreakage } from './breakage-backend.ts';
 import { createKillController } from './kill-controller.ts';
-import { annotationAfter, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
+import { nextFaultAnnotation, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
 
 /** Faults are reapplied periodically, because a snapshot may have resumed a frozen process. */
 const POLL_MS = 10_000;
@@ -120,7 +120,7 @@ function keeper<T extends KubernetesObject>(
           throw new Error(outcome.failure);
         }
         isAnyBroken ||= outcome.isBroken;
-        const value = annotationAfter(plan, outcome);
+        const value = nextFaultAnnotation(plan, outcome);
         if (value === undefined || !object) continue;
         await write(object, breakage, value).catch((error: unknown) => {
           if (!isNotFound(error)) throw error;

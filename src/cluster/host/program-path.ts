@@ -34,7 +34,7 @@ export function readCheckAgent(workload: string): Buffer {
  * A hash that identifies the program's build. Hashing the entry file is enough, because it refers
  * to the rest of its code by content hashes.
  */
-export function programMark(name: ProgramName): string {
+export function programBuildHash(name: ProgramName): string {
   return crypto()
     .createHash('sha256')
     .update(readFileSync(programPath(name)))
@@ -44,7 +44,7 @@ export function programMark(name: ProgramName): string {
 /** Whether the installed program is the build that `mark` identifies. */
 export function isCurrentProgram(name: ProgramName, mark: string): boolean {
   try {
-    return programMark(name) === mark;
+    return programBuildHash(name) === mark;
   } catch {
     return true; // the file is being replaced, so a new process could not start
   }

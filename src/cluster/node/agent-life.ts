@@ -11,7 +11,7 @@ import type { PodWorkerOptions } from './pod-worker.ts';
 import type { PodWorkers } from './pod-workers.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 
-export interface AgentParts {
+export interface KubeletParts {
   readonly nodeName: string;
   readonly stateDir: string;
   readonly clock: Clock;
@@ -38,7 +38,7 @@ export interface AgentParts {
  * `start()` resolves once the node is registered and its running pods are adopted. `stop()` leaves
  * the pods running.
  */
-export class AgentLife implements Runnable {
+export class KubeletLifecycle implements Runnable {
   /**
    * Resolves when the node's pods have been listed, or when it is clear that they never will be.
    */
@@ -48,7 +48,7 @@ export class AgentLife implements Runnable {
    * never will.
    */
   readonly adopted: Promise<void>;
-  readonly #parts: AgentParts;
+  readonly #parts: KubeletParts;
   #resolveAdopted = () => {};
   #resolveKnown = () => {};
   #keeper: Runnable | undefined;
@@ -56,7 +56,7 @@ export class AgentLife implements Runnable {
   #closers: (() => void)[] = [];
   #isStopped = false;
 
-  constructor(parts: AgentParts) {
+  constructor(parts: KubeletParts) {
     this.#parts = parts;
     this.known = new Promise((resolve) => (this.#resolveKnown = resolve));
     this.adopted = new Promise((resolve) => (this.#resolveAdopted = resolve));

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import { connectionUntil } from './connection-until.ts';
+import { abortableConnection } from './connection-until.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 
 const POD = { namespace: 'default', pod: 'web-0' };
@@ -22,7 +22,7 @@ test('open log, exec and port-forward streams are destroyed when the connection 
     dial: async () => tunnel,
   };
   const broken = new AbortController();
-  const connection = connectionUntil(broken.signal, agent as NodeConnection);
+  const connection = abortableConnection(broken.signal, agent as NodeConnection);
   const options = { follow: true, previous: false, timestamps: false } as never;
   expect(await connection.containerLogs({ ...POD, container: 'c' }, options)).toBe(log);
   const request = { command: ['sh'], stdin: false, tty: false };

@@ -3,7 +3,10 @@ import { addAbortSignal, type Stream } from 'node:stream';
 import { unlessAborted } from '../../core/client/abort.ts';
 import type { NodeConnection, RemoteProcess } from '../../core/base/node-connection.ts';
 
-export function connectionUntil(broken: AbortSignal, connection: NodeConnection): NodeConnection {
+export function abortableConnection(
+  broken: AbortSignal,
+  connection: NodeConnection,
+): NodeConnection {
   const carried = <T extends Stream>(stream: T): T => {
     stream.on('error', () => {}); // its reader may already be gone
     return addAbortSignal(broken, stream);

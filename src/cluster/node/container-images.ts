@@ -12,7 +12,7 @@ import {
   type NodeImage,
   type PullProgress,
 } from './image/image-service.ts';
-import { chooseRoot, HOST_IMAGE, standIn, type RootChoice } from './plan/choose-root.ts';
+import { chooseRoot, HOST_IMAGE, fallBackToHost, type RootChoice } from './plan/choose-root.ts';
 import type { ImageState } from './plan/pod-snapshot.ts';
 import type { PodEvents } from './pod-events.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
@@ -128,7 +128,10 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     rootWithout(container) {
       const hasRun = options.isStrict || service?.hasRun(container.image ?? '') === true;
-      const choice = standIn({ container, hasRun }, `it has no program ${container.command?.[0]}`);
+      const choice = fallBackToHost(
+        { container, hasRun },
+        `it has no program ${container.command?.[0]}`,
+      );
       return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
     },
 

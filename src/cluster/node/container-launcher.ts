@@ -17,7 +17,7 @@ import type { ContainerImages, ContainerRoot } from './container-images.ts';
 import { primaryGroup } from './host-files.ts';
 import type { NodeImage } from './image/image-service.ts';
 import type { NodeLogs } from './logs/node-logs.ts';
-import { closedFolder, mayWrite, writtenHostPaths } from './plan/closed-folders.ts';
+import { unwritableFolderMessage, mayWrite, writtenHostPaths } from './plan/closed-folders.ts';
 import { containerUser, type UserDefaults } from './plan/container-user.ts';
 import { ConfigError, containerEnvironment, environmentReferences } from './plan/environment.ts';
 import type { EnvironmentSources } from './plan/environment.ts';
@@ -160,7 +160,7 @@ async function tellClosedFolders(
     const path = volumes.get(name)?.hostPath ?? '';
     const stats = await stat(path);
     if (!stats.isDirectory() || stats.uid !== 0 || mayWrite(stats, user)) continue;
-    events.warning('FolderNotWritable', closedFolder(path, user));
+    events.warning('FolderNotWritable', unwritableFolderMessage(path, user));
   }
 }
 

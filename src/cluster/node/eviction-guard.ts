@@ -5,8 +5,8 @@ import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import { isShort, type Room } from './plan/node-pressure.ts';
-import { planEviction, type PodUse, type ScarceResource } from './plan/plan-eviction.ts';
+import { isUnderPressure, type FreeSpace } from './plan/node-pressure.ts';
+import { planEviction, type PodResourceUsage, type ScarceResource } from './plan/plan-eviction.ts';
 import type { PodVerdict } from './plan/pod-snapshot.ts';
 import { exceededStorage, hasStorageLimits } from './plan/storage-limits.ts';
 import type { PodEventSink } from './pod-events.ts';
@@ -19,9 +19,9 @@ export interface GuardedPod {
 }
 
 /** How much the machine has left. */
-export interface RoomReader {
-  memory(): Promise<Room>;
-  disk(): Promise<Room>;
+export interface FreeSpaceReader {
+  memory(): Promise<FreeSpace>;
+  disk(): Promise<FreeSpace>;
 }
 
 export interface EvictionGuardOptions extends StorageUseOptions {
@@ -30,7 +30,7 @@ export interface EvictionGuardOptions extends StorageUseOptions {
   readonly events: PodEventSink;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly room: RoomReader;
+  readonly room: FreeSpaceReader;
   /** Removes unused images. Absent if the node has no images. */
   readonly removeImages?: (() => Promise<unknown>) | undefined;
   /** The running pods. */
@@ -101,8 +101,8 @@ export class EvictionGuard implements Runnable {
   async #relieveMemory(): Promise<boolean> {
     const { room, runtime } = this.#options;
     const memory = await room.memory();
-    if (!isShort(memory)) return false;
-    const uses: PodUse<GuardedPod>[] = [];
+    if (!isUnderPressure(memory)) return false;
+    const uses: PodResourceUsage<GuardedPod>[] = [];
     for (const owner of this.#options.pods()) {
       const containers = new Map<string, number>();
       for (const { id, name } of runningContainers(this.#options, owner.pod)) {
@@ -115,10 +115,10 @@ export class EvictionGuard implements Runnable {
 
   async #relieveDisk(): Promise<boolean> {
     const { room, removeImages } = this.#options;
-    if (!isShort(await room.disk())) return false;
+    if (!isUnderPressure(await room.disk())) return false;
     await removeImages?.();
     const disk = await room.disk();
-    if (!isShort(disk)) return false;
+    if (!isUnderPressure(disk)) return false;
     const owners = this.#options.pods();
     const measured = await storageUse(
       this.#options,
@@ -133,7 +133,11 @@ export class EvictionGuard implements Runnable {
   }
 
   /** Evicts one pod at a time. */
-  #relieve(resource: ScarceResource, room: Room, uses: readonly PodUse<GuardedPod>[]): boolean {
+  #relieve(
+    resource: ScarceResource,
+    room: FreeSpace,
+    uses: readonly PodResourceUsage<GuardedPod>[],
+  ): boolean {
     const { clock, events, nodeName } = this.#options;
     const eviction = planEviction(resource, room, uses);
     this.#restUntilMs = steadyMs(clock) + (eviction ? RELIEF_MS : IN_VAIN_MS);

@@ -4,7 +4,7 @@ import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import type { ImageService, RoomMade } from './image/image-service.ts';
+import type { ImageService, FreedImageSpace } from './image/image-service.ts';
 import type { PodEventSink } from './pod-events.ts';
 
 export interface ImageGarbageOptions {
@@ -71,7 +71,7 @@ export class ImageGarbage implements Runnable {
     }
   }
 
-  #complain({ wantedBytes, freedBytes, kept }: RoomMade): void {
+  #complain({ wantedBytes, freedBytes, kept }: FreedImageSpace): void {
     const found = `Attempted to free ${wantedBytes} bytes, but only found ${freedBytes} bytes`;
     const message = `Failed to garbage collect required amount of images. ${found} eligible to free.`;
     this.#tell('Warning', 'FreeDiskSpaceFailed', `${message}${kept.length > 0 ? stay(kept) : ''}`);

@@ -11,7 +11,7 @@ import type { Client } from '../../core/client/client.ts';
 import { createEventRecorder } from '../../core/client/event-recorder.ts';
 import type { EventRecorder } from '../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../core/client/informer.ts';
-import { AgentLife } from './agent-life.ts';
+import { KubeletLifecycle } from './agent-life.ts';
 import { createNodeConnection } from './connection.ts';
 import { createContainerImages, type ContainerImages } from './container-images.ts';
 import { createContainerLauncher } from './container-launcher.ts';
@@ -20,9 +20,9 @@ import { hostDns, mayChangeOwner } from './host-files.ts';
 import type { ImageService } from './image/image-service.ts';
 import { ImageGarbage } from './image-garbage.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { EvictionGuard, type RoomReader } from './eviction-guard.ts';
+import { EvictionGuard, type FreeSpaceReader } from './eviction-guard.ts';
 import { NodeLogs } from './logs/node-logs.ts';
-import { diskRoom, memoryRoom, nodeInfo } from './node-facts.ts';
+import { diskSpace, memorySpace, nodeInfo } from './node-facts.ts';
 import { NodeStatusKeeper } from './node-status.ts';
 import { admitPod, admitResize } from './plan/admit-pod.ts';
 import { podDirectories } from './pod-directories.ts';
@@ -104,7 +104,7 @@ export interface NodeAgent extends Runnable {
   readonly adopted: Promise<void>;
 }
 
-/** Creates a kubelet. AgentLife describes how it starts and stops. */
+/** Creates a kubelet. KubeletLifecycle describes how it starts and stops. */
 export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
   const { nodeName, client, clock, random, logger, informers, runtime, stateDir } = options;
   const component = { component: 'kubelet', host: nodeName };
@@ -113,7 +113,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
   const ownPods = informers.informer(pods, { fieldSelector: `spec.nodeName=${nodeName}` });
   const statuses = new StatusManager({ client, clock, logger, cached: cachedIn(ownPods) });
   const shared = createSharedParts(options, { recorder, workers });
-  const life = new AgentLife({
+  const life = new KubeletLifecycle({
     ...options,
     capacity: options.capacity,
     pods: ownPods,
@@ -164,7 +164,7 @@ function createSharedParts(
   const events = createPodEvents(recorder);
   const reader = createObjectReader(client, clock);
   const tokens = createTokenSource(reader, clock);
-  const room: RoomReader = { memory: memoryRoom, disk: () => diskRoom(stateDir) };
+  const room: FreeSpaceReader = { memory: memorySpace, disk: () => diskSpace(stateDir) };
   const storage = { runtime, directories: podDirectories(stateDir), runner: commandRunner() };
   const garbage =
     service && new ImageGarbage({ service, nodeName, events: recorder, clock, logger });

@@ -23,7 +23,7 @@ const ENTRIES_PER_TURN = 500;
 type ListedFile = Omit<WrittenFile, 'storage' | 'volume'>;
 
 /** Is called with a file's path on the host, and may return more facts about the file. */
-export type Inspector = (
+export type FileInspector = (
   file: string,
   size: number,
 ) => Promise<Pick<ListedFile, 'sqlite'>> | undefined;
@@ -38,7 +38,7 @@ interface ListOptions {
   readonly at: string;
   /** The paths in the container to leave out. */
   readonly hidden: ReadonlySet<string>;
-  readonly inspect?: Inspector | undefined;
+  readonly inspect?: FileInspector | undefined;
   readonly filesMax?: number;
 }
 

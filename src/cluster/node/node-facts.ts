@@ -3,20 +3,20 @@ import { readFileSync } from 'node:fs';
 import { readFile, statfs } from 'node:fs/promises';
 import os from 'node:os';
 import type { NodeSystemInfo } from '../../core/api/generated/types.ts';
-import type { Room } from './plan/node-pressure.ts';
+import type { FreeSpace } from './plan/node-pressure.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 
 /** As upstream's default `maxPods`. */
 const PODS_MAX = 110;
 
 /** The size and free space of the file system that holds a directory. */
-export async function diskRoom(directory: string): Promise<Room> {
+export async function diskSpace(directory: string): Promise<FreeSpace> {
   const { blocks, bavail, bsize } = await statfs(directory);
   return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
 }
 
 /** The memory that is still available to programs, including swap. */
-export async function memoryRoom(): Promise<Room> {
+export async function memorySpace(): Promise<FreeSpace> {
   const text = await readFile('/proc/meminfo', 'utf8').catch(() => '');
   const bytesOf = (name: string) => {
     const kibibytes = new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(text)?.[1];
@@ -28,7 +28,7 @@ export async function memoryRoom(): Promise<Room> {
 
 /** Capacity of the node; `stateDir` tells which file system its pods live on. */
 export async function machineCapacity(stateDir: string): Promise<Record<string, string>> {
-  const { totalBytes } = await diskRoom(stateDir);
+  const { totalBytes } = await diskSpace(stateDir);
   return {
     cpu: String(os.availableParallelism()),
     memory: `${Math.floor(os.totalmem() / 1024)}Ki`,

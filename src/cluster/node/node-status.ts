@@ -19,7 +19,7 @@ import type { Logger } from '../../core/base/logger.ts';
 import { KUBELET_PORT } from '../../core/base/node-connection.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { Client } from '../../core/client/client.ts';
-import type { RoomReader } from './eviction-guard.ts';
+import type { FreeSpaceReader } from './eviction-guard.ts';
 import type { ImageService } from './image/image-service.ts';
 import { nodeConditions } from './plan/node-conditions.ts';
 import { nodeImages } from './plan/node-images.ts';
@@ -36,7 +36,7 @@ export interface NodeStatusOptions {
   readonly runtime: ContainerRuntime;
   readonly capacity: Readonly<Record<string, string>>;
   readonly info: NodeSystemInfo;
-  readonly room: RoomReader;
+  readonly room: FreeSpaceReader;
   /** Shortens the intervals of the Lease and of the status check. */
   readonly heartbeatMs?: number;
   /** Lists the attached volumes that the node's pods use. */

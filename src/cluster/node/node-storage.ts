@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
 import type { StorageUsage } from '../../core/base/node-connection.ts';
-import { memoryRoom } from './node-facts.ts';
+import { memorySpace } from './node-facts.ts';
 import { storageUse, type StorageUseOptions } from './storage-use.ts';
 
 /** Measures the disk that holds `directory`. */
@@ -16,7 +16,7 @@ export async function nodeStorage(
   const measured = await storageUse(options, pods);
   return {
     disk: { capacityBytes: blocks * bsize, availableBytes: bavail * bsize, inodes, inodesFree },
-    memoryAvailableBytes: (await memoryRoom()).freeBytes,
+    memoryAvailableBytes: (await memorySpace()).freeBytes,
     pods: measured.map(({ pod, emptyDirs, containers, logs }) => ({
       namespace: namespaceOf(pod),
       name: nameOf(pod),

@@ -9,19 +9,19 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { decidePod, type PodView } from './plan/decide-pod.ts';
-import type { Grant } from './plan/grant-pod.ts';
+import type { PodAdmission } from './plan/grant-pod.ts';
 import { EVICTED, evictionOf } from './plan/storage-limits.ts';
 import { podText } from './plan/pod-snapshot.ts';
 import type { PodVerdict } from './plan/pod-snapshot.ts';
 import { earliest } from './plan/pod-actions.ts';
 import type { ContainerWait } from './plan/pod-actions.ts';
 import type { PodEvents } from './pod-events.ts';
-import { allocationOf, shownAllocation, withAllocation } from './plan/resize.ts';
+import { allocationOf, allocationFromStatus, withAllocation } from './plan/resize.ts';
 import { PodRunner } from './pod-runner.ts';
 import type { PodRunnerOptions } from './pod-runner.ts';
 import { PodState, type PodResult } from './pod-state.ts';
 import type { ProbeManager } from './probe/probe-manager.ts';
-import type { ClaimPlace } from './usage-meter.ts';
+import type { MountedClaimPath } from './usage-meter.ts';
 import type { StatusManager } from './status-manager.ts';
 
 export interface PodWorkerOptions extends Omit<PodRunnerOptions, 'poke' | 'report'> {
@@ -59,7 +59,7 @@ export class PodWorker {
   /** Containers whose back-off has been reported in an event, by id. */
   readonly #told = new Set<string>();
   #pod: Pod;
-  #grant: Grant;
+  #grant: PodAdmission;
   #gone = false;
   #finished = false;
   #stopped = false;
@@ -82,7 +82,7 @@ export class PodWorker {
     this.#grant = {
       admitted,
       verdict: this.#earlierVerdict(pod),
-      allocation: admitted ? shownAllocation(pod) : allocationOf(pod),
+      allocation: admitted ? allocationFromStatus(pod) : allocationOf(pod),
       resizePending: undefined,
     };
   }
@@ -102,7 +102,7 @@ export class PodWorker {
   }
 
   /** Where the claims of the pod are mounted. */
-  get claims(): ClaimPlace[] {
+  get claims(): MountedClaimPath[] {
     const mounted = this.#state.mounted(this.#pod);
     return (this.#pod.spec?.volumes ?? []).flatMap((volume) => {
       const claim = claimNameOf(this.#pod, volume);

@@ -3,7 +3,7 @@ import type { Pod } from '../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
 import { PodWorker, type PodWorkerOptions } from './pod-worker.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
-import type { ClaimPlace } from './usage-meter.ts';
+import type { MountedClaimPath } from './usage-meter.ts';
 
 export class PodWorkers {
   readonly #runtime: ContainerRuntime;
@@ -75,7 +75,7 @@ export class PodWorkers {
     for (const worker of this.#workers.values()) if (worker.key === key) worker.poke();
   }
 
-  claimsOf(uid: string): ClaimPlace[] {
+  claimsOf(uid: string): MountedClaimPath[] {
     return this.#workers.get(uid)?.claims ?? [];
   }
 

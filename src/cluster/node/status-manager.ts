@@ -22,7 +22,7 @@ import type { Clock, Timer } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Client } from '../../core/client/client.ts';
-import { isToBeMade } from './plan/container-statuses.ts';
+import { isNormalStartReason } from './plan/container-statuses.ts';
 import { OWN_CONDITIONS } from './plan/pod-conditions.ts';
 
 export interface StatusManagerOptions {
@@ -219,7 +219,10 @@ export class StatusManager {
 /** Whether the pod's containers are still waiting to be created and nothing has failed. */
 function isStarting({ phase, initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
   const statuses = [...initContainerStatuses, ...containerStatuses];
-  return phase === 'Pending' && statuses.every(({ state }) => isToBeMade(state?.waiting?.reason));
+  return (
+    phase === 'Pending' &&
+    statuses.every(({ state }) => isNormalStartReason(state?.waiting?.reason))
+  );
 }
 
 /** Merges our status with the conditions that others have set on the newest object. */

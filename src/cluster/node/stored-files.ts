@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { listFiles, type Inspector, type Listing } from './list-files.ts';
+import { listFiles, type FileInspector, type Listing } from './list-files.ts';
 
 /** The most files to list. The response is then about 150 MB, and it must fit in one string. */
 const STORED_FILES_MAX = 1_000_000;
@@ -68,7 +68,7 @@ function isSqlite(file: string): boolean {
   return header.equals(SQLITE_HEADER);
 }
 
-function sqliteCopier(): Inspector {
+function sqliteCopier(): FileInspector {
   let bytesLeft = COPIED_BYTES_MAX;
   const copy = async (file: string) => {
     const parts = await copyDatabase(file, bytesLeft);

@@ -23,7 +23,7 @@ const NANOS_PER_MS = 1_000_000;
 const MS_PER_SECOND = 1000;
 
 /** A mounted PVC. */
-export interface ClaimPlace {
+export interface MountedClaimPath {
   /** The volume's name in the pod. */
   readonly name: string;
   readonly claim: string;
@@ -35,7 +35,7 @@ export interface UsageMeterOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** If absent, no PVCs are reported. */
-  readonly claimsOf?: ((podUid: string) => readonly ClaimPlace[]) | undefined;
+  readonly claimsOf?: ((podUid: string) => readonly MountedClaimPath[]) | undefined;
 }
 
 interface Sample {
@@ -115,7 +115,7 @@ export class UsageMeter {
     return pods;
   }
 
-  async #volumes(claims: readonly ClaimPlace[]): Promise<VolumeUsage[]> {
+  async #volumes(claims: readonly MountedClaimPath[]): Promise<VolumeUsage[]> {
     const found: VolumeUsage[] = [];
     for (const { name, claim, path } of claims) {
       const stats = await statfs(path).catch(() => undefined);

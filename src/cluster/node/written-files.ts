@@ -11,7 +11,7 @@ import type {
 import { listFiles } from './list-files.ts';
 import { allContainers } from './plan/pod-snapshot.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
-import { readPlaces, type Place } from './runtime/writable-places.ts';
+import { readWritableMounts, type WritableMount } from './runtime/writable-places.ts';
 import { storedFileLister, type VolumeLister } from './stored-files.ts';
 import { isInside } from './volume/sub-path.ts';
 
@@ -25,7 +25,7 @@ export async function writtenFiles(
   const running = runtime
     .listContainers(uidOf(pod))
     .filter(({ state }) => state === 'running')
-    .map(({ id, name }) => ({ name, places: readPlaces(runtime.ownFiles(id)) }));
+    .map(({ id, name }) => ({ name, places: readWritableMounts(runtime.ownFiles(id)) }));
   const containers: ContainerFiles[] = [];
   const listClaim = isStored ? storedFileLister() : listFiles;
   for (const { name, places } of running) {
@@ -38,7 +38,7 @@ export async function writtenFiles(
 async function filesOf(
   pod: Pod,
   name: string,
-  { places, listClaim }: { places: readonly Place[]; listClaim: VolumeLister },
+  { places, listClaim }: { places: readonly WritableMount[]; listClaim: VolumeLister },
 ): Promise<ContainerFiles> {
   const files: WrittenFile[] = [];
   let [truncated, claimsTruncated] = [false, false];
@@ -62,7 +62,7 @@ async function filesOf(
 function storageOf(
   pod: Pod,
   container: string,
-  { mountPath, isImageVolume }: Place,
+  { mountPath, isImageVolume }: WritableMount,
 ): Pick<WrittenFile, 'storage' | 'volume'> | undefined {
   if (mountPath === undefined) return { storage: isImageVolume ? 'imageVolume' : 'container' };
   const mount = allContainers(pod)

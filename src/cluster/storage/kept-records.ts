@@ -17,7 +17,7 @@ interface Kept extends StoreRecord {
   readonly segment: Segment;
 }
 
-export class KeptRecords {
+export class LiveRecords {
   /**
    * The live records by revision, in log order. A record that compaction rewrites moves to the end.
    */

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { present } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import { DURABLE_FLAGS, flushFile, flushName, flushWritten } from './flush.ts';
-import type { KeptRecords, Segment } from './kept-records.ts';
+import type { LiveRecords, Segment } from './kept-records.ts';
 import {
   encodeSegmentHeader,
   FRAME_BYTES_MIN,
@@ -66,7 +66,7 @@ export class LogWriter {
   readonly #reserve: LogReserve;
   readonly #encoder: FrameEncoder;
   readonly #mark: Buffer;
-  readonly #kept: KeptRecords;
+  readonly #kept: LiveRecords;
   readonly #segments: Segment[];
   #head: StoreHead;
   /** The sequence number of the last frame. */

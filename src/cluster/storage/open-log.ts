@@ -24,7 +24,7 @@ const NOTICE = 'The store is in the files log.* beside this one: format 2 of Ord
 /** The number of records in each frame of a migrated or exported log. */
 const FRAME_RECORDS = 500;
 
-export interface LogPlace {
+export interface LogLocation {
   readonly directory: string;
   readonly segmentBytes: number;
   readonly random: Random;
@@ -35,9 +35,9 @@ export interface LogPlace {
 /**
  * Throws StoreCorruptError, StoreFormatError and I/O errors. A new log is written asynchronously.
  */
-export async function openLog(place: LogPlace): Promise<LogState> {
+export async function openLog(place: LogLocation): Promise<LogState> {
   const { directory } = place;
-  if (place.isTakenOver) await leaveLastSegment(directory);
+  if (place.isTakenOver) await replaceLastSegmentWithCopy(directory);
   const notice = join(directory, 'store.mdb');
   const isLegacy = existsSync(notice) && readFileSync(notice, 'latin1') !== NOTICE;
   const legacy = isLegacy ? readLegacyStore(notice) : undefined;
@@ -66,7 +66,7 @@ async function leaveNotice(path: string): Promise<void> {
 /**
  * Replaces the last segment with a copy, so that a paused former owner writes to an unlinked file.
  */
-async function leaveLastSegment(directory: string): Promise<void> {
+async function replaceLastSegmentWithCopy(directory: string): Promise<void> {
   const last = segmentNumbers(directory).at(-1);
   if (last === undefined) return;
   const path = segmentPath(directory, last);
@@ -80,7 +80,7 @@ function isSameHead(a: StoreHead, b: StoreHead): boolean {
 
 /** Writes the first segment, whole or not at all. */
 async function createLog(
-  { directory, segmentBytes, random }: LogPlace,
+  { directory, segmentBytes, random }: LogLocation,
   contents: StoreContents,
 ): Promise<void> {
   await replaceFile(segmentPath(directory, 1), async (file) => {

@@ -1,7 +1,7 @@
 // A pure function that decides which records a commit group adds to the store and which it drops,
 // including automatic compaction.
 import type { History } from './history.ts';
-import { forgottenRevisions } from './replay.ts';
+import { obsoleteRevisions } from './replay.ts';
 import type { StoreEvent } from './store.ts';
 import type { CommitGroup, StoreHead } from './store-engine.ts';
 
@@ -43,7 +43,7 @@ export function planCommit(input: CommitInput): PlannedCommit {
   const compactedRevision = input.isShort
     ? revision
     : Math.max(head.compactedRevision, forgetRevision);
-  const forgotten = forgottenRevisions([
+  const forgotten = obsoleteRevisions([
     ...history.between(head.compactedRevision, compactedRevision),
     ...events.filter((event) => event.entry.revision <= compactedRevision),
   ]);

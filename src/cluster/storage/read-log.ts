@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../core/base/errors.ts';
-import { KeptRecords, type Segment } from './kept-records.ts';
+import { LiveRecords, type Segment } from './kept-records.ts';
 import { decodeSegmentHeader, readFrame, SEGMENT_HEADER_BYTES, sequenceAt } from './log-format.ts';
 import type { ReadFrame, SegmentHeader } from './log-format.ts';
 import { EMPTY_HEAD } from './store-engine.ts';
@@ -20,7 +20,7 @@ export interface LogState {
   readonly mark: Buffer;
   /** The oldest first; the last one is written to. */
   readonly segments: Segment[];
-  readonly kept: KeptRecords;
+  readonly kept: LiveRecords;
   readonly head: StoreHead;
   /** Sequence of the last frame. */
   readonly sequence: number;
@@ -55,7 +55,7 @@ interface OpenedSegment {
 
 class LogReader {
   readonly #directory: string;
-  readonly #kept = new KeptRecords();
+  readonly #kept = new LiveRecords();
   readonly #segments: Segment[] = [];
   readonly #copy = createSlabCopy();
   #mark: Buffer | undefined;

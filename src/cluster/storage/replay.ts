@@ -58,7 +58,7 @@ export function neededRecords(
  * The revisions of the records that become obsolete when `events`, the oldest events of the
  * history, are dropped.
  */
-export function forgottenRevisions(events: readonly StoreEvent[]): number[] {
+export function obsoleteRevisions(events: readonly StoreEvent[]): number[] {
   return events.flatMap(({ type, entry, previous }) => [
     ...(previous ? [previous.revision] : []),
     ...(type === 'delete' ? [entry.revision] : []),

@@ -35,7 +35,7 @@ import {
 } from '../../tools/lint/render/resolve-sources.ts';
 import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
 import type { Acceptance } from '../../tools/lint/plan/finding.ts';
@@ -69,7 +69,7 @@ export async function check(command: Command): Promise<number> {
   const signal = untilInterrupted();
   // Lifts the listener limit, because every wait in every cluster listens to this signal.
   setMaxListeners(0, signal);
-  let folder: ReturnType<typeof tiedFolder> | undefined;
+  let folder: ReturnType<typeof selfDeletingFolder> | undefined;
   try {
     refuseArguments(command.args);
     const partner = command.parent?.commands.find((one) => one.name() === 'lint');
@@ -81,7 +81,7 @@ export async function check(command: Command): Promise<number> {
       if (path !== undefined) assertWritable(path);
     const limits = limitsOf(flags, acceptedInCheck);
     if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags, limits);
-    folder = tiedFolder();
+    folder = selfDeletingFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const http = httpOf(optionsFile);
     const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];

@@ -54,8 +54,8 @@ function serve(): Command {
 /** The container's side of the port tunnel. */
 function offerPorts(): Command {
   return new Command('offer-ports').action(async () => {
-    const { offerOwnPorts } = await import('../../cluster/host/container/serve.ts');
-    await offerOwnPorts();
+    const { servePortTunnelOnStdio } = await import('../../cluster/host/container/serve.ts');
+    await servePortTunnelOnStdio();
     process.exit();
   });
 }
@@ -64,7 +64,7 @@ function offerPorts(): Command {
 function carryPorts(): Command {
   return new Command('carry-ports').argument('<dir>').action(async (dataDir: string) => {
     const carrier = await import('../../cluster/host/container/port-carrier.ts');
-    await carrier.carryPorts(dataDirectory(dataDir));
+    await carrier.runPortForwarder(dataDirectory(dataDir));
     process.exit();
   });
 }

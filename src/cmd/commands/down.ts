@@ -2,7 +2,10 @@
 import { Command } from 'commander';
 import type { DownOptions } from '../../cluster/host/lifecycle/down.ts';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function downCommand(): Command {
   return new Command('down')
@@ -11,9 +14,12 @@ export function downCommand(): Command {
     .addOption(dataDirOption())
     .option('--now', 'kill the pods without waiting for their grace periods', false)
     .option('--wipe', "also delete the cluster's objects and volumes", false)
-    .action(async (options: PlaceOptions & DownOptions) => {
+    .action(async (options: ClusterLocationOptions & DownOptions) => {
       const { down } = await import('../../cluster/host/lifecycle/down.ts');
-      const { wasRunning, isWiped } = await down({ ...options, ...resolvePlace(options) });
+      const { wasRunning, isWiped } = await down({
+        ...options,
+        ...resolveClusterLocation(options),
+      });
       const state = wasRunning ? 'stopped' : 'was not running';
       // Names a cluster that was not running, because the message would otherwise seem to be about
       // the default cluster.

@@ -12,7 +12,10 @@ import {
   outputOption,
 } from '../options.ts';
 import { ROOT } from '../../core/shell/printed-commands.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function imageCommand(): Command {
   const command = new Command('image').description(
@@ -29,9 +32,12 @@ export function imageCommand(): Command {
  * If the cluster is in a container, runs the `image` command there and exits. Otherwise does
  * nothing.
  */
-async function runInContainer(options: PlaceOptions, words: readonly string[]): Promise<void> {
+async function runInContainer(
+  options: ClusterLocationOptions,
+  words: readonly string[],
+): Promise<void> {
   const container = await import('../../cluster/host/container/run-in-container.ts');
-  await container.runInContainer(resolvePlace(options).dataDir, ['image', ...words]);
+  await container.runInContainer(resolveClusterLocation(options).dataDir, ['image', ...words]);
 }
 
 function list(): Command {
@@ -39,10 +45,10 @@ function list(): Command {
     .alias('list')
     .description('list the local images')
     .addOption(outputOption())
-    .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
+    .action(async (options: ClusterLocationOptions & { output: 'text' | 'json' }) => {
       await runInContainer(options, ['ls', `--output=${options.output}`]);
       const { listImages } = await import('../image/image-list.ts');
-      await listImages(resolvePlace(options).dataDir, options.output);
+      await listImages(resolveClusterLocation(options).dataDir, options.output);
       process.exit();
     });
 }
@@ -51,10 +57,10 @@ function pull(): Command {
   return new Command('pull')
     .argument('<name...>', 'images to pull, such as postgres:17 or ghcr.io/owner/app@sha256:…')
     .description('pull images from their registries')
-    .action(async (names: string[], options: PlaceOptions) => {
+    .action(async (names: string[], options: ClusterLocationOptions) => {
       await runInContainer(options, ['pull', '--', ...names]);
       const { pullImages } = await import('../image/image-pull.ts');
-      process.exit(await pullImages(resolvePlace(options).dataDir, names));
+      process.exit(await pullImages(resolveClusterLocation(options).dataDir, names));
     });
 }
 
@@ -67,11 +73,12 @@ function load(): Command {
     )
     .description('load images from archives, or from Docker or Podman')
     .addOption(tag.argParser(nonEmpty))
-    .action(async (sources: string[], options: PlaceOptions & { tag?: string }) => {
+    .action(async (sources: string[], options: ClusterLocationOptions & { tag?: string }) => {
       const { loadImages } = await import('../image/image-load.ts');
-      const { dataDir } = resolvePlace(options);
-      const { passImagesOn } = await import('../../cluster/host/container/run-in-container.ts');
-      await passImagesOn(dataDir, { sources, tag: options.tag });
+      const { dataDir } = resolveClusterLocation(options);
+      const { loadImagesInContainer } =
+        await import('../../cluster/host/container/run-in-container.ts');
+      await loadImagesInContainer(dataDir, { sources, tag: options.tag });
       process.exit(await loadImages({ dataDir, sources, tag: options.tag }));
     });
 }
@@ -80,10 +87,10 @@ function remove(): Command {
   return new Command('rm')
     .argument('<name...>', 'names or IDs of the images')
     .description('remove images that no container uses')
-    .action(async (names: string[], options: PlaceOptions) => {
+    .action(async (names: string[], options: ClusterLocationOptions) => {
       await runInContainer(options, ['rm', '--', ...names]);
       const { removeImages } = await import('../image/image-remove.ts');
-      await removeImages(resolvePlace(options).dataDir, names);
+      await removeImages(resolveClusterLocation(options).dataDir, names);
       process.exit();
     });
 }
@@ -92,10 +99,10 @@ function prune(): Command {
   return new Command('prune')
     .description('remove untagged images that no container uses')
     .option('-a, --all', 'also remove tagged images that no container uses', false)
-    .action(async (options: PlaceOptions & { all: boolean }) => {
+    .action(async (options: ClusterLocationOptions & { all: boolean }) => {
       await runInContainer(options, ['prune', ...(options.all ? ['--all'] : [])]);
       const { pruneImages } = await import('../image/image-remove.ts');
-      await pruneImages(resolvePlace(options).dataDir, options.all);
+      await pruneImages(resolveClusterLocation(options).dataDir, options.all);
       process.exit();
     });
 }

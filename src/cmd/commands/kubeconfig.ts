@@ -10,9 +10,9 @@ import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { dataDirOption, nameOption } from '../options.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import {
-  placeArguments,
-  resolvePlace,
-  type PlaceOptions,
+  clusterLocationArguments,
+  resolveClusterLocation,
+  type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function kubeconfigCommand(): Command {
@@ -28,8 +28,8 @@ export function kubeconfigCommand(): Command {
         .argParser(address)
         .env('ORDINAL_SERVER'),
     )
-    .action(({ server, ...place }: PlaceOptions & { server?: string }) => {
-      const own = readKubeconfig(resolvePlace(place).dataDir);
+    .action(({ server, ...place }: ClusterLocationOptions & { server?: string }) => {
+      const own = readKubeconfig(resolveClusterLocation(place).dataDir);
       const text = server === undefined ? own : addressedKubeconfig(own, server);
       process.stdout.write(text, () => process.exit());
     });
@@ -48,7 +48,7 @@ function readKubeconfig(dataDir: string): string {
   } catch (cause) {
     if (systemErrorCode(cause) !== 'ENOENT') throw cause;
     throw new OrdinalError('ORD_KUBECONFIG', `there is no cluster in ${root} yet`, {
-      action: `start one: ${ordinalCommand('up', '--detach', ...placeArguments(root))}`,
+      action: `start one: ${ordinalCommand('up', '--detach', ...clusterLocationArguments(root))}`,
     });
   }
 }

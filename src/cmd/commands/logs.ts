@@ -1,7 +1,10 @@
 // Declares the arguments and options of `ordinal logs`.
 import { Command, Option } from 'commander';
 import { dataDirOption, nameOption, wholeNumber } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function logsCommand(): Command {
   return new Command('logs')
@@ -12,10 +15,11 @@ export function logsCommand(): Command {
     .addOption(
       new Option('--tail <n>', 'print only the last n lines').argParser(wholeNumber(1_000_000_000)),
     )
-    .action(async (options: PlaceOptions & { follow: boolean; tail?: number }) => {
-      const { passLogsOn } = await import('../../cluster/host/container/run-in-container.ts');
-      await passLogsOn(resolvePlace(options).dataDir, options);
+    .action(async (options: ClusterLocationOptions & { follow: boolean; tail?: number }) => {
+      const { showLogsInContainer } =
+        await import('../../cluster/host/container/run-in-container.ts');
+      await showLogsInContainer(resolveClusterLocation(options).dataDir, options);
       const { logs } = await import('../../cluster/host/lifecycle/read-log.ts');
-      process.exit(await logs({ ...options, ...resolvePlace(options) }));
+      process.exit(await logs({ ...options, ...resolveClusterLocation(options) }));
     });
 }

@@ -1,6 +1,9 @@
 // Declares the arguments and options of `ordinal reset`.
 import { Command } from 'commander';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty, outputOption } from '../options.ts';
 import { warn } from '../until-interrupted.ts';
@@ -13,10 +16,13 @@ export function resetCommand(): Command {
     .addOption(nameOption())
     .addOption(dataDirOption())
     .addOption(outputOption())
-    .action(async (options: PlaceOptions & { to: string; output: string }) => {
+    .action(async (options: ClusterLocationOptions & { to: string; output: string }) => {
       if (options.output !== 'json') printFirstLine(`resetting the cluster to ${options.to}`);
       const { resetCluster } = await import('../../cluster/checkpoint/reset.ts');
-      const { kubeconfig } = await resetCluster(options.to, { ...resolvePlace(options), warn });
+      const { kubeconfig } = await resetCluster(options.to, {
+        ...resolveClusterLocation(options),
+        warn,
+      });
       const given = {
         name: options.name,
         'data-dir': options.dataDir,

@@ -1,7 +1,10 @@
 // Declares the arguments and options of `ordinal run`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function runCommand(): Command {
   return new Command('run')
@@ -11,11 +14,11 @@ export function runCommand(): Command {
     .addOption(nameOption())
     .addOption(dataDirOption())
     .option('-n, --namespace <name>', 'namespace in which short DNS names are resolved', 'default')
-    .action(async (argv: string[], options: PlaceOptions & { namespace: string }) => {
+    .action(async (argv: string[], options: ClusterLocationOptions & { namespace: string }) => {
       const { runInContainer } = await import('../../cluster/host/container/run-in-container.ts');
       const words = ['run', `--namespace=${options.namespace}`, '--', ...argv];
-      await runInContainer(resolvePlace(options).dataDir, words);
+      await runInContainer(resolveClusterLocation(options).dataDir, words);
       const { run } = await import('../../cluster/host/network/run-in-network.ts');
-      await run({ ...options, ...resolvePlace(options), argv });
+      await run({ ...options, ...resolveClusterLocation(options), argv });
     });
 }

@@ -3,7 +3,10 @@ import { Command } from 'commander';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { counted } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -19,9 +22,9 @@ export function saveCommand(): Command {
     .addOption(nameOption())
     .addOption(dataDirOption())
     .option('--images', 'include the images of the pods', false)
-    .action(async (file: string, options: PlaceOptions & { images: boolean }) => {
+    .action(async (file: string, options: ClusterLocationOptions & { images: boolean }) => {
       const { saveCheckpoint } = await import('../../cluster/checkpoint/save.ts');
-      const { dataDir } = resolvePlace(options);
+      const { dataDir } = resolveClusterLocation(options);
       printFirstLine(`saving the cluster to ${file}`);
       const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };
       const { bytes, volumes, imageNames, includedImages } = await saveCheckpoint(file, how);

@@ -4,8 +4,8 @@ import { Command } from 'commander';
 
 export function seeRootClusterCommand(): Command {
   return new Command('see-root-cluster').action(async () => {
-    const { seeRootCluster } = await import('../../cluster/host/lifecycle/sudo-handover.ts');
-    const seen = await seeRootCluster(await text(process.stdin));
+    const { registerRootCluster } = await import('../../cluster/host/lifecycle/sudo-handover.ts');
+    const seen = await registerRootCluster(await text(process.stdin));
     process.stdout.write(JSON.stringify(seen), () => process.exit());
   });
 }

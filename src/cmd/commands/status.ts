@@ -1,7 +1,10 @@
 // Declares the arguments and options of `ordinal status`.
 import { Command } from 'commander';
 import { dataDirOption, nameOption, outputOption } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 export function statusCommand(): Command {
   return new Command('status')
@@ -9,8 +12,8 @@ export function statusCommand(): Command {
     .addOption(nameOption())
     .addOption(dataDirOption())
     .addOption(outputOption())
-    .action(async (options: PlaceOptions & { output: 'text' | 'json' }) => {
+    .action(async (options: ClusterLocationOptions & { output: 'text' | 'json' }) => {
       const { status } = await import('../status/status.ts');
-      process.exit(await status({ ...options, ...resolvePlace(options) }));
+      process.exit(await status({ ...options, ...resolveClusterLocation(options) }));
     });
 }

@@ -22,12 +22,15 @@ import {
   wholeNumber,
   listOption,
 } from '../options.ts';
-import { resolvePlace, type PlaceOptions } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  resolveClusterLocation,
+  type ClusterLocationOptions,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 import { printFirstLine } from '../first-line.ts';
 import { warn } from '../until-interrupted.ts';
 import { announce } from '../up/announce.ts';
 
-type TypedOptions = UpOptions & PlaceOptions & { config?: string; from?: string };
+type TypedOptions = UpOptions & ClusterLocationOptions & { config?: string; from?: string };
 
 export function upCommand(): Command {
   const command = new Command('up').description(
@@ -53,7 +56,7 @@ export function upCommand(): Command {
     const options = { ...typed, ...filed };
     const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
     const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
-    const place = resolvePlace(options);
+    const place = resolveClusterLocation(options);
     const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
     const { wantsContainer } = await import('../../cluster/host/container/wants-container.ts');
     if (typed.from !== undefined) await seedFrom(typed.from, asked);

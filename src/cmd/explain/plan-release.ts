@@ -11,7 +11,7 @@ import {
   resolveSources,
   type ApplicationFlags,
 } from '../../tools/lint/render/resolve-sources.ts';
-import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { isHook } from '../../tools/lint/plan/application.ts';
 import type { Effect } from '../../tools/lint/plan/effect/effect.ts';
 import type { Acceptance, Finding } from '../../tools/lint/plan/finding.ts';
@@ -34,7 +34,7 @@ const REUSES_VALUES =
 
 export async function planRelease(flags: ApplicationFlags, setting: Setting) {
   const { cluster, options } = setting;
-  const folder = tiedFolder();
+  const folder = selfDeletingFolder();
   try {
     const tools = { signal: untilInterrupted(), environment: process.env, folder: folder.path };
     const { current } = await resolveSources({ ...flags, namespace: cluster.namespace }, tools);

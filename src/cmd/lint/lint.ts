@@ -12,7 +12,7 @@ import {
   type Sources,
 } from '../../tools/lint/render/resolve-sources.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
-import { tiedFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
+import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { askGit } from '../../tools/lint/repository/git/run-git.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
 import { unusedEntries } from '../../tools/lint/plan/acceptance.ts';
@@ -38,7 +38,7 @@ interface LintFlags extends RepositoryFlags {
 /** Returns the exit code. */
 export async function lint(command: Command): Promise<number> {
   const signal = untilInterrupted();
-  let folder: ReturnType<typeof tiedFolder> | undefined;
+  let folder: ReturnType<typeof selfDeletingFolder> | undefined;
   try {
     if (command.getOptionValue('since') === undefined)
       refuseArguments(command.args, 'in a repository, paths follow --since REVISION');
@@ -49,7 +49,7 @@ export async function lint(command: Command): Promise<number> {
     if (options) warn(`using the options in ${options.file}`);
     const flags = command.opts<LintFlags>();
     const isRepository = usesRepository(command);
-    folder = tiedFolder();
+    folder = selfDeletingFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
     const { report: found, places } = isRepository
       ? await ofRepository({ flags, paths: command.args, options }, tools)

@@ -2,16 +2,19 @@
 // it has on the host.
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ContainerRecord } from '../../cluster/host/container/container-record.ts';
-import { lookAt } from '../../cluster/host/container/container-state.ts';
+import { inspectContainer } from '../../cluster/host/container/container-state.ts';
 import {
   type Counts,
   innerStatus,
   type InnerStatus,
 } from '../../cluster/host/container/inner-status.ts';
-import { readCarriedPorts, type CarriedPorts } from '../../cluster/host/container/port-carrier.ts';
+import {
+  readForwardedPorts,
+  type ForwardedPorts,
+} from '../../cluster/host/container/port-carrier.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
-import { placeArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { countLines } from './status-lines.ts';
 
 /** The counterpart of `status` in status.ts. */
@@ -25,7 +28,7 @@ export async function statusInContainer(
       `${output === 'json' ? JSON.stringify({ ...json, ...place }) : lines.join('\n')}\n`,
     );
   };
-  const up = ordinalCommand('up', '--detach', ...placeArguments(directory.root));
+  const up = ordinalCommand('up', '--detach', ...clusterLocationArguments(directory.root));
   const { inner, why } = await look(record);
   if (!inner?.running) {
     const left = record.isStopped ? '' : ` (${why}; run \`${up}\` to resume)`;
@@ -39,7 +42,7 @@ export async function statusInContainer(
   }
   const { pid: _, ...known } = inner;
   const [server, { kubeconfig }] = [`https://127.0.0.1:${record.port}`, directory];
-  const carried = readCarriedPorts(directory);
+  const carried = readForwardedPorts(directory);
   const ports = carried && { open: carried.open, closed: carried.closed };
   print(
     { ...known, server, kubeconfig, dnsPort: undefined, mounts: record.mounts, ports },
@@ -57,7 +60,7 @@ export async function statusInContainer(
 
 async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why: string }> {
   try {
-    const { engine, status } = await lookAt(record);
+    const { engine, status } = await inspectContainer(record);
     if (status !== 'running') return { why: `its container is ${status}` };
     return { inner: await innerStatus(engine, record), why: 'its server is down' };
   } catch (error) {
@@ -67,7 +70,7 @@ async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why
   }
 }
 
-function portsText({ open, closed }: CarriedPorts): string {
+function portsText({ open, closed }: ForwardedPorts): string {
   const others = Object.entries(closed).map(
     ([address, code]) => `${address} is not forwarded (${code})`,
   );

@@ -12,13 +12,13 @@ import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { readOwnerIfAny } from '../../cluster/host/directory/directory-owner.ts';
-import { isElsewhere } from '../../cluster/host/directory/owner-record.ts';
+import { isRemoteOwner } from '../../cluster/host/directory/owner-record.ts';
 import { statusInContainer } from './container-status.ts';
 import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
 import { httpLine, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
-import { placeArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { asRoot } from '../../cluster/host/lifecycle/root-cluster.ts';
+import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
+import { sudoCommand } from '../../cluster/host/lifecycle/root-cluster.ts';
 import {
   readServerRecord,
   type ServerRecord,
@@ -101,8 +101,10 @@ function reportNone(
   }
   const owner = readOwnerIfAny(directory);
   const ofRoot = readServerRecord(directory)?.record.ofRoot;
-  const up = ofRoot ? asRoot(ofRoot, 'up') : ordinalCommand('up', ...placeArguments(root));
-  const left = isElsewhere(owner)
+  const up = ofRoot
+    ? sudoCommand(ofRoot, 'up')
+    : ordinalCommand('up', ...clusterLocationArguments(root));
+  const left = isRemoteOwner(owner)
     ? ` here (it is or was last used by a server on ${owner?.host}, in another container or machine)`
     : wasKilled
       ? ` (the last server was killed; run \`${up}\` to resume)`

@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { asCalledHere, programWords, word } from './printed-commands.ts';
-import { placeArguments, resolvePlace } from '../../cluster/host/lifecycle/cluster-location.ts';
+import {
+  clusterLocationArguments,
+  resolveClusterLocation,
+} from '../../cluster/host/lifecycle/cluster-location.ts';
 
 const before = { ...process.env };
 afterEach(() => {
@@ -82,11 +85,16 @@ test('in messages too, where only real commands are rewritten', () => {
 test('the printed options of a cluster resolve to the same data directory', () => {
   process.env['XDG_DATA_HOME'] = '/home/me/data';
   for (const options of [{}, { name: 'two' }, { dataDir: '/elsewhere' }]) {
-    const { dataDir } = resolvePlace(options);
-    const [flag, value] = placeArguments(dataDir);
+    const { dataDir } = resolveClusterLocation(options);
+    const [flag, value] = clusterLocationArguments(dataDir);
     const found = { '--name': { name: value }, '--data-dir': { dataDir: value } }[flag ?? ''] ?? {};
     expect(found).toEqual(options);
   }
-  expect(resolvePlace({ name: 'two' })).toMatchObject({ dataDir: '/home/me/data/ordinal-two' });
-  expect(resolvePlace({ dataDir: '/x' })).toMatchObject({ name: 'ordinal', isDefaultPlace: false });
+  expect(resolveClusterLocation({ name: 'two' })).toMatchObject({
+    dataDir: '/home/me/data/ordinal-two',
+  });
+  expect(resolveClusterLocation({ dataDir: '/x' })).toMatchObject({
+    name: 'ordinal',
+    isDefaultPlace: false,
+  });
 });

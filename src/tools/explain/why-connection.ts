@@ -15,8 +15,8 @@ import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import {
   DNS_NAMESPACE,
-  dnsParty,
-  type Party,
+  dnsConnectionEnd,
+  type ConnectionEnd,
 } from '../../cluster/net/policy/plan/policy-meaning.ts';
 import {
   explainConnection,
@@ -62,8 +62,8 @@ export async function whyConnection(
   const lists = await Promise.all(
     Array.from(places, (namespace) => listAll(client.resource(networkPolicies), { namespace })),
   );
-  const dns = dnsParty(USUAL_DNS_ADDRESS, labels.get(DNS_NAMESPACE));
-  const partyOf = (address: string, own: Pod | undefined): Party => {
+  const dns = dnsConnectionEnd(USUAL_DNS_ADDRESS, labels.get(DNS_NAMESPACE));
+  const partyOf = (address: string, own: Pod | undefined): ConnectionEnd => {
     if (!own) return address === dns.address ? dns : { address };
     const namespaceLabels = labels.get(namespaceOf(own));
     return { address, pod: own, namespaceLabels, nodeAddress: own.status?.hostIP };

@@ -7,7 +7,7 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
 import { breakTargets, healTarget, targetsOf } from '../../cluster/faults/inject-faults.ts';
-import { startTiedCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
+import { startTemporaryCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
 import { startLesson, type Lesson } from './lesson.ts';
 import { MANIFESTS } from './manifests.ts';
 import type { LessonCluster } from './stage.ts';
@@ -27,7 +27,7 @@ interface RunningLesson {
  */
 export async function startLessonCluster(runtime: string): Promise<RunningLesson> {
   const options = ['--port=0', '--durability=memory', '--images=host', `--runtime=${runtime}`];
-  const tied = await startTiedCluster(options, silentLogger);
+  const tied = await startTemporaryCluster(options, silentLogger);
   try {
     const { client, folder } = tied;
     const kubeconfigPath = join(folder, 'kubeconfig');

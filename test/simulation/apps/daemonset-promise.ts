@@ -3,7 +3,7 @@ import type { DaemonSet, Pod, StatefulSet } from '../../../src/core/api/generate
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { daemonSets } from '../../../src/core/api/other-resources.ts';
 import { nodes, pods } from '../../../src/core/api/resources.ts';
-import { viewOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import { isReady, isUp } from '../plan-rules.ts';
 import type { AppsContext } from './apps.ts';
 
@@ -33,7 +33,7 @@ export class DaemonSetPromise {
     this.#context = context;
     context.history.onEvent(({ type, entry }, resource) => {
       if (resource !== pods) return;
-      const pod = viewOf<Pod>(entry).object;
+      const pod = storedObjectOf<Pod>(entry).object;
       if (!isDaemon(pod)) return;
       if (type === 'delete' || !isLiving(pod)) this.#sinceMs.delete(uidOf(pod));
       else if (!this.#sinceMs.has(uidOf(pod))) this.#sinceMs.set(uidOf(pod), this.#nowMs);

@@ -4,7 +4,7 @@
 import type { Deployment, Pod, StatefulSet } from '../../../src/core/api/generated/types.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { deployments, pods } from '../../../src/core/api/resources.ts';
-import { viewOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import { isReady, isUp } from '../plan-rules.ts';
 import type { AppsContext } from './apps.ts';
 
@@ -26,10 +26,10 @@ export class DeploymentPromise {
     const { history, world } = context;
     history.onEvent(({ type, entry }, resource) => {
       if (resource === deployments && type === 'put') {
-        const needed = neededBy(viewOf<Deployment>(entry).object);
+        const needed = neededBy(storedObjectOf<Deployment>(entry).object);
         this.#floors.push({ atMs: world.elapsedMs, needed });
       }
-      if (resource === pods) this.#see(viewOf<Pod>(entry).object, type === 'delete');
+      if (resource === pods) this.#see(storedObjectOf<Pod>(entry).object, type === 'delete');
     });
   }
 

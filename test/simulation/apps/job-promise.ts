@@ -5,7 +5,7 @@ import { isConditionTrue } from '../../../src/core/api/meta/conditions.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../src/core/api/meta/object.ts';
 import { jobs } from '../../../src/core/api/other-resources.ts';
 import { pods } from '../../../src/core/api/resources.ts';
-import { viewOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { AppsContext } from './apps.ts';
 
 /** When the pods of a Job have ended, by uid. */
@@ -22,7 +22,7 @@ export class JobPromise {
   constructor(context: AppsContext) {
     this.#context = context;
     context.history.onEvent(({ type, entry }, resource) => {
-      if (resource === pods) this.#see(viewOf<Pod>(entry).object, type === 'delete');
+      if (resource === pods) this.#see(storedObjectOf<Pod>(entry).object, type === 'delete');
     });
   }
 

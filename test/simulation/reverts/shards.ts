@@ -10,7 +10,7 @@ import {
   pods,
 } from '../../../src/core/api/resources.ts';
 import type { HookOutcome } from '../../../src/core/workload/run-hook.ts';
-import { viewOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
+import { storedObjectOf } from '../../../src/cluster/apiserver/registry/stored-view.ts';
 import type { Plan, Snapshot } from '../../../src/statefulset/controller/plan/snapshot.ts';
 import type { Cluster } from '../cluster.ts';
 import { isPrimary } from '../database-user.ts';
@@ -60,7 +60,9 @@ export class Shards {
     history.onEvent(({ type, entry, previous }, resource) => {
       if (resource === persistentVolumes && type === 'delete') this.#erase(entry.key);
       if (resource !== persistentVolumeClaims || type !== 'put' || !previous) return;
-      const [before, now] = [previous, entry].map((one) => viewOf<PersistentVolumeClaim>(one));
+      const [before, now] = [previous, entry].map((one) =>
+        storedObjectOf<PersistentVolumeClaim>(one),
+      );
       if (before && now) this.#follow(before.object, now.object);
     });
     const tick = () => {

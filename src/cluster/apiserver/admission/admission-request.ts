@@ -6,7 +6,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { HandlerContext, ResourceRequest } from '../handlers/handler-context.ts';
 
 /** A subresource view of a stored object, such as a Scale. */
-export interface ObjectFace {
+export interface SubresourceView {
   readonly to: (object: KubernetesObject) => KubernetesObject;
   /** Applies the view's values to `object`. */
   readonly from: (face: KubernetesObject, object: KubernetesObject) => KubernetesObject;
@@ -19,7 +19,7 @@ export interface AdmissionRequest<T extends KubernetesObject = KubernetesObject>
   /** The kind of the body if it differs from the resource, such as Binding. */
   readonly kind?: ResourceDefinition | undefined;
   /** The view that webhooks and policies receive instead of the stored object. */
-  readonly face?: ObjectFace | undefined;
+  readonly face?: SubresourceView | undefined;
   /**
    * A private copy of the object, which mutating steps may change. In a delete request, this is the
    * object that is being deleted.
@@ -62,7 +62,7 @@ export type AdmissionStep = (request: AdmissionRequest) => void;
  * Returns the request, typed for `resource`, if it is one of `operations` on that resource and has
  * no subresource. Otherwise returns undefined.
  */
-export function requestOn<T extends KubernetesObject>(
+export function asRequestFor<T extends KubernetesObject>(
   request: AdmissionRequest,
   resource: string,
   ...operations: readonly AdmissionRequest['operation'][]
@@ -79,7 +79,7 @@ export function requestOn<T extends KubernetesObject>(
  * Returns the request, typed for `resource`, if it updates the given subresource. Otherwise returns
  * undefined.
  */
-export function requestOnPart<T extends KubernetesObject>(
+export function asSubresourceRequest<T extends KubernetesObject>(
   request: AdmissionRequest,
   resource: string,
   subresource: string,

@@ -30,7 +30,7 @@ import { mutateByPolicies } from './policies/mutating-policies.ts';
 import { validateByPolicies } from './policies/validating-policies.ts';
 import { mutateByWebhooks } from './webhooks/mutating-webhooks.ts';
 import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
-import { whenDone } from './when-done.ts';
+import { thenOrNow } from './when-done.ts';
 import { storageProtection } from './storage-protection.ts';
 
 const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
@@ -92,11 +92,11 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     isConsulted('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
   const again = () => {
     own();
-    return whenDone(byPolicies({ again: true }), () => undefined);
+    return thenOrNow(byPolicies({ again: true }), () => undefined);
   };
   const all = () => {
     own();
-    return whenDone(byPolicies({ again: false }), (changed) => {
+    return thenOrNow(byPolicies({ again: false }), (changed) => {
       if (changed) own();
       if (!isConsulted('MutatingAdmissionWebhook', request)) return undefined;
       return mutateByWebhooks(request, again);
@@ -107,7 +107,7 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
     // Check for privilege escalation after all mutations, so that the check sees the permissions
     // that will be stored.
-    return whenDone(whenDone(waiting, all), () => rbacEscalation(request));
+    return thenOrNow(thenOrNow(waiting, all), () => rbacEscalation(request));
   });
 }
 
@@ -118,14 +118,14 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
 export function admit(request: AdmissionRequest): void | Promise<void> {
   return withWarnings(request, () => {
     if (!request.kind) for (const step of validatingSteps) step(request);
-    const checked = whenDone(checkExpressions(request), () => checkSelectors(request));
-    const byPolicies = whenDone(checked, () =>
+    const checked = thenOrNow(checkExpressions(request), () => checkSelectors(request));
+    const byPolicies = thenOrNow(checked, () =>
       isConsulted('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
     );
-    const byWebhooks = whenDone(byPolicies, () =>
+    const byWebhooks = thenOrNow(byPolicies, () =>
       isConsulted('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
     );
-    return whenDone(byWebhooks, () => {
+    return thenOrNow(byWebhooks, () => {
       if (!request.kind && isOn('ResourceQuota', request)) resourceQuota(request);
     });
   });

@@ -5,9 +5,9 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { HandlerContext, ResourceRequest } from '../handlers/handler-context.ts';
 import { admissionRequest } from './admission-request.ts';
 import { admit, mutate } from './admission.ts';
-import { whenDone } from './when-done.ts';
+import { thenOrNow } from './when-done.ts';
 
-export interface AdmittedPart {
+export interface SubresourceAdmission {
   readonly operation: 'create' | 'connect';
   readonly kind: ResourceDefinition;
   /** The request body or the connect options. Mutating webhooks may change this object. */
@@ -16,13 +16,13 @@ export interface AdmittedPart {
 }
 
 /** Throws the rejection of a webhook or policy. Returns a promise only if it has to wait. */
-export function admitPart(
+export function admitSubresource(
   context: HandlerContext,
   target: ResourceRequest,
-  part: AdmittedPart,
+  part: SubresourceAdmission,
 ): void | Promise<void> {
   const request = admissionRequest(context, target, { ...part, old: undefined });
-  return whenDone(mutate(request), () => admit(request));
+  return thenOrNow(mutate(request), () => admit(request));
 }
 
 const CONNECT_OPTIONS: Readonly<Record<string, string>> = {
@@ -35,7 +35,7 @@ const CONNECT_OPTIONS: Readonly<Record<string, string>> = {
 };
 const FLAGS = ['stdin', 'stdout', 'stderr', 'tty'] as const;
 
-/** Runs `admitPart` for connect requests only. */
+/** Runs `admitSubresource` for connect requests only. */
 export function admitConnect(
   context: HandlerContext,
   target: ResourceRequest,
@@ -54,7 +54,7 @@ export function admitConnect(
     ...(query.has('command') ? { command: query.getAll('command') } : {}),
   };
   const options = { ...resource, kind, model: kind };
-  return admitPart(context, target, {
+  return admitSubresource(context, target, {
     operation: 'connect',
     kind: options,
     object,

@@ -8,8 +8,8 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { MASTERS_GROUP } from '../api-request.ts';
 import {
   refuse,
-  requestOn,
-  requestOnPart,
+  asRequestFor,
+  asSubresourceRequest,
   type AdmissionRequest,
   type AdmissionStep,
 } from './admission-request.ts';
@@ -19,15 +19,15 @@ const GROUP = 'certificates.k8s.io';
 
 /** Throws 403. */
 export const certificateSubject: AdmissionStep = (request) =>
-  refuseMasters(requestOn(request, REQUESTS, 'create', 'update'));
+  refuseMasters(asRequestFor(request, REQUESTS, 'create', 'update'));
 
 /** Throws 403. */
 export const certificateApproval: AdmissionStep = (request) =>
-  requireRight(requestOnPart(request, REQUESTS, 'approval'), 'approve');
+  requireRight(asSubresourceRequest(request, REQUESTS, 'approval'), 'approve');
 
 /** Throws 403. */
 export const certificateSigning: AdmissionStep = (request) => {
-  const status = requestOnPart<CertificateSigningRequest>(request, REQUESTS, 'status');
+  const status = asSubresourceRequest<CertificateSigningRequest>(request, REQUESTS, 'status');
   if (status && !semanticEqual(status.object.status, status.old?.status)) {
     requireRight(status, 'sign');
   }

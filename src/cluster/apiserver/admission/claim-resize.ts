@@ -3,12 +3,12 @@ import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/gene
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { storageClasses } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, requestOn } from './admission-request.ts';
+import { refuse, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Throws 403 for growth of an unbound claim or one whose class does not allow it. */
 export function claimResize(request: AdmissionRequest): void {
-  const update = requestOn<PersistentVolumeClaim>(request, 'persistentvolumeclaims', 'update');
+  const update = asRequestFor<PersistentVolumeClaim>(request, 'persistentvolumeclaims', 'update');
   const before = update?.old?.spec?.resources?.requests?.storage;
   const after = update?.object.spec?.resources?.requests?.storage;
   if (!update || before === undefined || after === undefined || before === after) return;

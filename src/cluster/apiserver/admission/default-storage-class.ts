@@ -1,7 +1,7 @@
 // SS-866: a claim that names no class gets the default one.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { storageClasses } from '../../../core/api/resources.ts';
-import { requestOn } from './admission-request.ts';
+import { asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { defaultClass } from './default-class.ts';
 
@@ -13,7 +13,7 @@ const OLD_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /** Fills spec.storageClassName of a new claim; the empty string means "none" and stays. */
 export function defaultStorageClass(request: AdmissionRequest): void {
-  const claim = requestOn<PersistentVolumeClaim>(
+  const claim = asRequestFor<PersistentVolumeClaim>(
     request,
     'persistentvolumeclaims',
     'create',

@@ -1,6 +1,6 @@
 // SS-942: by default, pods tolerate a node that is not ready or unreachable for five minutes.
 import type { Pod, Toleration } from '../../../core/api/generated/types.ts';
-import { requestOn } from './admission-request.ts';
+import { asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const TAINTS: readonly string[] = [
@@ -11,7 +11,7 @@ const TOLERATION_SECONDS = 300;
 
 /** Adds the tolerations of 300 s that a pod has not set itself. */
 export function defaultTolerations(request: AdmissionRequest): void {
-  const spec = requestOn<Pod>(request, 'pods', 'create', 'update')?.object.spec;
+  const spec = asRequestFor<Pod>(request, 'pods', 'create', 'update')?.object.spec;
   if (!spec) return;
   const own = spec.tolerations ?? [];
   const missing = TAINTS.filter((key) => !own.some((toleration) => tolerates(toleration, key)));

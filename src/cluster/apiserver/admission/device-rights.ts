@@ -13,11 +13,11 @@ import { fieldPath, forbidden } from '../../../core/api/meta/field-errors.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { invalid } from '../../../core/api/meta/status-error.ts';
 import { namespaces } from '../../../core/api/resources.ts';
-import { refusal } from '../authorization/attributes.ts';
+import { forbiddenError } from '../authorization/attributes.ts';
 import { getObject } from '../registry/object-store.ts';
 import {
-  requestOn,
-  requestOnPart,
+  asRequestFor,
+  asSubresourceRequest,
   type AdmissionRequest,
   type AdmissionStep,
 } from './admission-request.ts';
@@ -34,11 +34,11 @@ export const deviceRights: AdmissionStep = (request) => {
 };
 
 function causesOf(request: AdmissionRequest): StatusCause[] {
-  const claim = requestOn<ResourceClaim>(request, 'resourceclaims', 'create');
+  const claim = asRequestFor<ResourceClaim>(request, 'resourceclaims', 'create');
   if (claim) return adminRequests(request, claim.object.spec);
-  const template = requestOn<ResourceClaimTemplate>(request, 'resourceclaimtemplates', 'create');
+  const template = asRequestFor<ResourceClaimTemplate>(request, 'resourceclaimtemplates', 'create');
   if (template) return adminRequests(request, template.object.spec.spec);
-  const status = requestOnPart<ResourceClaim>(request, 'resourceclaims', 'status');
+  const status = asSubresourceRequest<ResourceClaim>(request, 'resourceclaims', 'status');
   return status ? [...adminResults(status), ...statusRights(status)] : [];
 }
 
@@ -119,7 +119,7 @@ function refusalOf(
     const attributes = { group, resource, subresource, namespace, name, verb };
     const { allowed, reason } = context.authorizer.decide(user, attributes);
     if (allowed) return undefined;
-    refusals.push(refusal(user, attributes, reason).message);
+    refusals.push(forbiddenError(user, attributes, reason).message);
   }
   return refusals[0];
 }

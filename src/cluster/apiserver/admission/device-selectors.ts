@@ -15,9 +15,9 @@ import {
 } from '../../../core/api/meta/field-errors.ts';
 import { invalid } from '../../../core/api/meta/status-error.ts';
 import { selectorFault } from '../../../core/api/resource/compile-selector.ts';
-import { requestOn, type AdmissionRequest } from './admission-request.ts';
+import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 import { whenExpressionsLoad } from './expressions.ts';
-import { whenDone } from './when-done.ts';
+import { thenOrNow } from './when-done.ts';
 
 interface Placed {
   readonly path: FieldPath;
@@ -32,7 +32,7 @@ export function checkSelectors(request: AdmissionRequest): void | Promise<void> 
   if (target.resource.group !== 'resource.k8s.io') return undefined;
   const placed = selectorsOf(request);
   if (placed.length === 0) return undefined;
-  return whenDone(whenExpressionsLoad(), () => {
+  return thenOrNow(whenExpressionsLoad(), () => {
     const causes = placed.flatMap(causeOf);
     if (causes.length > 0) throw invalid(target.resource, object.metadata.name ?? '', causes);
   });
@@ -51,11 +51,11 @@ function causeOf({ path, text }: Placed): StatusCause[] {
  */
 function selectorsOf(request: AdmissionRequest): Placed[] {
   const spec = fieldPath('spec');
-  const deviceClass = requestOn<DeviceClass>(request, 'deviceclasses', 'create', 'update');
+  const deviceClass = asRequestFor<DeviceClass>(request, 'deviceclasses', 'create', 'update');
   if (deviceClass) return placedIn(deviceClass.object.spec.selectors, spec);
-  const claim = requestOn<ResourceClaim>(request, 'resourceclaims', 'create');
+  const claim = asRequestFor<ResourceClaim>(request, 'resourceclaims', 'create');
   if (claim) return requestSelectors(claim.object.spec, spec);
-  const template = requestOn<ResourceClaimTemplate>(request, 'resourceclaimtemplates', 'create');
+  const template = asRequestFor<ResourceClaimTemplate>(request, 'resourceclaimtemplates', 'create');
   return template ? requestSelectors(template.object.spec.spec, spec.child('spec')) : [];
 }
 

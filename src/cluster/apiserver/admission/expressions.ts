@@ -25,7 +25,7 @@ import { loadEngines } from '../custom-resources/load-engines.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { matchedRequest } from './webhooks/review.ts';
-import type { Converted } from './match-request.ts';
+import type { ConvertedRequest } from './match-request.ts';
 
 /** An expression could not be compiled, or failed. */
 export class ExpressionError extends Error {
@@ -83,7 +83,7 @@ function compiledFor(text: string): Compilation {
 }
 
 /** Evaluates an expression to a CEL value. Throws ExpressionError. */
-export function evaluateIn(scope: ExpressionScope, text: string): unknown {
+export function evaluateInScope(scope: ExpressionScope, text: string): unknown {
   const { expression, error } = compiledFor(text);
   if (!expression) throw new ExpressionError(`compilation error: compilation failed: ${error}`);
   const { budget } = scope;
@@ -104,7 +104,7 @@ function evaluated(expression: CompiledExpression, scope: ExpressionScope, text:
 }
 
 /** The CEL variables of a request, in the API version that was matched. */
-export function scopeOf(request: AdmissionRequest, matched: Converted): ExpressionScope {
+export function scopeOf(request: AdmissionRequest, matched: ConvertedRequest): ExpressionScope {
   const { object, oldObject } = matched;
   const values = {
     object: object ? celValue(object) : null,
@@ -139,7 +139,7 @@ export function withVariables(
 /** A variable's error becomes a runtime error of the referring expression, which may ignore it. */
 function variableIn(scope: ExpressionScope, name: string, text: string): unknown {
   try {
-    return evaluateIn(scope, text);
+    return evaluateInScope(scope, text);
   } catch (error) {
     if (error instanceof OutOfBudgetError || !(error instanceof ExpressionError)) throw error;
     throw new CelRunError(`composited variable "${name}" fails to evaluate: ${error.message}`);

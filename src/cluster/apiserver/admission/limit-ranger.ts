@@ -8,7 +8,7 @@ import {
 } from '../../../core/api/core/limit-range-constraints.ts';
 import { limitRanges } from '../../../core/api/other-resources.ts';
 import { listObjects } from '../registry/object-store.ts';
-import { refuse, requestOn, requestOnPart } from './admission-request.ts';
+import { refuse, asRequestFor, asSubresourceRequest } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Sets the default requests and limits of the LimitRanges on containers that lack them. */
@@ -21,7 +21,7 @@ export function limitDefaults(request: AdmissionRequest): void {
 /** Runs after validation. Throws 403 if a resource is outside the LimitRange. */
 export function limitBounds(request: AdmissionRequest): void {
   const pod = podOf(request);
-  const claim = requestOn<PersistentVolumeClaim>(
+  const claim = asRequestFor<PersistentVolumeClaim>(
     request,
     'persistentvolumeclaims',
     'create',
@@ -39,8 +39,8 @@ export function limitBounds(request: AdmissionRequest): void {
 /** Returns the pod of a create or resize request. No other request can change a pod's resources. */
 function podOf(request: AdmissionRequest): Pod | undefined {
   return (
-    requestOn<Pod>(request, 'pods', 'create')?.object ??
-    requestOnPart<Pod>(request, 'pods', 'resize')?.object
+    asRequestFor<Pod>(request, 'pods', 'create')?.object ??
+    asSubresourceRequest<Pod>(request, 'pods', 'resize')?.object
   );
 }
 

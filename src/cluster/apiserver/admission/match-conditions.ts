@@ -2,11 +2,11 @@
 import type { MatchCondition } from '../../../core/api/generated/types.ts';
 import { forbidden } from '../../../core/api/meta/status-error.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { conditionScope, evaluateIn, ExpressionError, scopeOf } from './expressions.ts';
+import { conditionScope, evaluateInScope, ExpressionError, scopeOf } from './expressions.ts';
 import type { ExpressionScope } from './expressions.ts';
-import type { Converted } from './match-request.ts';
+import type { ConvertedRequest } from './match-request.ts';
 
-export interface Conditional {
+export interface HasMatchConditions {
   readonly matchConditions?: readonly MatchCondition[] | undefined;
   readonly failurePolicy?: string | undefined;
 }
@@ -16,8 +16,8 @@ export interface Conditional {
  */
 export function meetsConditions(
   request: AdmissionRequest,
-  matched: Converted,
-  conditional: Conditional,
+  matched: ConvertedRequest,
+  conditional: HasMatchConditions,
 ): boolean {
   if ((conditional.matchConditions ?? []).length === 0) return true;
   try {
@@ -34,13 +34,13 @@ export function meetsConditions(
  */
 export function conditionsHold(
   scope: ExpressionScope,
-  { matchConditions = [], failurePolicy }: Conditional,
+  { matchConditions = [], failurePolicy }: HasMatchConditions,
 ): boolean {
   const failures: string[] = [];
   const own = conditionScope(scope);
   for (const { expression } of matchConditions) {
     try {
-      if (evaluateIn(own, expression) === false) return false;
+      if (evaluateInScope(own, expression) === false) return false;
     } catch (error) {
       if (!(error instanceof ExpressionError)) throw error;
       failures.push(error.message);

@@ -12,11 +12,11 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { equivalentForms, ownForm, type ObjectForm } from './object-forms.ts';
-import { whenDone } from './when-done.ts';
+import { equivalentForms, requestedForm, type ResourceVersionForm } from './object-forms.ts';
+import { thenOrNow } from './when-done.ts';
 
 /** The attributes of a request that rules are matched against and that AdmissionReviews report. */
-export interface Subject {
+export interface MatchAttributes {
   readonly operation: string;
   readonly group: string;
   readonly version: string;
@@ -30,16 +30,16 @@ export interface Subject {
 const CONFIGURATION = 'admissionregistration.k8s.io';
 
 /** A request in the API version that matched. */
-export interface Matched {
-  readonly form: ObjectForm;
-  readonly subject: Subject;
+export interface MatchedRequest {
+  readonly form: ResourceVersionForm;
+  readonly subject: MatchAttributes;
 }
 
 /**
  * A matched request with its objects converted to the API version that matched, as a webhook or a
  * CEL expression receives them.
  */
-export interface Converted extends Matched {
+export interface ConvertedRequest extends MatchedRequest {
   /** Undefined for a deletion. */
   readonly object: KubernetesObject | undefined;
   readonly oldObject: KubernetesObject | undefined;
@@ -52,13 +52,13 @@ export interface Converted extends Matched {
 export function matchRequest(
   match: MatchResources,
   request: AdmissionRequest,
-): Matched | undefined {
-  const own = ownForm(request);
+): MatchedRequest | undefined {
+  const own = requestedForm(request);
   const others = match.matchPolicy === 'Exact' ? [] : equivalentForms(request);
   const forms = [own, ...others];
   const { resourceRules = [], excludeResourceRules = [] } = match;
   const subjects = forms.map((form) => ({ form, subject: subjectOf(request, form.resource) }));
-  const isIn = (rules: readonly NamedRuleWithOperations[]) => (matched: Matched) =>
+  const isIn = (rules: readonly NamedRuleWithOperations[]) => (matched: MatchedRequest) =>
     rules.some((rule) => matchesRule(rule, matched.subject));
   const matched = resourceRules.length === 0 ? subjects[0] : subjects.find(isIn(resourceRules));
   if (!matched || subjects.some(isIn(excludeResourceRules))) return undefined;
@@ -69,12 +69,12 @@ export function matchRequest(
 /** Returns a promise only if it calls a conversion webhook. Throws 500 if that fails. */
 export function convertMatched(
   { operation, object, old }: AdmissionRequest,
-  { form, subject }: Matched,
-): Converted | Promise<Converted> {
+  { form, subject }: MatchedRequest,
+): ConvertedRequest | Promise<ConvertedRequest> {
   const isDeletion = operation === 'delete';
   const before = isDeletion ? object : old;
-  return whenDone(isDeletion ? undefined : form.to(object), (converted) =>
-    whenDone(before && form.to(before), (oldObject) => ({
+  return thenOrNow(isDeletion ? undefined : form.to(object), (converted) =>
+    thenOrNow(before && form.to(before), (oldObject) => ({
       form,
       subject,
       object: converted,
@@ -94,7 +94,7 @@ export function isExempt({ target }: AdmissionRequest): boolean {
 function subjectOf(
   { target, operation, object }: AdmissionRequest,
   { group, version, resource }: ResourceDefinition,
-): Subject {
+): MatchAttributes {
   const { info } = target;
   const name = info.name === '' ? (object.metadata?.name ?? '') : info.name;
   return {
@@ -109,7 +109,7 @@ function subjectOf(
 }
 
 /** True when a rule matches the operation, group, version, resource and scope of the subject. */
-function matchesRule(rule: NamedRuleWithOperations, subject: Subject): boolean {
+function matchesRule(rule: NamedRuleWithOperations, subject: MatchAttributes): boolean {
   const { operations = [], apiGroups = [], apiVersions = [], scope = '*' } = rule;
   const { resourceNames = [] } = rule;
   const isNamespaced = subject.namespace !== '' && !isNamespaceObject(subject);
@@ -129,14 +129,14 @@ function includes(values: readonly string[], value: string): boolean {
 
 // Matches a rule's resource pattern, such as `pods`, `pods/status`, `pods/*`, `*`, `*/scale` or
 // `*/*`.
-function matchesResource(text: string, { resource, subresource }: Subject): boolean {
+function matchesResource(text: string, { resource, subresource }: MatchAttributes): boolean {
   const slash = text.indexOf('/');
   const name = slash < 0 ? text : text.slice(0, slash);
   const part = slash < 0 ? '' : text.slice(slash + 1);
   return (name === '*' || name === resource) && (part === '*' || part === subresource);
 }
 
-function isNamespaceObject({ group, resource }: Subject): boolean {
+function isNamespaceObject({ group, resource }: MatchAttributes): boolean {
   return group === '' && resource === 'namespaces';
 }
 

@@ -2,14 +2,14 @@
 // (TaintNodesByCondition).
 import type { Node } from '../../../core/api/generated/types.ts';
 import { isSameTaint, TAINT } from '../../../core/api/core/node/taint.ts';
-import { requestOn } from './admission-request.ts';
+import { asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const NOT_READY = { key: TAINT.notReady, effect: 'NoSchedule' };
 
 /** API-923: adds the not-ready taint to a new Node. The node lifecycle controller removes it. */
 export function nodeTaint(request: AdmissionRequest): void {
-  const node = requestOn<Node>(request, 'nodes', 'create')?.object;
+  const node = asRequestFor<Node>(request, 'nodes', 'create')?.object;
   if (!node) return;
   const taints = node.spec?.taints ?? [];
   if (taints.some((taint) => isSameTaint(taint, NOT_READY))) return;

@@ -18,14 +18,14 @@ import type { AdmissionRequest } from './admission-request.ts';
 type Convert = (object: KubernetesObject) => KubernetesObject | Promise<KubernetesObject>;
 
 /** One version of a resource, with the conversions from and to the version of the request. */
-export interface ObjectForm {
+export interface ResourceVersionForm {
   readonly resource: ResourceDefinition;
   readonly to: Convert;
   readonly from: Convert;
 }
 
 /** The request's own API version. */
-export function ownForm(request: AdmissionRequest): ObjectForm {
+export function requestedForm(request: AdmissionRequest): ResourceVersionForm {
   const { face, target } = request;
   const { resource } = target;
   const same = (object: KubernetesObject) => object;
@@ -34,15 +34,15 @@ export function ownForm(request: AdmissionRequest): ObjectForm {
 }
 
 /** The other groups and versions of the same objects. */
-export function equivalentForms(request: AdmissionRequest): readonly ObjectForm[] {
+export function equivalentForms(request: AdmissionRequest): readonly ResourceVersionForm[] {
   const { resource } = request.target;
   if (isCustom(resource)) return customForms(request, resource);
   return request.face ? [] : builtinForms(resource);
 }
 
-const formsByResource = new WeakMap<ResourceDefinition, ObjectForm[]>();
+const formsByResource = new WeakMap<ResourceDefinition, ResourceVersionForm[]>();
 
-function builtinForms(resource: ResourceDefinition): readonly ObjectForm[] {
+function builtinForms(resource: ResourceDefinition): readonly ResourceVersionForm[] {
   const known = formsByResource.get(resource);
   if (known) return known;
   const own = formConversion(resource);
@@ -57,14 +57,14 @@ function builtinForms(resource: ResourceDefinition): readonly ObjectForm[] {
   return others;
 }
 
-function customForms(request: AdmissionRequest, own: CustomResource): ObjectForm[] {
+function customForms(request: AdmissionRequest, own: CustomResource): ResourceVersionForm[] {
   const { subresource } = request.target.info;
   return allVersionsOf(own.custom.definition)
     .filter(({ version }) => version !== own.version)
     .filter(({ subresources }) => subresource === '' || subresources.includes(subresource))
-    .map((resource): ObjectForm => {
+    .map((resource): ResourceVersionForm => {
       // A Scale is the same in every version.
-      if (request.face) return { ...ownForm(request), resource };
+      if (request.face) return { ...requestedForm(request), resource };
       const defaulted = (object: KubernetesObject) =>
         withDefaults(object as unknown as Json, resource.custom.schema) as unknown as typeof object;
       return {

@@ -16,7 +16,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { invalid, qualifiedResource } from '../../../core/api/meta/status-error.ts';
 import { namespaces, pods } from '../../../core/api/resources.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { refuse, requestOn } from './admission-request.ts';
+import { refuse, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Subresources that cannot change a pod's privileges. */
@@ -136,7 +136,7 @@ function isSignificant(pod: Pod, old: Pod): boolean {
 }
 
 function checkNamespace(request: AdmissionRequest): void {
-  const change = requestOn<Namespace>(request, 'namespaces', 'create', 'update');
+  const change = asRequestFor<Namespace>(request, 'namespaces', 'create', 'update');
   if (!change) return;
   const { object, old } = change;
   const after = podPolicies(object.metadata.labels);

@@ -3,7 +3,7 @@ import type { Pod, PodSpec, PriorityClass } from '../../../core/api/generated/ty
 import { priorityClasses } from '../../../core/api/other-resources.ts';
 import type { Store } from '../../storage/store.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { refuse, requestOn } from './admission-request.ts';
+import { refuse, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const DEFAULT_PREEMPTION = 'PreemptLowerPriority';
@@ -13,12 +13,12 @@ const DEFAULT_PREEMPTION = 'PreemptLowerPriority';
  * and for values that are not those of the class.
  */
 export function priority(request: AdmissionRequest): void {
-  const update = requestOn<Pod>(request, 'pods', 'update');
+  const update = asRequestFor<Pod>(request, 'pods', 'update');
   if (update) {
     keepPriority(update.object.spec, update.old?.spec);
     return;
   }
-  const spec = requestOn<Pod>(request, 'pods', 'create')?.object.spec;
+  const spec = asRequestFor<Pod>(request, 'pods', 'create')?.object.spec;
   if (spec) setPriority(request, spec);
 }
 
@@ -67,7 +67,7 @@ function defaultClass(store: Store): PriorityClass | undefined {
 
 /** After validation. Throws 403 for a second default class. */
 export function onlyDefaultPriority(request: AdmissionRequest): void {
-  const own = requestOn<PriorityClass>(request, 'priorityclasses', 'create', 'update')?.object;
+  const own = asRequestFor<PriorityClass>(request, 'priorityclasses', 'create', 'update')?.object;
   if (own?.globalDefault !== true) return;
   const { name } = defaultClass(request.context.store)?.metadata ?? {};
   if (name === undefined || name === own.metadata.name) return;

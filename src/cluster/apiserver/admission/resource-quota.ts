@@ -9,7 +9,7 @@ import { quotaEvaluator } from '../../../core/api/quota/quota-evaluators.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { StoredEntry } from '../../storage/store.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
-import { encodeObject, viewOf } from '../registry/stored-view.ts';
+import { encodeObject, storedObjectOf } from '../registry/stored-view.ts';
 import { refuse } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
@@ -49,7 +49,7 @@ function entriesOf({ context, target }: AdmissionRequest): StoredEntry[] {
 }
 
 function pay(request: AdmissionRequest, entry: StoredEntry, charge: QuotaCharge): Payment[] {
-  const quota = viewOf(entry).object as ResourceQuota;
+  const quota = storedObjectOf(entry).object as ResourceQuota;
   const result = chargeQuota(quota, charge);
   if ('refusal' in result) throw refuse(request, result.refusal);
   if (result.used === undefined) return [];

@@ -3,12 +3,12 @@ import type { Pod, PodSpec, RuntimeClass } from '../../../core/api/generated/typ
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { runtimeClasses } from '../../../core/api/other-resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, requestOn } from './admission-request.ts';
+import { refuse, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Throws 403 for a class that doesn't exist, and for a pod that contradicts its class. */
 export function runtimeClass(request: AdmissionRequest): void {
-  const spec = requestOn<Pod>(request, 'pods', 'create')?.object.spec;
+  const spec = asRequestFor<Pod>(request, 'pods', 'create')?.object.spec;
   const name = spec?.runtimeClassName ?? '';
   if (!spec || name === '') return;
   const target = { resource: runtimeClasses, namespace: '', name };
@@ -22,7 +22,7 @@ export function runtimeClass(request: AdmissionRequest): void {
 
 /** Throws 403 for a pod that has `spec.overhead` although its RuntimeClass defines none. */
 export function overheadOfClass(request: AdmissionRequest): void {
-  const spec = requestOn<Pod>(request, 'pods', 'create')?.object.spec;
+  const spec = asRequestFor<Pod>(request, 'pods', 'create')?.object.spec;
   if (spec?.overhead === undefined) return;
   const target = { resource: runtimeClasses, namespace: '', name: spec.runtimeClassName ?? '' };
   const found = getObject<RuntimeClass>(request.context.store, target);

@@ -6,15 +6,20 @@ import { isMirrorPod } from '../../../core/api/core/pod/mirror-pod.ts';
 import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import { serviceAccounts } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, requestOn, requestOnPart, type AdmissionStep } from './admission-request.ts';
+import {
+  refuse,
+  asRequestFor,
+  asSubresourceRequest,
+  type AdmissionStep,
+} from './admission-request.ts';
 
 const ENFORCED = 'kubernetes.io/enforce-mountable-secrets';
 const TRUE: readonly string[] = ['1', 't', 'T', 'true', 'TRUE', 'True'];
 
 /** Throws 403. */
 export const secretLimits: AdmissionStep = (request) => {
-  const fresh = requestOn<Pod>(request, 'pods', 'create')?.object;
-  const pod = fresh ?? requestOnPart<Pod>(request, 'pods', 'ephemeralcontainers')?.object;
+  const fresh = asRequestFor<Pod>(request, 'pods', 'create')?.object;
+  const pod = fresh ?? asSubresourceRequest<Pod>(request, 'pods', 'ephemeralcontainers')?.object;
   if (!pod?.spec) return;
   if (fresh && isMirrorPod(fresh)) {
     const what = forbiddenInMirror(fresh);

@@ -12,7 +12,7 @@ import { namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import { nameSuffix } from '../../../core/base/random.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, requestOn } from './admission-request.ts';
+import { refuse, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const DEFAULT_NAME = 'default';
@@ -35,7 +35,7 @@ const DEFAULT_ACCOUNT_WAIT_MS = 1500;
  * the account exists or the wait times out.
  */
 export function awaitDefaultAccount(request: AdmissionRequest): Promise<void> | undefined {
-  const pod = requestOn<Pod>(request, 'pods', 'create')?.object;
+  const pod = asRequestFor<Pod>(request, 'pods', 'create')?.object;
   if (!pod?.spec || isMirrorPod(pod)) return undefined;
   if ((pod.spec.serviceAccountName || DEFAULT_NAME) !== DEFAULT_NAME) return undefined;
   const { store, clock } = request.context;
@@ -60,7 +60,7 @@ export function awaitDefaultAccount(request: AdmissionRequest): Promise<void> | 
 
 /** Throws 403 when the account does not exist. */
 export function serviceAccount(request: AdmissionRequest): void {
-  const pod = requestOn<Pod>(request, 'pods', 'create')?.object;
+  const pod = asRequestFor<Pod>(request, 'pods', 'create')?.object;
   if (!pod?.spec || isMirrorPod(pod)) return;
   const { spec } = pod;
   if ((spec.serviceAccountName ?? '') === '') spec.serviceAccountName = DEFAULT_NAME;

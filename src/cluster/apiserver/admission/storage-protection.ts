@@ -1,5 +1,5 @@
 // Adds the finalizers that protect PVCs, volumes and attribute classes in use (SS-871, SS-872).
-import { requestOn } from './admission-request.ts';
+import { asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const PROTECTED: ReadonlyMap<string, string> = new Map([
@@ -12,7 +12,7 @@ const PROTECTED: ReadonlyMap<string, string> = new Map([
 export function storageProtection(request: AdmissionRequest): void {
   const { resource } = request.target.resource;
   const finalizer = PROTECTED.get(resource);
-  if (finalizer === undefined || !requestOn(request, resource, 'create')) return;
+  if (finalizer === undefined || !asRequestFor(request, resource, 'create')) return;
   const { metadata } = request.object;
   if (metadata.finalizers?.includes(finalizer) === true) return;
   metadata.finalizers = [...(metadata.finalizers ?? []), finalizer];

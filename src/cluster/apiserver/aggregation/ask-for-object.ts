@@ -8,7 +8,7 @@ import { StatusError, statusError } from '../../../core/api/meta/status-error.ts
 import type { JsonObject } from '../../../core/api/meta/object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import { unstored } from '../api-request.ts';
+import { asSynthesizedObject } from '../api-request.ts';
 import type { ApiRequest, ApiResponse, ApiWatchEvent, WatchResponse } from '../api-request.ts';
 import { failureText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
@@ -29,7 +29,7 @@ interface Question {
  * Sends an in-process request to an extension API server, and decodes the response. Throws
  * StatusError.
  */
-export async function askForObject(
+export async function requestRemoteObject(
   client: RemoteClient,
   api: RemoteApi,
   { request, info, clock }: Question,
@@ -42,7 +42,7 @@ export async function askForObject(
     if (code < ERROR_CODES_FROM && info.verb === 'watch') return watchOf(message, info);
     const answer = await text(message);
     if (code >= ERROR_CODES_FROM) throw failureOf(code, answer);
-    const stored = unstored(parseExact(answer) as JsonObject);
+    const stored = asSynthesizedObject(parseExact(answer) as JsonObject);
     return { kind: 'object', code, resource: undefined, subresource: '', stored, warnings: [] };
   };
   try {
@@ -110,7 +110,7 @@ function eventsOf(lines: readonly string[]): ApiWatchEvent[] | undefined {
   try {
     return lines.map((line) => {
       const { type, object } = parseExact(line) as { type: string; object: JsonObject };
-      return { type: type as ApiWatchEvent['type'], stored: unstored(object) };
+      return { type: type as ApiWatchEvent['type'], stored: asSynthesizedObject(object) };
     });
   } catch {
     return undefined;

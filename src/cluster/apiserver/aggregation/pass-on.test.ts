@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { duplexPair } from 'node:stream';
 import { expect, it } from 'vitest';
 import type { Exchange } from '../wire/exchange.ts';
-import { passBack } from './pass-on.ts';
+import { forwardResponse } from './pass-on.ts';
 
 it('a connection reset by the aggregated server also ends the connection of the client', async () => {
   const [socket, callersEnd] = duplexPair();
@@ -12,7 +12,7 @@ it('a connection reset by the aggregated server also ends the connection of the 
   const upgrade = { socket, head, release: () => {} };
   const exchange = { reply: {}, upgrade } as unknown as Exchange;
   const message = { statusCode: 101, headers: {}, rawHeaders: [] } as unknown as IncomingMessage;
-  passBack(exchange, { message, upgraded: { socket: upstream, head } });
+  forwardResponse(exchange, { message, upgraded: { socket: upstream, head } });
   upstream.destroy(new Error('read ECONNRESET'));
   expect(String(Buffer.concat(await callersEnd.toArray()))).toMatch(/^HTTP\/1.1 101 /);
 });

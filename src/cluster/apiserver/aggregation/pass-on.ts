@@ -5,12 +5,12 @@ import { pipeline, type Duplex, type Writable } from 'node:stream';
 import type { UserInfo } from '../api-request.ts';
 import { failureText } from '../wire/connection-failure.ts';
 import type { Exchange } from '../wire/exchange.ts';
-import { headersFor, passedOn } from '../wire/forwarded-headers.ts';
+import { headersFor, proxiedHeaders } from '../wire/forwarded-headers.ts';
 import { sendText } from '../wire/reply.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import type { RemoteAnswer, RemoteClient } from './remote-client.ts';
 
-export interface PassedRequest {
+export interface ProxiedRequest {
   readonly exchange: Exchange;
   readonly api: RemoteApi;
   readonly user: UserInfo;
@@ -26,9 +26,9 @@ const NO_REDIRECT = 'the backend attempted to redirect this request, which is no
  * Sends the request to the other server. Resolves with the response headers, or with undefined if
  * the caller has already received an error.
  */
-export async function askRemote(
+export async function forwardToRemote(
   client: RemoteClient,
-  { exchange, api, user, sourceIP }: PassedRequest,
+  { exchange, api, user, sourceIP }: ProxiedRequest,
 ): Promise<RemoteAnswer | undefined> {
   const { method, headers, hasBody, body } = exchange;
   const endpoint = whereIs(client, api);
@@ -74,7 +74,7 @@ function plainPath(path: string): string {
  * Forwards the response to the caller. The returned `stop` aborts the body or the upgraded
  * connection.
  */
-export function passBack(exchange: Exchange, answer: RemoteAnswer): { stop(): void } {
+export function forwardResponse(exchange: Exchange, answer: RemoteAnswer): { stop(): void } {
   const { message, upgraded } = answer;
   const stop = () => void (upgraded?.socket ?? message).destroy();
   if (isRedirect(message)) {
@@ -85,7 +85,7 @@ export function passBack(exchange: Exchange, answer: RemoteAnswer): { stop(): vo
     join(exchange.upgrade, { message, ...upgraded });
   } else {
     const { reply } = exchange;
-    reply.writeHead(message.statusCode ?? BAD_GATEWAY, passedOn(message.headers));
+    reply.writeHead(message.statusCode ?? BAD_GATEWAY, proxiedHeaders(message.headers));
     reply.flushHeaders();
     // If the remote stream fails, the reply ends early, so the caller notices the error.
     pipeline(message, reply as unknown as Writable, () => {});

@@ -4,7 +4,7 @@ import { isConditionTrue } from '../../../core/api/meta/conditions.ts';
 import { apiServices } from '../../../core/api/other-resources.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Store } from '../../storage/store.ts';
-import { derivedFrom } from '../registry/derived-view.ts';
+import { cachedDerivation } from '../registry/derived-view.ts';
 
 /** A group version that another server answers for. */
 export interface RemoteApi {
@@ -53,7 +53,7 @@ function servedBy(services: readonly APIService[], standIns: GroupVersions): Ser
 
 /** Reads the APIServices from the store on first use. */
 export function createRemoteApis(store: Store, standIns: GroupVersions = []): RemoteApis {
-  const current = derivedFrom(store, apiServices, (all) => servedBy(all, standIns));
+  const current = cachedDerivation(store, apiServices, (all) => servedBy(all, standIns));
   const find = (path: { group: string; version: string }) => {
     const { byGroupVersion } = current();
     // A fast path: every request calls this, and usually there are no remote APIs.

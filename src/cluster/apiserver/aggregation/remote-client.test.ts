@@ -12,7 +12,7 @@ import {
   makeAuthority,
 } from '../../../core/pki/certificate-authority.ts';
 import { parseRequestInfo } from '../request-info.ts';
-import { askForObject } from './ask-for-object.ts';
+import { requestRemoteObject } from './ask-for-object.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import { createRemoteClient, type RemoteClient } from './remote-client.ts';
 
@@ -113,7 +113,7 @@ test("a controller's request to an aggregated server has a timeout", async () =>
     signal: () => new AbortController().signal,
   };
   const info = parseRequestInfo(request) ?? expect.fail();
-  const answer = askForObject(silent, api, { request, info, clock });
+  const answer = requestRemoteObject(silent, api, { request, info, clock });
   clock.advance(60_000);
   await expect(answer).rejects.toMatchObject({
     code: 503,

@@ -7,7 +7,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
  * each start, and with `true` continuously.
  */
 export const MANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged';
-export type Managed = 'onstart' | 'true';
+export type AutoManagedValue = 'onstart' | 'true';
 
 /** Clients prefer the groups and versions with higher values. */
 interface Priority {
@@ -62,7 +62,7 @@ const nameOf = ({ group, version }: GroupVersion) => `${version}.${group}`;
 
 function localService(
   { group, version }: GroupVersion,
-  { managed, priority }: { managed: Managed; priority: Priority },
+  { managed, priority }: { managed: AutoManagedValue; priority: Priority },
 ): APIService {
   const name = nameOf({ group, version });
   const priorities = { groupPriorityMinimum: priority.group, versionPriority: priority.version };

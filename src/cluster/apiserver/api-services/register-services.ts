@@ -7,11 +7,16 @@ import { apiServices, customResourceDefinitions } from '../../../core/api/other-
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
-import { changeIfThere, listObjects } from '../registry/object-store.ts';
-import { builtinServices, customServices, MANAGED_LABEL, type Managed } from './local-services.ts';
+import { changeIfExists, listObjects } from '../registry/object-store.ts';
+import {
+  builtinServices,
+  customServices,
+  MANAGED_LABEL,
+  type AutoManagedValue,
+} from './local-services.ts';
 
 interface Wanted {
-  readonly managed: Managed;
+  readonly managed: AutoManagedValue;
   readonly services: readonly APIService[];
 }
 
@@ -52,7 +57,7 @@ async function registerServices(
       return ensureStored(options, { resource: apiServices, object, improve });
     }),
     ...gone.map(({ metadata: { name = '' } }) =>
-      changeIfThere(options.store, { resource: apiServices, namespace: '', name }, (current) => ({
+      changeIfExists(options.store, { resource: apiServices, namespace: '', name }, (current) => ({
         action: isOurs(current) ? 'delete' : 'keep',
       })),
     ),

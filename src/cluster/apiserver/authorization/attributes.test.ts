@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseRequestInfo } from '../request-info.ts';
-import { refusal, requestAttributes } from './attributes.ts';
+import { forbiddenError, requestAttributes } from './attributes.ts';
 
 function attributesOf(line: string) {
   const [method = '', target = ''] = line.split(' ');
@@ -38,17 +38,17 @@ it('API-1105: what follows a subresource does not change what is asked for', () 
 
 it('API-317: refusals name user, verb, resource, group and place, and the reason', () => {
   const scale = attributesOf('PUT /apis/apps/v1/namespaces/x/statefulsets/web/scale');
-  const { status } = refusal(user, scale, 'RBAC: why');
+  const { status } = forbiddenError(user, scale, 'RBAC: why');
   expect(status.message).toBe(
     'statefulsets.apps "web" is forbidden: User "u" cannot update resource "statefulsets/scale" ' +
       'in API group "apps" in the namespace "x": RBAC: why',
   );
   expect(status.details).toEqual({ name: 'web', group: 'apps', kind: 'statefulsets' });
-  expect(refusal(user, attributesOf('GET /api/v1/nodes')).status.message).toBe(
+  expect(forbiddenError(user, attributesOf('GET /api/v1/nodes')).status.message).toBe(
     'nodes is forbidden: User "u" cannot list resource "nodes" in API group "" ' +
       'at the cluster scope',
   );
-  expect(refusal(user, { verb: 'get', path: '/metrics' }).status).toMatchObject({
+  expect(forbiddenError(user, { verb: 'get', path: '/metrics' }).status).toMatchObject({
     message: 'forbidden: User "u" cannot get path "/metrics"',
     details: {},
   });

@@ -55,7 +55,7 @@ function selectedName(verb: string, fieldSelector: string | null): string {
 }
 
 /** The 403 for a denied request, with the authorizer's `reason`. */
-export function refusal(user: UserInfo, attributes: Attributes, reason = ''): StatusError {
+export function forbiddenError(user: UserInfo, attributes: Attributes, reason = ''): StatusError {
   const because = reason === '' ? '' : `: ${reason}`;
   const who = `User "${user.name}" cannot ${attributes.verb}`;
   if ('path' in attributes) {

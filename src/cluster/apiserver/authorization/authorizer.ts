@@ -13,7 +13,7 @@ import { clusterRoles, roles } from '../../../core/api/resources.ts';
 import type { Store } from '../../storage/store.ts';
 import { MASTERS_GROUP, type UserInfo } from '../api-request.ts';
 import { getObject, requireObject } from '../registry/object-store.ts';
-import { refusal, type Attributes, type ResourceAttributes } from './attributes.ts';
+import { forbiddenError, type Attributes, type ResourceAttributes } from './attributes.ts';
 import { createNodeAuthorizer } from './node-authorizer.ts';
 import { nodeOfUser } from './node-identity.ts';
 import { createRbacIndex, type AppliedBinding } from './rbac-index.ts';
@@ -24,7 +24,7 @@ export interface Decision {
   readonly reason: string;
 }
 
-export interface HeldRules {
+export interface GrantedRules {
   readonly rules: readonly PolicyRule[];
   /** Error messages for bindings whose role is missing. */
   readonly errors: readonly string[];
@@ -33,7 +33,7 @@ export interface HeldRules {
 export interface Authorizer {
   decide(user: UserInfo, attributes: Attributes): Decision;
   /** The rules that hold for the user in a namespace, the cluster-wide ones included. */
-  rulesFor(user: UserInfo, namespace: string): HeldRules;
+  rulesFor(user: UserInfo, namespace: string): GrantedRules;
   /**
    * The rules of the role that `roleRef` refers to, resolved as for a binding in `namespace`.
    * Throws 404.
@@ -79,7 +79,10 @@ export function createAuthorizer(
       const rules = boundRules(store, applied, (error) => errors.add(error));
       if (rules.some(allows)) return { allowed: true, reason: reasonOf(applied) };
     }
-    return { allowed: false, reason: errors.size === 0 ? '' : `RBAC: ${aggregate([...errors])}` };
+    return {
+      allowed: false,
+      reason: errors.size === 0 ? '' : `RBAC: ${aggregateErrorText([...errors])}`,
+    };
   };
 
   return {
@@ -121,11 +124,11 @@ export function requireAllowed(
   attributes: Attributes,
 ): void {
   const { allowed, reason } = authorizer.decide(user, attributes);
-  if (!allowed) throw refusal(user, attributes, reason);
+  if (!allowed) throw forbiddenError(user, attributes, reason);
 }
 
 /** Several errors as Go's aggregate prints them. */
-export function aggregate(errors: readonly string[]): string {
+export function aggregateErrorText(errors: readonly string[]): string {
   return errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
 }
 

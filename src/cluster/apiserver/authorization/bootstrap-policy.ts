@@ -7,7 +7,11 @@ import {
   roleBindings,
   roles,
 } from '../../../core/api/resources.ts';
-import { ensureStored, type EnsureOptions, type Improve } from '../registry/ensure-stored.ts';
+import {
+  ensureStored,
+  type EnsureOptions,
+  type AddMissingParts,
+} from '../registry/ensure-stored.ts';
 import { defaultPolicy } from './default-policy.ts';
 import { reconciledBinding, reconciledRole } from './reconcile-policy.ts';
 
@@ -17,7 +21,7 @@ export async function bootstrapPolicy(options: EnsureOptions): Promise<void> {
   const ensureAll = <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     objects: readonly T[],
-    improve: Improve<T>,
+    improve: AddMissingParts<T>,
   ) => objects.map((object) => ensureStored(options, { resource, object, improve }));
   // Write concurrently, so that all writes share one disk commit.
   await Promise.all([

@@ -4,7 +4,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
-import { viewOf } from '../registry/stored-view.ts';
+import { storedObjectOf } from '../registry/stored-view.ts';
 
 /** The pods on a node, mirror pods too. */
 export type PodsOnNode = (node: string) => Iterable<Pod>;
@@ -38,7 +38,7 @@ export function createNodePods(store: Store): PodsOnNode {
 const nodeOf = ({ spec }: Pod) => spec?.nodeName ?? '';
 
 function put(index: Map<string, Map<string, Pod>>, entry: StoredEntry): void {
-  const pod = viewOf<Pod>(entry).object;
+  const pod = storedObjectOf<Pod>(entry).object;
   const node = nodeOf(pod);
   if (node === '') return;
   const onNode = index.get(node) ?? new Map<string, Pod>();
@@ -46,7 +46,7 @@ function put(index: Map<string, Map<string, Pod>>, entry: StoredEntry): void {
 }
 
 function remove(index: Map<string, Map<string, Pod>>, entry: StoredEntry): void {
-  const node = nodeOf(viewOf<Pod>(entry).object);
+  const node = nodeOf(storedObjectOf<Pod>(entry).object);
   const onNode = index.get(node);
   onNode?.delete(entry.key);
   if (onNode?.size === 0) index.delete(node);

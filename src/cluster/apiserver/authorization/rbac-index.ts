@@ -9,7 +9,7 @@ import { clusterRoleBindings, roleBindings } from '../../../core/api/resources.t
 import type { Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
 import type { UserInfo } from '../api-request.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
-import { viewOf } from '../registry/stored-view.ts';
+import { storedObjectOf } from '../registry/stored-view.ts';
 
 export type Binding = RoleBinding | ClusterRoleBinding;
 
@@ -111,7 +111,7 @@ function subjectKeys(binding: Binding): Set<string> {
 }
 
 function add(scopes: Map<string, BySubject>, entry: StoredEntry): void {
-  const binding = viewOf<Binding>(entry).object;
+  const binding = storedObjectOf<Binding>(entry).object;
   const scope = binding.metadata.namespace ?? '';
   const bySubject: BySubject = scopes.get(scope) ?? new Map();
   scopes.set(scope, bySubject);
@@ -122,7 +122,7 @@ function add(scopes: Map<string, BySubject>, entry: StoredEntry): void {
 }
 
 function remove(scopes: Map<string, BySubject>, entry: StoredEntry): void {
-  const binding = viewOf<Binding>(entry).object;
+  const binding = storedObjectOf<Binding>(entry).object;
   const scope = binding.metadata.namespace ?? '';
   const bySubject = scopes.get(scope);
   for (const subject of subjectKeys(binding)) {

@@ -13,7 +13,7 @@ import type { Store } from '../../storage/store.ts';
 import { createWebhookConverter, type ConversionOptions } from './convert-by-webhook.ts';
 import { createWebhookStore, type WebhookStore } from './webhook-store.ts';
 import { createConvertingStore } from '../registry/converting-store.ts';
-import { derivedFrom } from '../registry/derived-view.ts';
+import { cachedDerivation } from '../registry/derived-view.ts';
 
 export interface CustomResources {
   /**
@@ -24,7 +24,7 @@ export interface CustomResources {
   find(path: { group: string; version: string; resource: string }): CustomResource | undefined;
   hasGroupVersion(path: { group: string; version: string }): boolean;
   /** A view of the store that converts objects to the version of `resource`. */
-  access(resource: CustomResource, converting: Converting): ResourceStore;
+  access(resource: CustomResource, converting: ConversionDependencies): ResourceStore;
   /**
    * Like `access`, but never calls a conversion webhook. An object of another version only gets its
    * apiVersion changed.
@@ -33,7 +33,7 @@ export interface CustomResources {
 }
 
 /** What conversion by webhooks needs. */
-export type Converting = Pick<ConversionOptions, 'client' | 'random'>;
+export type ConversionDependencies = Pick<ConversionOptions, 'client' | 'random'>;
 
 export interface ResourceStore {
   readonly store: Store;
@@ -59,7 +59,7 @@ export function createCustomResources(store: Store): CustomResources {
     known.set(definition, made);
     return made;
   };
-  const current = derivedFrom(store, customResourceDefinitions, (definitions) =>
+  const current = cachedDerivation(store, customResourceDefinitions, (definitions) =>
     servedBy(definitions.filter(isEstablished).flatMap(resourcesOf)),
   );
   const storeOf = (resource: CustomResource): Store => {
@@ -98,7 +98,7 @@ function versionOf(store: Store, resource: CustomResource): Store {
 function webhookStoreOf(
   store: Store,
   resource: CustomResource,
-  converting: Converting,
+  converting: ConversionDependencies,
 ): WebhookStore | undefined {
   const { conversion: webhook, storedVersion } = resource.custom;
   if (!webhook) return undefined;

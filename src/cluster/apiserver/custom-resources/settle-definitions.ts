@@ -17,10 +17,10 @@ import type { Logger } from '../../../core/base/logger.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
 import { registerCustomServices } from '../api-services/register-services.ts';
-import { changeIfThere, listObjects } from '../registry/object-store.ts';
+import { changeIfExists, listObjects } from '../registry/object-store.ts';
 import type { Change, Target } from '../registry/object-store.ts';
 
-export interface SettleOptions {
+export interface CrdReconcilerOptions {
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
@@ -30,7 +30,7 @@ export interface SettleOptions {
 }
 
 /** Reconciles all CRDs. Calls run one after the other; failures are logged. */
-export type SettleDefinitions = () => Promise<void>;
+export type ReconcileCrds = () => Promise<void>;
 
 const targetOf = ({ metadata }: CustomResourceDefinition): Target => ({
   resource: customResourceDefinitions,
@@ -42,7 +42,7 @@ const targetOf = ({ metadata }: CustomResourceDefinition): Target => ({
 const TRIES_MAX = 10;
 const BACKOFF = { initialMs: 1_000, maxMs: 300_000 };
 
-export function createSettling(options: SettleOptions): SettleDefinitions {
+export function createCrdReconciler(options: CrdReconcilerOptions): ReconcileCrds {
   const { clock, logger } = options;
   let last: Promise<void> = Promise.resolve();
   let failures = 0;
@@ -73,7 +73,7 @@ export function createSettling(options: SettleOptions): SettleDefinitions {
 
 /** Returns true if it wrote anything. A failing CRD does not block the others. */
 async function settleOnce(
-  options: SettleOptions,
+  options: CrdReconcilerOptions,
   failed: (name: string, error: unknown) => void,
 ): Promise<boolean> {
   const definitions = listObjects(options.store, customResourceDefinitions, '');
@@ -89,7 +89,7 @@ async function settleOnce(
 }
 
 async function settleOne(
-  options: SettleOptions,
+  options: CrdReconcilerOptions,
   definition: CustomResourceDefinition,
   all: readonly CustomResourceDefinition[],
 ): Promise<boolean> {
@@ -103,13 +103,13 @@ async function settleOne(
     return { action: 'put', object: { ...current, status } as KubernetesObject };
   };
   if (settledStatus(definition, group, now) === definition.status) return false;
-  await changeIfThere(options.store, targetOf(definition), decide);
+  await changeIfExists(options.store, targetOf(definition), decide);
   return true;
 }
 
 /** Deletes the objects of a terminating CRD, and then removes its finalizer. */
 async function endOne(
-  options: SettleOptions,
+  options: CrdReconcilerOptions,
   definition: CustomResourceDefinition,
 ): Promise<boolean> {
   if (!definition.metadata.finalizers?.includes(CLEANUP_FINALIZER)) return false;
@@ -130,11 +130,14 @@ async function endOne(
       object: { ...object, metadata: { ...object.metadata, finalizers: rest } },
     };
   };
-  await changeIfThere(options.store, targetOf(definition), decide);
+  await changeIfExists(options.store, targetOf(definition), decide);
   return true;
 }
 
-async function deleteObjects(options: SettleOptions, resource: ResourceDefinition): Promise<void> {
+async function deleteObjects(
+  options: CrdReconcilerOptions,
+  resource: ResourceDefinition,
+): Promise<void> {
   const objects = listObjects(options.store, resource, '');
   const waiting = objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const namespaces = new Set(waiting.map(({ metadata }) => metadata.namespace ?? ''));

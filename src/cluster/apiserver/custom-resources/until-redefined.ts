@@ -7,13 +7,13 @@ import type { CustomResourceDefinition } from '../../../core/api/generated/types
 import type { Store, StoredEntry } from '../../storage/store.ts';
 import type { OpenWatch, WatchResponse } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
-import { viewOf } from '../registry/stored-view.ts';
+import { storedObjectOf } from '../registry/stored-view.ts';
 
 /**
  * Wraps a watch, so that it ends when the stored CRD no longer matches the CRD that the watch was
  * opened with.
  */
-export function untilRedefined(
+export function endWatchOnCrdChange(
   store: Store,
   { custom: { definition } }: CustomResource,
   response: WatchResponse,
@@ -21,7 +21,7 @@ export function untilRedefined(
   const name = definition.metadata.name ?? '';
   const key = objectKey(customResourceDefinitions, { namespace: '', name });
   const isSame = (entry: StoredEntry) =>
-    isSameKind(viewOf<CustomResourceDefinition>(entry).object, definition);
+    isSameKind(storedObjectOf<CustomResourceDefinition>(entry).object, definition);
   return {
     ...response,
     open(sink) {

@@ -14,7 +14,7 @@ import type {
   WatchSink,
 } from '../../storage/store.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
-import { encodeObject, viewOf } from '../registry/stored-view.ts';
+import { encodeObject, storedObjectOf } from '../registry/stored-view.ts';
 import type { ConvertObjects } from './convert-by-webhook.ts';
 
 /** Objects have to be converted before they can be read. */
@@ -64,7 +64,7 @@ function createConversions(options: WebhookStoreOptions): Conversions {
   const converted = new WeakMap<StoredEntry, StoredEntry>();
   // Entries of other resources, which admission also reads through this store, need no conversion.
   const isAsItIs = (entry: StoredEntry) =>
-    !entry.key.startsWith(prefix) || viewOf(entry).object.apiVersion === own;
+    !entry.key.startsWith(prefix) || storedObjectOf(entry).object.apiVersion === own;
   const find = (entry: StoredEntry): StoredEntry | undefined =>
     isAsItIs(entry) ? entry : converted.get(entry);
   return {
@@ -76,7 +76,7 @@ function createConversions(options: WebhookStoreOptions): Conversions {
     },
     async convert(entries) {
       const missing = entries.filter((entry) => !find(entry));
-      const objects = missing.map((entry) => viewOf(entry).object);
+      const objects = missing.map((entry) => storedObjectOf(entry).object);
       const results = objects.length === 0 ? [] : await convert(objects, own);
       for (const [index, entry] of missing.entries()) {
         const object = results[index];
@@ -215,7 +215,7 @@ const RUNS_MAX = 20;
  * Calls `run`. Whenever it throws NotConvertedError, converts the objects and calls it again. Other
  * errors are rethrown.
  */
-export async function untilConverted<T>(
+export async function retryWithConversion<T>(
   { convert }: Pick<WebhookStore, 'convert'>,
   run: () => Promise<T> | T,
 ): Promise<T> {

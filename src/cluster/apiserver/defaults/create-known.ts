@@ -15,7 +15,7 @@ import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
 import { rulesFor } from '../served-kinds.ts';
 
-export interface KnownOptions extends EnsureOptions {
+export interface BundledObjectOptions extends EnsureOptions {
   readonly featureGates: RuleContext['featureGates'];
   readonly emulatedVersion: RuleContext['emulatedVersion'];
   /** The field manager, unless the object has managedFields. */
@@ -23,8 +23,8 @@ export interface KnownOptions extends EnsureOptions {
 }
 
 /** Creates the object, unless one of that name already exists. The kind must be built in. */
-export async function createKnown<T extends KubernetesObject>(
-  options: KnownOptions,
+export async function createBundledObject<T extends KubernetesObject>(
+  options: BundledObjectOptions,
   resource: ResourceDefinition<T>,
   known: T,
 ): Promise<void> {

@@ -16,7 +16,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { ApiRequest } from '../api-request.ts';
 import { isTrue } from '../request-info.ts';
 import { readConfiguration } from './apply-body.ts';
-import { decodeOwn } from './body.ts';
+import { decodeResourceObject } from './body.ts';
 import { setManagedFields } from './field-tracking.ts';
 import { parseWriteOptions } from './write-options.ts';
 
@@ -100,7 +100,7 @@ function decoded(
 ): KubernetesObject {
   try {
     const own = { header: headerOf(config), text: undefined, style: 'converter' } as const;
-    const { object } = decodeOwn(json, resource, own);
+    const { object } = decodeResourceObject(json, resource, own);
     setManagedFields(object, managedFields);
     return object;
   } catch (error) {

@@ -14,7 +14,7 @@ import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { updateObject } from './update-object.ts';
 import type { UpdateStrategy } from './update-object.ts';
-import { warned } from './warned.ts';
+import { withWarningsOnError } from './warned.ts';
 
 /** The maximum attempts of an apply whose object is concurrently created or deleted. */
 const APPLY_TRIES_MAX = 5;
@@ -23,7 +23,7 @@ const APPLY_TRIES_MAX = 5;
  * Handles a server-side apply. `strategy` prepares and validates the result for the resource or
  * subresource.
  */
-export async function applyWith(
+export async function applyWithStrategy(
   context: HandlerContext,
   target: ResourceRequest,
   strategy: UpdateStrategy,
@@ -54,7 +54,7 @@ async function applyToLive(
   const { dryRun } = patch;
   const options = { dryRun, strategy, want, tracked: true, uidIsPrecondition: false };
   const update = () => updateObject(context, target, options);
-  const { stored, warnings } = await warned(() => patch.warnings, update);
+  const { stored, warnings } = await withWarningsOnError(() => patch.warnings, update);
   return objectResponse(target, stored, { warnings: [...patch.warnings, ...warnings] });
 }
 
@@ -66,7 +66,7 @@ async function applyToNothing(
   const object = wanted(context, target, { patch, live: undefined });
   const { dryRun } = patch;
   const create = () => createDecoded(context, target, { object, dryRun, tracked: true });
-  const { stored, warnings } = await warned(() => patch.warnings, create);
+  const { stored, warnings } = await withWarningsOnError(() => patch.warnings, create);
   const all = [...patch.warnings, ...warnings];
   return objectResponse(target, stored, { code: 201, warnings: all });
 }

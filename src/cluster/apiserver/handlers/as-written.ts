@@ -10,7 +10,7 @@ const SHOWN_NULL = /^((?:Invalid|Unsupported) value: )null(?=:)/;
  * Runs `work`. Where one of its validation errors shows null for a field that `body` has as an
  * empty list or map, the error is rewritten to show that empty value.
  */
-export async function asWritten<T>(body: Json, work: () => Promise<T>): Promise<T> {
+export async function withEmptyValuesInErrors<T>(body: Json, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

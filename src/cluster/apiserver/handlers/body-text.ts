@@ -85,7 +85,7 @@ function parseText(text: string): ParsedBody {
 const BODY_TYPES = ['application/json', 'application/yaml', PROTOBUF];
 
 /** API-1202: the refusal of a custom resource in protobuf. */
-export const notForCustom = (): StatusError => unsupportedBody(CUSTOM_TYPES);
+export const customProtobufError = (): StatusError => unsupportedBody(CUSTOM_TYPES);
 
 /** API-323: 415 lists what is accepted. */
 export function unsupportedBody(accepted: readonly string[]): StatusError {

@@ -17,7 +17,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import type { ApiRequest } from '../api-request.ts';
 import { builtinTable } from '../registry/resource-table.ts';
 import { BodyContentError, BodySyntaxError } from './body-error.ts';
-import { notForCustom, parseBody, PROTOBUF } from './body-text.ts';
+import { customProtobufError, parseBody, PROTOBUF } from './body-text.ts';
 import type { KindName } from './body-error.ts';
 import type { ParsedBody } from './body-text.ts';
 import { keepEmptyOwners } from './field-tracking.ts';
@@ -47,7 +47,7 @@ const HIDDEN_KINDS: readonly string[] = ['Secret', 'TokenReview'];
 const HIDDEN = '<hidden>';
 
 /** Redacts sensitive kinds in error messages. */
-export function shownOf(resource: ResourceDefinition, show: () => string): string {
+export function redactIfSensitive(resource: ResourceDefinition, show: () => string): string {
   return !resource.custom && HIDDEN_KINDS.includes(resource.kind) ? HIDDEN : show();
 }
 
@@ -57,15 +57,15 @@ export async function decodeBody(
   resource: ResourceDefinition,
   fieldValidation: FieldValidation,
 ): Promise<DecodedBody> {
-  if (isCustom(resource) && request.contentType === PROTOBUF) throw notForCustom();
+  if (isCustom(resource) && request.contentType === PROTOBUF) throw customProtobufError();
   const parsed = await parseOrExplain(request, resource);
   const { value } = parsed;
   if (value !== null && !isJsonObject(value)) {
     throw unrecognized(request, resource, notAnObject(value));
   }
-  const fault = headerFault(value);
+  const fault = typeMetaError(value);
   if (fault) throw unrecognized(request, resource, fault);
-  const header = headerOf(value, resource);
+  const header = typeMetaOf(value, resource);
   if (isCustom(resource)) requireOwnHeader(value, request, resource);
   try {
     return decodeAs(parsed, { resource, header, fieldValidation });
@@ -102,13 +102,13 @@ export function notAnObject(value: Json): BodySyntaxError {
 }
 
 /** The error message for a value that is not an object and therefore has no kind. */
-export function notTyped(value: Json): string {
+export function notAnObjectMessage(value: Json): string {
   const what = `cannot unmarshal ${jsonKind(value)} into Go value of type ${TYPE_META}`;
   return `couldn't get version/kind; json parse error: json: ${what}`;
 }
 
 /** Checks first that apiVersion and kind are strings, and that apiVersion has at most one slash. */
-export function headerFault(value: Json): BodySyntaxError | undefined {
+export function typeMetaError(value: Json): BodySyntaxError | undefined {
   for (const name of ['apiVersion', 'kind']) {
     const own = (isJsonObject(value) ? value[name] : undefined) ?? '';
     if (typeof own === 'string') continue;
@@ -121,7 +121,7 @@ export function headerFault(value: Json): BodySyntaxError | undefined {
 }
 
 /** The body's apiVersion and kind, which default to those of the resource. */
-export function headerOf(value: Json, resource: ResourceDefinition): KindName {
+export function typeMetaOf(value: Json, resource: ResourceDefinition): KindName {
   const { apiVersion, kind } = isJsonObject(value) ? value : {};
   const textOr = (own: Json | undefined, otherwise: string) =>
     typeof own === 'string' && own !== '' ? own : otherwise;
@@ -143,7 +143,7 @@ function decodeAs(
 ): DecodedBody {
   const wantsText = fieldValidation !== 'Ignore';
   const own = { text: wantsText ? text : undefined, style: 'json' } as const;
-  const decoded = decodeOwn(value, resource, { header, ...own });
+  const decoded = decodeResourceObject(value, resource, { header, ...own });
   const { object } = decoded;
   keepEmptyOwners(object, value);
   if (fieldValidation === 'Ignore') return { object, warnings: [], value };
@@ -154,17 +154,17 @@ function decodeAs(
   return { object, warnings: problems, value };
 }
 
-export interface DecodedOwn {
+export interface DecodedResourceObject {
   readonly object: KubernetesObject;
   readonly problems: readonly string[];
 }
 
 /** Decodes a JSON value into an object of the resource. Throws DecodeError. */
-export function decodeOwn(
+export function decodeResourceObject(
   value: Json,
   resource: ResourceDefinition,
   { header, text, style }: { header: KindName; text: string | undefined; style: DecodeStyle },
-): DecodedOwn {
+): DecodedResourceObject {
   if (isCustom(resource)) return decodeCustomBody(value, resource, text);
   const decoded = decodeObject(value, { type: modelOf(header, resource), style, text });
   if (!isOwn(header, resource)) throw new DecodeError(unknownConversion(header, resource));
@@ -180,7 +180,7 @@ function decodeCustomBody(
   value: Json,
   { custom }: CustomResource,
   text: string | undefined,
-): DecodedOwn {
+): DecodedResourceObject {
   const { object, problems } = decodeCustom(isJsonObject(value) ? value : {}, custom.schema);
   return { object, problems: [...duplicateFields({ text, value }), ...problems] };
 }
@@ -272,7 +272,7 @@ async function parseOrExplain(
   resource: ResourceDefinition,
 ): Promise<ParsedBody> {
   try {
-    return await parseBody(request, headerOf(null, resource));
+    return await parseBody(request, typeMetaOf(null, resource));
   } catch (error) {
     if (error instanceof BodySyntaxError) throw unrecognized(request, resource, error);
     if (error instanceof BodyContentError)
@@ -288,7 +288,7 @@ function unrecognized(
 ): StatusError {
   return badRequest(
     `the object provided is unrecognized (must be of type ${resource.kind}): ` +
-      `${explanation} (${shownOf(resource, () => summary(body))})`,
+      `${explanation} (${redactIfSensitive(resource, () => summary(body))})`,
   );
 }
 

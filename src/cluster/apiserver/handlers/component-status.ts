@@ -2,7 +2,7 @@
 import type { ComponentStatus } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
-import { unstored, type ApiResponse } from '../api-request.ts';
+import { asSynthesizedObject, type ApiResponse } from '../api-request.ts';
 import { objectResponse } from './get.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { parseListOptions } from './list-options.ts';
@@ -21,12 +21,12 @@ export function handleComponentStatus(
   ];
   if (info.verb === 'list') {
     const { selects } = parseSelection(target, parseListOptions(request.query, 'list'));
-    const items = all.filter(selects).map(unstored);
+    const items = all.filter(selects).map(asSynthesizedObject);
     return { kind: 'list', resource, metadata: { resourceVersion: '' }, items };
   }
   const found = all.find(({ metadata }) => metadata.name === info.name);
   if (!found) throw notFound({ group: '', resource: 'componentstatus' }, info.name);
-  return objectResponse(target, unstored(found));
+  return objectResponse(target, asSynthesizedObject(found));
 }
 
 function statusOf(name: string, runs: boolean): ComponentStatus & KubernetesObject {

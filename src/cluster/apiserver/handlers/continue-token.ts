@@ -7,7 +7,7 @@ import { JsonSyntaxError, parseJson } from '../../../core/api/meta/parse-json.ts
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
 import { badRequest, statusError, StatusError } from '../../../core/api/meta/status-error.ts';
 
-export interface ContinuePoint {
+export interface ContinuePosition {
   /** The revision of the first page. If undefined, the list continues at the latest revision. */
   readonly revision: number | undefined;
   /** The last key of the previous page, without the list's key prefix. */
@@ -17,13 +17,13 @@ export interface ContinuePoint {
 const VERSION = 'meta.k8s.io/v1';
 const INCONSISTENT = -1;
 
-export function encodeContinue({ revision, after }: ContinuePoint): string {
+export function encodeContinue({ revision, after }: ContinuePosition): string {
   const token = { v: VERSION, rv: revision ?? INCONSISTENT, start: after };
   return Buffer.from(JSON.stringify(token)).toString('base64url');
 }
 
 /** Throws 400. */
-export function decodeContinue(text: string): ContinuePoint {
+export function decodeContinue(text: string): ContinuePosition {
   const token = parseToken(decodeBase64(text));
   const v = tokenField(token, 'v');
   const rv = integerOf(token, 'rv');

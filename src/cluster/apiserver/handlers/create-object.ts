@@ -15,7 +15,7 @@ import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { trackFields } from './field-tracking.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { unattendedWarnings } from './unattended-kinds.ts';
+import { missingControllerWarnings } from './unattended-kinds.ts';
 import { behaviourOf } from '../served-kinds.ts';
 
 /** API-405: base and suffix together are at most 63 characters. */
@@ -84,7 +84,7 @@ export async function createDecoded(
     const name = { resource, namespace: target.info.namespace, name: object.metadata.name ?? '' };
     const stored = await store(context, name, { object, dryRun });
     const said = [...rules.warnings(object, undefined), ...request.warnings];
-    const unattended = unattendedWarnings(context, resource, object);
+    const unattended = missingControllerWarnings(context, resource, object);
     return { stored, warnings: [...repeated, ...said, ...unattended] };
   } finally {
     allocation.settle();

@@ -1,13 +1,13 @@
 // POST to a collection (API-301 … API-307).
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { asWritten } from './as-written.ts';
+import { withEmptyValuesInErrors } from './as-written.ts';
 import { decodeBody, matchNamespace } from './body.ts';
 import { createDecoded } from './create-object.ts';
 import { objectResponse } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
-import { warned } from './warned.ts';
+import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
 
 export async function handleCreate(
@@ -27,9 +27,9 @@ export async function handleCreate(
     rules.applyDefaults(object, ruleContextAt(context));
     return createDecoded(context, target, { object, dryRun });
   };
-  const { stored, warnings } = await warned(
+  const { stored, warnings } = await withWarningsOnError(
     () => body.warnings,
-    () => asWritten(body.value, create),
+    () => withEmptyValuesInErrors(body.value, create),
   );
   return objectResponse(target, stored, { code: 201, warnings: [...body.warnings, ...warnings] });
 }

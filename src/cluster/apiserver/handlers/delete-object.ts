@@ -4,7 +4,7 @@ import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { sleep } from '../../../core/base/clock.ts';
 import { admit, mutate } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
-import { whenDone } from '../admission/when-done.ts';
+import { thenOrNow } from '../admission/when-done.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
 import type { Change, ChangeResult, Target } from '../registry/object-store.ts';
@@ -40,8 +40,8 @@ export async function deleteObject(
     const deletion = { operation: 'delete', object: current, old: undefined, dryRun } as const;
     const request = admissionRequest(context, target, deletion);
     ({ warnings } = request);
-    const admitted = whenDone(mutate(request), () => admit(request));
-    return whenDone(admitted, () => next(current));
+    const admitted = thenOrNow(mutate(request), () => admit(request));
+    return thenOrNow(admitted, () => next(current));
   };
   const next = (current: KubernetesObject): Change => {
     const ending = behaviour.beginEnd?.(current, options, context.clock);

@@ -15,7 +15,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { parseBody } from './body-text.ts';
-import { headerFault, notAnObject, notRegistered } from './body.ts';
+import { typeMetaError, notAnObject, notRegistered } from './body.ts';
 import { parseInteger } from './list-options.ts';
 import { isTrue } from '../request-info.ts';
 import { checkDryRun, invalidOptions } from './write-options.ts';
@@ -52,7 +52,7 @@ export async function readDeleteOptions(request: ApiRequest): Promise<DeleteOpti
 async function readOptions(request: ApiRequest): Promise<Json> {
   try {
     const { value } = await parseBody(request, { apiVersion: 'v1', kind: 'DeleteOptions' });
-    const fault = headerFault(value);
+    const fault = typeMetaError(value);
     if (fault) throw fault;
     return value;
   } catch (error) {

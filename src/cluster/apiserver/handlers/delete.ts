@@ -1,6 +1,6 @@
 // DELETE of an object and of a collection, and the form of their replies (API-905, API-910).
 import type { ListResponse, ObjectResponse, StoredObject } from '../api-request.ts';
-import { unstored } from '../api-request.ts';
+import { asSynthesizedObject } from '../api-request.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { forbidden, isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -11,7 +11,7 @@ import { readDeleteOptions } from './delete-options.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { behaviourOf } from '../served-kinds.ts';
 import { handleList } from './list.ts';
-import { warned } from './warned.ts';
+import { withWarningsOnError } from './warned.ts';
 
 /** Deletions of one collection request that run at the same time. */
 const WORKERS = 16;
@@ -24,13 +24,13 @@ export async function handleDelete(
   const { refusesDeletion, returnsDeleted = false } = behaviourOf(target.resource);
   const why = refusesDeletion?.(target.info.name);
   if (why !== undefined) throw forbidden(target.resource, target.info.name, why);
-  const { stored, gone, warnings } = await warned(
+  const { stored, gone, warnings } = await withWarningsOnError(
     () => deletionWarnings(target, options),
     () => deleteObject(context, target, options),
   );
   const { resource } = target;
   const asObject = !gone || returnsDeleted;
-  const reply = asObject ? stored : unstored(successStatus(resource, stored.object));
+  const reply = asObject ? stored : asSynthesizedObject(successStatus(resource, stored.object));
   return {
     kind: 'object',
     // API-905: a client that set the deprecated `orphanDependents: false` gets 202 while the

@@ -2,10 +2,13 @@
 import { canonicalJson } from '../../../core/api/meta/canonical-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 
-export type Moment = 'before mutation' | 'after mutation';
+export type AdmissionPhase = 'before mutation' | 'after mutation';
 
 /** Drops duplicate references, and returns the warnings. */
-export function dropDuplicateOwners({ metadata }: KubernetesObject, moment: Moment): string[] {
+export function dropDuplicateOwners(
+  { metadata }: KubernetesObject,
+  moment: AdmissionPhase,
+): string[] {
   const owners = metadata.ownerReferences ?? [];
   if (owners.length < 2) return [];
   const seen = new Set<string>();

@@ -15,7 +15,7 @@ import { builtinResources } from '../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { firstSegment } from '../request-info.ts';
-import { refuseLarge } from '../registry/stored-view.ts';
+import { assertStorableSize } from '../registry/stored-view.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { FIELD_MANAGER_BYTES_MAX, isPrintable } from './write-options.ts';
 
@@ -55,7 +55,7 @@ export function fieldManagement(
   const { hasStatus } = rules;
   const custom = resource.custom !== undefined;
   const written = { group, resource: name, subresource, hasStatus, custom };
-  const { schema, apiVersion, versions, empty } = typingOf(resource);
+  const { schema, apiVersion, versions, empty } = typeManagementOf(resource);
   const now = formatTime(clock.now());
   return { schema, apiVersion, versions, empty, filter: resetFilter(written), subresource, now };
 }
@@ -65,7 +65,7 @@ type TypeManagement = Pick<FieldManagement, 'schema' | 'apiVersion' | 'versions'
 const managements = new WeakMap<ResourceDefinition, TypeManagement>();
 
 /** The settings that depend only on the resource, cached. */
-export function typingOf(resource: ResourceDefinition): TypeManagement {
+export function typeManagementOf(resource: ResourceDefinition): TypeManagement {
   let typing = managements.get(resource);
   if (!typing) {
     const apiVersion = groupVersion(resource);
@@ -100,7 +100,7 @@ export function trackFields(
   target: ResourceRequest,
   { object, old }: { object: KubernetesObject; old: KubernetesObject | undefined },
 ): void {
-  refuseLarge(object, target.request.body);
+  assertStorableSize(object, target.request.body);
   const management = fieldManagement(context, target);
   const manager = managerOf(target.request);
   setManagedFields(object, managedByUpdate(management, { live: old, object, manager }));

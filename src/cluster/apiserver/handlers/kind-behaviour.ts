@@ -61,7 +61,7 @@ export const JOBS_ORPHAN =
 /**
  * API-909: a namespace first turns Terminating; it is removed when its spec.finalizers are empty.
  */
-export function endNamespace(
+export function beginNamespaceDeletion(
   object: KubernetesObject,
   options: DeleteOptions,
   clock: Clock,
@@ -84,7 +84,7 @@ export function endNamespace(
 }
 
 /** API-1007: a CRD stays Terminating until its objects are deleted. */
-export function endDefinition(
+export function beginCrdDeletion(
   object: KubernetesObject,
   _options: DeleteOptions,
   clock: Clock,

@@ -122,14 +122,14 @@ export function parseResourceVersion(text: string): number | undefined {
 const isUnsigned = (text: string) => BigInt.asUintN(64, BigInt(text)) === BigInt(text);
 
 /** Go's ParseUint error for the text. */
-export function notUnsigned(text: string): string {
+export function parseUintErrorText(text: string): string {
   const why = /^\d+$/.test(text) ? 'value out of range' : 'invalid syntax';
   return `strconv.ParseUint: parsing ${goQuote(text)}: ${why}`;
 }
 
 /** The error message for an invalid resourceVersion in a read. */
 export function invalidVersion(text: string): string {
-  return `resourceVersion: Invalid value: ${goQuote(text)}: ${notUnsigned(text)}`;
+  return `resourceVersion: Invalid value: ${goQuote(text)}: ${parseUintErrorText(text)}`;
 }
 
 /** API-321: the error for a resourceVersion that the store has not reached. */

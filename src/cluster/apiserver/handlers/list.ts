@@ -3,9 +3,9 @@ import { badRequest, statusError } from '../../../core/api/meta/status-error.ts'
 import { RevisionCompactedError, RevisionFutureError } from '../../storage/store.ts';
 import type { ListResult, Store, StoredEntry } from '../../storage/store.ts';
 import type { ListResponse } from '../api-request.ts';
-import { viewOf } from '../registry/stored-view.ts';
+import { storedObjectOf } from '../registry/stored-view.ts';
 import { decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
-import type { ContinuePoint } from './continue-token.ts';
+import type { ContinuePosition } from './continue-token.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
   invalidVersion,
@@ -35,7 +35,7 @@ export function handleList(context: HandlerContext, target: ResourceRequest): Li
       ...(more ? { continue: encodeContinue({ revision: page.revision, after }) } : {}),
       ...(more && page.remaining !== undefined ? { remainingItemCount: page.remaining } : {}),
     },
-    items: page.entries.map((entry) => viewOf(entry)),
+    items: page.entries.map((entry) => storedObjectOf(entry)),
   };
 }
 
@@ -94,7 +94,7 @@ function listRevision(
 
 type Source = Selection & {
   readonly revision: number | undefined;
-  readonly start: ContinuePoint | undefined;
+  readonly start: ContinuePosition | undefined;
 };
 
 function readChunk(
@@ -130,7 +130,7 @@ function selectedPage(store: Store, { limit }: ListOptions, source: Source): Pag
     for (const entry of chunk.entries) {
       // A full page gets a continue token even if no later entry matches (API-515).
       if (limit > 0 && found.length === limit) return page(true, revision);
-      if (source.selects(viewOf(entry).object)) found.push(entry);
+      if (source.selects(storedObjectOf(entry).object)) found.push(entry);
     }
     after = chunk.entries.at(-1)?.key;
     if (chunk.remaining === 0 || after === undefined) return page(false, revision);
@@ -140,7 +140,7 @@ function selectedPage(store: Store, { limit }: ListOptions, source: Source): Pag
   }
 }
 
-function translated(error: unknown, start?: ContinuePoint): unknown {
+function translated(error: unknown, start?: ContinuePosition): unknown {
   if (error instanceof RevisionCompactedError) {
     return start
       ? expiredContinue(start.after)

@@ -21,8 +21,15 @@ import { BodySyntaxError } from './body-error.ts';
 import { parseJsonBody, unsupportedBody } from './body-text.ts';
 import type { KindName } from './body-error.ts';
 import type { ParsedBody } from './body-text.ts';
-import { decodeOwn, duplicateFields, headerFault, headerOf, notTyped, shownOf } from './body.ts';
-import type { DecodedObject, DecodedOwn } from './body.ts';
+import {
+  decodeResourceObject,
+  duplicateFields,
+  typeMetaError,
+  typeMetaOf,
+  notAnObjectMessage,
+  redactIfSensitive,
+} from './body.ts';
+import type { DecodedObject, DecodedResourceObject } from './body.ts';
 import { keepEmptyOwners } from './field-tracking.ts';
 import type { FieldValidation } from './write-options.ts';
 
@@ -171,22 +178,30 @@ function parsePatch(request: ApiRequest, { syntaxPrefix }: PatchType): ParsedBod
   }
 }
 
-function decodeResult(json: Json, resource: ResourceDefinition, style: DecodeStyle): DecodedOwn {
+function decodeResult(
+  json: Json,
+  resource: ResourceDefinition,
+  style: DecodeStyle,
+): DecodedResourceObject {
   const own = { apiVersion: groupVersion(resource), kind: resource.kind };
   // Upstream's converter uses the Go type, and ignores the kind in the patch.
   if (style === 'converter')
-    return decodeOwn(json, resource, { header: own, text: undefined, style });
+    return decodeResourceObject(json, resource, { header: own, text: undefined, style });
   if (resource.custom) {
     requireHeader(json);
-    const header = headerOf(json, resource);
-    return decodeOwn(json, resource, { header, text: undefined, style });
+    const header = typeMetaOf(json, resource);
+    return decodeResourceObject(json, resource, { header, text: undefined, style });
   }
-  if (!isJsonObject(json)) throw new DecodeError(notTyped(json));
-  const fault = headerFault(json);
+  if (!isJsonObject(json)) throw new DecodeError(notAnObjectMessage(json));
+  const fault = typeMetaError(json);
   if (fault) throw new DecodeError(fault.explanation);
   if ((json['apiVersion'] ?? '') === '') return decodeUnversioned(json, own);
-  const header = headerOf(json, resource);
-  const { object, problems } = decodeOwn(json, resource, { header, text: undefined, style });
+  const header = typeMetaOf(json, resource);
+  const { object, problems } = decodeResourceObject(json, resource, {
+    header,
+    text: undefined,
+    style,
+  });
   return { object, problems: problems.toSorted() };
 }
 
@@ -202,7 +217,7 @@ function requireHeader(json: Json): void {
 }
 
 /** Without an apiVersion, upstream decodes into its internal type, so all fields are unknown. */
-function decodeUnversioned(json: JsonObject, own: KindName): DecodedOwn {
+function decodeUnversioned(json: JsonObject, own: KindName): DecodedResourceObject {
   const unknown = Object.keys(json).filter((name) => !Object.hasOwn(own, name));
   const problems = unknown.toSorted().map((name) => `unknown field "${name}"`);
   return { object: { ...own, metadata: {} }, problems };
@@ -216,7 +231,7 @@ function invalidPatch(
   { resource, type }: Pick<PatchedAs, 'resource' | 'type'>,
   why: string,
 ): StatusError {
-  const shown = shownOf(resource, () =>
+  const shown = redactIfSensitive(resource, () =>
     type.style === 'json' ? jsonText(sorted(json)) : goText(json),
   );
   const cause = invalidValue(fieldPath('patch'), shown, why);

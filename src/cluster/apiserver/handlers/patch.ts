@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
-import { applyWith } from './apply.ts';
+import { applyWithStrategy } from './apply.ts';
 import { matchName, matchNamespace } from './body.ts';
 import { objectResponse, targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
@@ -11,7 +11,7 @@ import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { readPatch, requirePatchType } from './patch-body.ts';
 import { kindStrategy, updateObject } from './update-object.ts';
 import type { UpdateStrategy } from './update-object.ts';
-import { warned } from './warned.ts';
+import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
 import { requireObject } from '../registry/object-store.ts';
 
@@ -19,11 +19,11 @@ export function handlePatch(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return patchWith(context, target, kindStrategy(target));
+  return patchWithStrategy(context, target, kindStrategy(target));
 }
 
 /** Handles a PATCH with the given strategy, which prepares and validates the result. */
-export async function patchWith(
+export async function patchWithStrategy(
   context: HandlerContext,
   target: ResourceRequest,
   strategy: UpdateStrategy,
@@ -31,7 +31,7 @@ export async function patchWith(
   const { resource, request, info, rules } = target;
   if (info.name === '') throw methodNotAllowed();
   requirePatchType(request, resource);
-  if (request.contentType === APPLY_TYPE) return applyWith(context, target, strategy);
+  if (request.contentType === APPLY_TYPE) return applyWithStrategy(context, target, strategy);
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'PatchOptions');
   requireObject(context.store, targetOf(target));
   const patch = readPatch(request, resource, fieldValidation);
@@ -46,6 +46,6 @@ export async function patchWith(
   };
   const options = { dryRun, strategy, want, uidIsPrecondition: false };
   const update = () => updateObject(context, target, options);
-  const { stored, warnings } = await warned(() => patchWarnings, update);
+  const { stored, warnings } = await withWarningsOnError(() => patchWarnings, update);
   return objectResponse(target, stored, { warnings: [...patchWarnings, ...warnings] });
 }

@@ -7,7 +7,7 @@ import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import { ensureStored } from '../registry/ensure-stored.ts';
-import { unattendedWarnings, addedWarnings } from './unattended-kinds.ts';
+import { missingControllerWarnings, ingressUpdateWarnings } from './unattended-kinds.ts';
 
 test('ingress-nginx annotations cause a warning only for the built-in controller', async () => {
   const store = createMemoryStore({ logger: silentLogger });
@@ -26,7 +26,7 @@ test('ingress-nginx annotations cause a warning only for the built-in controller
     spec: { ingressClassName },
   });
   const warningsFor = (ingressClassName: string, annotation: string) =>
-    unattendedWarnings(context, ingresses, ingressOf(ingressClassName, annotation));
+    missingControllerWarnings(context, ingresses, ingressOf(ingressClassName, annotation));
   expect(warningsFor('ordinal', 'auth-url')).toEqual([expect.stringContaining('/auth-url')]);
   expect(warningsFor('ordinal', 'backend-protocol')).toEqual([]);
   expect(warningsFor('nginx', 'auth-url')).toEqual([]);
@@ -35,7 +35,7 @@ test('ingress-nginx annotations cause a warning only for the built-in controller
     ingressOf('ordinal', 'backend-protocol'),
     ingressOf('ordinal', 'auth-url'),
   ];
-  expect(addedWarnings(context, ingresses, { old, object })).toHaveLength(1);
-  expect(addedWarnings(context, ingresses, { old: object, object })).toEqual([]);
+  expect(ingressUpdateWarnings(context, ingresses, { old, object })).toHaveLength(1);
+  expect(ingressUpdateWarnings(context, ingresses, { old: object, object })).toEqual([]);
   await store.stop();
 });

@@ -40,7 +40,7 @@ const UNATTENDED: ReadonlyMap<ResourceDefinition, string> = new Map<ResourceDefi
 /**
  * Warns only in a cluster that runs pods. Users of a bare API server bring their own controllers.
  */
-export function unattendedWarnings(
+export function missingControllerWarnings(
   { components, store, policies }: Pick<HandlerContext, 'components' | 'store' | 'policies'>,
   resource: ResourceDefinition,
   object: KubernetesObject,
@@ -69,14 +69,14 @@ export function unattendedWarnings(
 }
 
 /** The warnings that an update of an Ingress adds, such as for a new annotation. */
-export function addedWarnings(
-  context: Parameters<typeof unattendedWarnings>[0],
+export function ingressUpdateWarnings(
+  context: Parameters<typeof missingControllerWarnings>[0],
   resource: ResourceDefinition,
   { object, old }: { object: KubernetesObject; old: KubernetesObject },
 ): string[] {
   if (resource !== ingresses) return [];
-  const known = unattendedWarnings(context, resource, old);
-  return unattendedWarnings(context, resource, object).filter((one) => !known.includes(one));
+  const known = missingControllerWarnings(context, resource, old);
+  return missingControllerWarnings(context, resource, object).filter((one) => !known.includes(one));
 }
 
 function missingClass(

@@ -14,12 +14,12 @@ import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { admit, mutate } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
-import type { AdmissionRequest, ObjectFace } from '../admission/admission-request.ts';
-import { whenDone } from '../admission/when-done.ts';
+import type { AdmissionRequest, SubresourceView } from '../admission/admission-request.ts';
+import { thenOrNow } from '../admission/when-done.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
 import type { Change } from '../registry/object-store.ts';
-import { storedAt } from '../registry/stored-view.ts';
+import { withResourceVersion } from '../registry/stored-view.ts';
 import { throwCauses } from './create-object.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { keepOwnerTimes, trackFields } from './field-tracking.ts';
@@ -27,9 +27,9 @@ import { targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { behaviourOf } from '../served-kinds.ts';
-import { notUnsigned, parseResourceVersion } from './list-options.ts';
+import { parseUintErrorText, parseResourceVersion } from './list-options.ts';
 import { checkUid } from './preconditions.ts';
-import { addedWarnings } from './unattended-kinds.ts';
+import { ingressUpdateWarnings } from './unattended-kinds.ts';
 
 /**
  * How an update is prepared and validated. The main resource, its status and other subresources
@@ -56,7 +56,7 @@ export interface UpdateOptions {
    */
   readonly tracked?: boolean;
   /** What webhooks and policies are shown instead of the object. */
-  readonly shownAs?: ObjectFace & { readonly kind: ResourceDefinition };
+  readonly shownAs?: SubresourceView & { readonly kind: ResourceDefinition };
   /**
    * If true (PUT), a UID in the submitted object is a precondition. If false (PATCH), it is treated
    * as a change to the field.
@@ -125,9 +125,9 @@ export async function updateObject(
       ? dropDuplicateOwners(object, 'before mutation')
       : [];
     if (!options.tracked) trackFields(context, target, { object, old: current });
-    return whenDone(checkUpdate(request, options.strategy), (checked) => {
+    return thenOrNow(checkUpdate(request, options.strategy), (checked) => {
       ({ settle } = checked);
-      const added = addedWarnings(context, target.resource, { object, old: current });
+      const added = ingressUpdateWarnings(context, target.resource, { object, old: current });
       warnings = [...repeated, ...checked.warnings, ...added];
       return endsDeletion(object) ? { action: 'delete' } : { action: 'put', object };
     });
@@ -138,7 +138,10 @@ export async function updateObject(
     if (!dryRun) await follow?.(context, { before, after: result.deleted ? undefined : wanted });
     if (!result.deleted || !wanted) return { stored: result.stored, warnings };
     // The update completed the deletion, so reply with the requested state, which was never stored.
-    return { stored: storedAt(wanted, Number(wanted.metadata.resourceVersion)), warnings };
+    return {
+      stored: withResourceVersion(wanted, Number(wanted.metadata.resourceVersion)),
+      warnings,
+    };
   } finally {
     settle();
   }
@@ -154,7 +157,7 @@ function checkUpdate(
   request: AdmissionRequest,
   strategy: UpdateStrategy,
 ): CheckedUpdate | Promise<CheckedUpdate> {
-  return whenDone(mutate(request), () => checkMutated(request, strategy));
+  return thenOrNow(mutate(request), () => checkMutated(request, strategy));
 }
 
 function checkMutated(
@@ -206,7 +209,7 @@ function checkPreconditions(
   if (options.uidIsPrecondition) checkUid(targetOf(target), metadata.uid, current);
   const version = metadata.resourceVersion ?? '';
   const asked = parseResourceVersion(version);
-  if (asked === undefined) throw statusError('', notUnsigned(version));
+  if (asked === undefined) throw statusError('', parseUintErrorText(version));
   if (asked === 0 && !rules.unconditionalUpdate) {
     const path = fieldPath('metadata').child('resourceVersion');
     const cause = invalidValue(path, 0, 'must be specified for an update');

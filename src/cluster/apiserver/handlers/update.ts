@@ -2,7 +2,7 @@
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../api-request.ts';
 import { methodNotAllowed } from '../request-info.ts';
-import { asWritten } from './as-written.ts';
+import { withEmptyValuesInErrors } from './as-written.ts';
 import { decodeBody, matchName, matchNamespace } from './body.ts';
 import type { DecodedBody } from './body.ts';
 import { createDecoded } from './create-object.ts';
@@ -13,18 +13,18 @@ import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { checkUid } from './preconditions.ts';
 import { kindStrategy, updateObject } from './update-object.ts';
 import type { UpdateStrategy } from './update-object.ts';
-import { warned } from './warned.ts';
+import { withWarningsOnError } from './warned.ts';
 import { parseWriteOptions } from './write-options.ts';
 
 export function handleUpdate(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return putWith(context, target, kindStrategy(target));
+  return putWithStrategy(context, target, kindStrategy(target));
 }
 
 /** Handles a PUT with the given strategy, which prepares and validates the object. */
-export async function putWith(
+export async function putWithStrategy(
   context: HandlerContext,
   target: ResourceRequest,
   strategy: UpdateStrategy,
@@ -34,9 +34,9 @@ export async function putWith(
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'UpdateOptions');
   const body = await decodeBody(request, resource, fieldValidation);
   const put = () => putDecoded(context, target, { body, dryRun, strategy });
-  return warned(
+  return withWarningsOnError(
     () => body.warnings,
-    () => asWritten(body.value, put),
+    () => withEmptyValuesInErrors(body.value, put),
   );
 }
 

@@ -2,7 +2,7 @@
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 
 /** Runs `work`, and attaches the warnings so far to its StatusError. */
-export async function warned<T>(
+export async function withWarningsOnError<T>(
   warnings: () => readonly string[],
   work: () => Promise<T>,
 ): Promise<T> {

@@ -3,7 +3,7 @@
 // from the store later, and the client gets an error if they have been compacted.
 import type { Store, StoreEvent, Watch } from '../../storage/store.ts';
 import type { ApiWatchEvent, ApiWatchSink } from '../api-request.ts';
-import { storedAt, viewOf } from '../registry/stored-view.ts';
+import { withResourceVersion, storedObjectOf } from '../registry/stored-view.ts';
 import type { Selection } from './selection.ts';
 
 /** How many bytes of objects are sent between checks for backpressure. */
@@ -96,7 +96,7 @@ export class WatchFeed {
       const count = this.#sliceOf(page.entries, (entry) => entry.value);
       const events = page.entries
         .slice(0, count)
-        .map((entry): ApiWatchEvent => ({ type: 'ADDED', stored: viewOf(entry) }))
+        .map((entry): ApiWatchEvent => ({ type: 'ADDED', stored: storedObjectOf(entry) }))
         .filter(({ stored }) => all || selects(stored.object));
       const isLast = page.remaining === 0 && count === page.entries.length;
       if (isLast) {
@@ -160,12 +160,15 @@ function apiEvents(events: readonly StoreEvent[], selection: Selection): ApiWatc
 /** API-506, API-507: converts a store event for this watcher; undefined if it is not selected. */
 function apiEvent(event: StoreEvent, { all, selects }: Selection): ApiWatchEvent | undefined {
   const { entry, previous } = event;
-  const stored = viewOf(entry);
-  const before = previous !== undefined && (all || selects(viewOf(previous).object));
+  const stored = storedObjectOf(entry);
+  const before = previous !== undefined && (all || selects(storedObjectOf(previous).object));
   const after = event.type === 'put' && (all || selects(stored.object));
   if (after) return { type: before ? 'MODIFIED' : 'ADDED', stored };
   if (!before) return undefined;
   if (event.type === 'delete') return { type: 'DELETED', stored };
   // The object no longer matches: send its previous state with the new revision.
-  return { type: 'DELETED', stored: storedAt(viewOf(previous).object, entry.revision) };
+  return {
+    type: 'DELETED',
+    stored: withResourceVersion(storedObjectOf(previous).object, entry.revision),
+  };
 }

@@ -6,7 +6,7 @@ import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { steadyMs, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { RevisionCompactedError } from '../../storage/store.ts';
-import { INITIAL_EVENTS_END, unstored } from '../api-request.ts';
+import { INITIAL_EVENTS_END, asSynthesizedObject } from '../api-request.ts';
 import type { ApiWatchEvent, ApiWatchSink, OpenWatch, WatchResponse } from '../api-request.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import {
@@ -136,7 +136,7 @@ class WatchSession {
     const { kind, custom, model } = resource;
     const rest = custom ? {} : zeroMembers(model);
     const object = { ...rest, apiVersion: groupVersion(resource), kind, metadata };
-    return { type: 'BOOKMARK', stored: unstored(object) };
+    return { type: 'BOOKMARK', stored: asSynthesizedObject(object) };
   }
 
   #deliver(events: readonly ApiWatchEvent[]): void {
@@ -153,7 +153,7 @@ class WatchSession {
   }
 
   #endWith(status: Status): void {
-    this.#deliver([{ type: 'ERROR', stored: unstored(status as never) }]);
+    this.#deliver([{ type: 'ERROR', stored: asSynthesizedObject(status as never) }]);
     this.#end();
   }
 

@@ -12,7 +12,7 @@ import {
 import { readAuthority } from '../../../core/pki/certificate-authority.ts';
 import type { KeyedCertificate } from '../../../core/pki/certificate-authority.ts';
 
-export interface SigningWish {
+export interface SigningRequest {
   /** `spec.request`: base64 of the PEM of a PKCS #10 request. */
   readonly request: string;
   /** `spec.usages`, checked. */
@@ -22,7 +22,7 @@ export interface SigningWish {
 }
 
 /** Returns the signed certificate as PEM. Throws Error if the request cannot be parsed. */
-export type CertificateSigner = (wish: SigningWish) => string;
+export type CertificateSigner = (wish: SigningRequest) => string;
 
 const YEAR_SECONDS = 365 * 24 * 3600;
 const SECONDS_MIN = 600;

@@ -14,7 +14,11 @@ import {
   serviceAccountGroups,
   withGroup,
 } from './authentication.ts';
-import { refusal, type Attributes, type ResourceAttributes } from '../authorization/attributes.ts';
+import {
+  forbiddenError,
+  type Attributes,
+  type ResourceAttributes,
+} from '../authorization/attributes.ts';
 import { requireAllowed, type Authorizer } from '../authorization/authorizer.ts';
 
 interface Wanted {
@@ -170,15 +174,19 @@ function refuseSpecial(mode: Mode, { requestor, wanted }: Attempt): void {
     name: '',
   };
   if (wanted.groups.includes('')) {
-    throw refusal(requestor, attributes, 'impersonating the empty string group is not allowed');
+    throw forbiddenError(
+      requestor,
+      attributes,
+      'impersonating the empty string group is not allowed',
+    );
   }
   if (wanted.groups.includes(MASTERS_GROUP)) {
     const why = `impersonating the ${MASTERS_GROUP} group is not allowed`;
-    throw refusal(requestor, { ...attributes, name: MASTERS_GROUP }, why);
+    throw forbiddenError(requestor, { ...attributes, name: MASTERS_GROUP }, why);
   }
   if (Object.values(wanted.extra).some((values) => values.includes(''))) {
     const why = 'impersonating the empty string value in extra is not allowed';
-    throw refusal(requestor, { ...attributes, resource: 'userextras' }, why);
+    throw forbiddenError(requestor, { ...attributes, resource: 'userextras' }, why);
   }
 }
 

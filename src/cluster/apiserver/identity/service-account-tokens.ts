@@ -25,7 +25,7 @@ export interface TokenRequestOptions {
   readonly node?: BoundObject;
 }
 
-export interface LastingTokenOptions {
+export interface LegacyTokenOptions {
   readonly namespace: string;
   readonly serviceAccount: BoundObject;
   readonly secretName: string;
@@ -44,7 +44,7 @@ export interface ServiceAccountClaims {
 }
 
 /** The claims and the matching audiences. An empty error means that we did not issue the token. */
-export type Verified =
+export type TokenVerification =
   | { readonly claims: ServiceAccountClaims; readonly audiences: readonly string[] }
   | { readonly error: string };
 
@@ -61,12 +61,12 @@ export interface ServiceAccountTokenIssuer {
   readonly audiences: readonly string[];
   issue(options: TokenRequestOptions): IssuedToken;
   /** Issues a token that never expires, and is valid as long as the named Secret contains it. */
-  issueLasting(options: LastingTokenOptions): string;
+  issueLasting(options: LegacyTokenOptions): string;
   /**
    * Verifies the signature, expiry and audiences (default: the API server's). The caller checks
    * that the account still exists.
    */
-  verify(token: string, audiences?: readonly string[]): Verified;
+  verify(token: string, audiences?: readonly string[]): TokenVerification;
   /** The public keys as a JSON Web Key Set. */
   keys(): { readonly keys: ReadonlyArray<{ readonly alg: string }> };
 }
@@ -196,7 +196,7 @@ function lastingClaimsOf(payload: LastingPayload): ServiceAccountClaims | undefi
 function verifyLasting(
   payload: LastingPayload,
   { own, audiences }: { own: readonly string[]; audiences: readonly string[] },
-): Verified {
+): TokenVerification {
   const claims = lastingClaimsOf(payload);
   if (!claims) return { error: '' };
   const common = own.filter((audience) => audiences.includes(audience));

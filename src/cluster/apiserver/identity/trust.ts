@@ -4,14 +4,14 @@ import type { ConnectionOptions, SecureContext } from 'node:tls';
 import { tls } from '../../../core/base/late-builtins.ts';
 
 /** Returns the PEM of CAs in addition to those of Node.js. Called when they are needed. */
-export type MoreAuthorities = () => string;
+export type ExtraCaSource = () => string;
 
 /** Returns the TLS options for connecting to a server with the given CA bundle (PEM, or empty). */
 export type Trust = (bundle: string) => ConnectionOptions;
 
 /** `identity` is the client certificate. */
 export function createTrust(
-  more: MoreAuthorities | undefined,
+  more: ExtraCaSource | undefined,
   identity: { readonly cert?: string; readonly key?: string } = {},
 ): Trust {
   let context: SecureContext | undefined;

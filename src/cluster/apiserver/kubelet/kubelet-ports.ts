@@ -1,7 +1,7 @@
 // Listens on each node's kubelet port, for monitoring. The server is loaded on first connection.
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { HttpsEdge } from '../https-edge.ts';
+import type { HttpsServer } from '../https-edge.ts';
 import type { KubeletServerOptions } from './kubelet-server.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { KUBELET_PORT } from '../../../core/base/node-connection.ts';
@@ -15,7 +15,7 @@ export interface KubeletPortsOptions extends Omit<KubeletServerOptions, 'node'> 
 export class KubeletPorts implements Runnable {
   readonly #options: KubeletPortsOptions;
   readonly #listeners = new Map<string, Promise<Server>>();
-  readonly #servers = new Map<string, Promise<HttpsEdge>>();
+  readonly #servers = new Map<string, Promise<HttpsServer>>();
   #isStopped = false;
 
   constructor(options: KubeletPortsOptions) {

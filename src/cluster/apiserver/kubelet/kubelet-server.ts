@@ -15,7 +15,7 @@ import { issueServer } from '../../../core/pki/certificate-authority.ts';
 import type { Certificates } from '../identity/certificates.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { Exchange } from '../wire/exchange.ts';
-import { createHttpsEdge, type HttpsEdge } from '../https-edge.ts';
+import { createHttpsServer, type HttpsServer } from '../https-edge.ts';
 import { negotiate } from '../wire/negotiation.ts';
 import { send } from '../wire/reply.ts';
 import { writeResponse } from '../wire/response-writer.ts';
@@ -38,14 +38,14 @@ const AGENT = { name: 'system:kubelet', uid: '', groups: [MASTERS_GROUP] };
  * Creates the HTTPS server of a kubelet. Its certificate is signed by the cluster's CA, which every
  * pod has, so no client has to skip verification.
  */
-export function createKubeletServer(options: KubeletServerOptions): HttpsEdge {
+export function createKubeletServer(options: KubeletServerOptions): HttpsServer {
   const { node, certificates, clock, logger } = options;
   const { certificate: cert, key } = issueServer(
     { certificate: certificates.ca, key: certificates.caKey },
     { subject: `system:node:${node.name}`, names: [node.name, node.address], nowMs: clock.now() },
   );
   const tls = { cert, key, ca: certificates.ca };
-  return createHttpsEdge({ tls, clock, logger, dispatcher: () => kubeletDispatcher(options) });
+  return createHttpsServer({ tls, clock, logger, dispatcher: () => kubeletDispatcher(options) });
 }
 
 function kubeletDispatcher(options: KubeletServerOptions): Dispatcher {

@@ -25,12 +25,12 @@ export function customSchema(resource: CustomResource, docs: TypeDocs): Schema {
     type: 'object',
     properties: { ...own, ...metaProperties(docs) },
     'x-kubernetes-group-version-kind': [{ group, version, kind }],
-    ...selectable(resource),
+    ...selectableFieldsSchema(resource),
   };
 }
 
 /** The selectable fields of the custom resource, if any. */
-export function selectable({ custom }: CustomResource): Schema {
+export function selectableFieldsSchema({ custom }: CustomResource): Schema {
   const fields = custom.selectable.map((fieldPath) => ({ fieldPath }));
   return fields.length > 0 ? { 'x-kubernetes-selectable-fields': fields } : {};
 }

@@ -3,7 +3,7 @@ import type { ServedVersion } from '../discovery/group-versions.ts';
 import { isCustom } from '../../../core/api/resource-definition.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { loadTypeDocs, type TypeDocs } from '../type-docs.ts';
-import { customSchema, customSchemaName, selectable } from './custom-schemas.ts';
+import { customSchema, customSchemaName, selectableFieldsSchema } from './custom-schemas.ts';
 import { customListSchema, listSchema } from './list-schema.ts';
 import {
   listKindOf,
@@ -68,7 +68,10 @@ function listSchemas(
       const item = objectSchemaName(resource);
       const list = { group, version, kind, listKind: listKindOf(resource), item };
       const schema = isCustom(resource)
-        ? { ...customListSchema(list, resource.resource, docs), ...selectable(resource) }
+        ? {
+            ...customListSchema(list, resource.resource, docs),
+            ...selectableFieldsSchema(resource),
+          }
         : listSchema(list, model, docs);
       return [listSchemaName(resource), schema];
     }),

@@ -29,7 +29,7 @@ export const scalarSchemas: Readonly<Record<Scalar, Schema>> = {
 };
 
 /** The schema name of each untyped field. */
-export const openFields: Readonly<Record<string, string>> = {
+export const untypedFieldSchemas: Readonly<Record<string, string>> = {
   'AllocatedDeviceStatus.data': RAW,
   'ControllerRevision.data': RAW,
   'CustomResourceSubresources.status': `${EXTENSIONS}.CustomResourceSubresourceStatus`,

@@ -17,7 +17,7 @@ import { enumValues } from './enum-values.ts';
 import { defaultOf } from './field-defaults.ts';
 import {
   namedSchemas,
-  openFields,
+  untypedFieldSchemas,
   QUANTITY,
   scalarSchemas,
   schemaReference,
@@ -68,7 +68,7 @@ function fieldSchema(owner: string, field: FieldModel, docs: TypeDocs): Schema {
   const path = `${owner}.${name}`;
   const values = enumValues.get(path);
   const own = typeSchema(type, (scalar) => {
-    const named = holdsQuantity(owner, name) ? QUANTITY : openFields[path];
+    const named = holdsQuantity(owner, name) ? QUANTITY : untypedFieldSchemas[path];
     if (named !== undefined) return schemaReference(named);
     return values ? { ...scalarSchemas[scalar], enum: values } : scalarSchemas[scalar];
   });

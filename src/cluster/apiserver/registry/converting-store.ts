@@ -6,7 +6,7 @@ import type { FormConversion } from '../../../core/api/form-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Encode, Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
-import { encodeObject, viewOf } from './stored-view.ts';
+import { encodeObject, storedObjectOf } from './stored-view.ts';
 
 /**
  * Translates keys, entries and events between their stored form and the form that a request sees.
@@ -27,7 +27,7 @@ function translation(resource: ResourceDefinition, conversion: FormConversion): 
   const outward = (entry: StoredEntry): StoredEntry => {
     const known = entries.get(entry);
     if (known) return known;
-    const value = encodeObject(conversion.fromStored(viewOf(entry).object), entry.revision);
+    const value = encodeObject(conversion.fromStored(storedObjectOf(entry).object), entry.revision);
     const converted = { ...entry, key: shown + entry.key.slice(kept.length), value };
     entries.set(entry, converted);
     return converted;

@@ -3,13 +3,13 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Store } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
-import { viewOf } from './stored-view.ts';
+import { storedObjectOf } from './stored-view.ts';
 
 /**
  * Returns a getter for the result of `derive`, which is recomputed after an object changes. The
  * store is read on first use, and then watched.
  */
-export function derivedFrom<T extends KubernetesObject, V extends object>(
+export function cachedDerivation<T extends KubernetesObject, V extends object>(
   store: Store,
   resource: ResourceDefinition<T>,
   derive: (objects: readonly T[]) => V,
@@ -29,7 +29,7 @@ export function derivedFrom<T extends KubernetesObject, V extends object>(
         },
       });
     }
-    return derive(entries.map((entry) => viewOf<T>(entry).object));
+    return derive(entries.map((entry) => storedObjectOf<T>(entry).object));
   };
   return () => (value ??= load());
 }

@@ -7,7 +7,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
-import { changeIfThere, createObject, getObject, type Target } from './object-store.ts';
+import { changeIfExists, createObject, getObject, type Target } from './object-store.ts';
 
 export interface EnsureOptions {
   /** Must be started. */
@@ -20,18 +20,18 @@ export interface EnsureOptions {
  * Returns the stored object with the missing parts of `expected` added, or undefined if no update
  * is needed.
  */
-export type Improve<T> = (stored: T, expected: T) => T | undefined;
+export type AddMissingParts<T> = (stored: T, expected: T) => T | undefined;
 
-export interface Ensured<T extends KubernetesObject> {
+export interface EnsuredObject<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   readonly object: T;
-  readonly improve: Improve<T>;
+  readonly improve: AddMissingParts<T>;
 }
 
 /** Creates the object, or updates the existing one. */
 export async function ensureStored<T extends KubernetesObject>(
   { store, clock, random }: EnsureOptions,
-  { resource, object, improve }: Ensured<T>,
+  { resource, object, improve }: EnsuredObject<T>,
 ): Promise<void> {
   const { name = '', namespace = '' } = object.metadata;
   const target: Target = { resource, namespace, name };
@@ -44,7 +44,7 @@ export async function ensureStored<T extends KubernetesObject>(
       if (!isAlreadyExists(error)) throw error; // another writer has created it meanwhile
     });
   } else if (improve(stored.object, object)) {
-    await changeIfThere(store, target, (current) => {
+    await changeIfExists(store, target, (current) => {
       const better = improve(current as T, object);
       return better ? { action: 'put', object: better } : { action: 'keep' };
     });

@@ -3,9 +3,9 @@
 import { events } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
-import type { UpkeepTask } from '../upkeep.ts';
+import type { PeriodicTask } from '../upkeep.ts';
 import { collectionPrefix } from './object-keys.ts';
-import { encodeObject, forgetView, viewOf } from './stored-view.ts';
+import { encodeObject, forgetView, storedObjectOf } from './stored-view.ts';
 
 const EVENT_LIFE_MS = 60 * 60 * 1000;
 /** The most events that are kept. A busy cluster can produce ten times as many in an hour. */
@@ -23,7 +23,7 @@ interface Mark {
  * Creates the periodic task that deletes expired events. After a server restart, the hour starts
  * again for every event.
  */
-export function expireEvents({ store, clock }: { store: Store; clock: Clock }): UpkeepTask {
+export function expireEvents({ store, clock }: { store: Store; clock: Clock }): PeriodicTask {
   // Maps revisions to times, so that an event's age follows from its revision.
   const marks: Mark[] = [];
   return {
@@ -62,7 +62,7 @@ async function removeAll(store: Store, entries: readonly StoredEntry[]): Promise
 }
 
 async function remove(store: Store, entry: StoredEntry): Promise<void> {
-  const { object } = viewOf(entry);
+  const { object } = storedObjectOf(entry);
   const encode = (revision: number) => encodeObject(object, revision);
   forgetView(await store.delete(entry.key, encode, { ifRevision: entry.revision }));
   forgetView(entry);

@@ -1,11 +1,11 @@
 // Expires continue tokens after five to ten minutes, as upstream does (API-315). Clients rely on
 // that period, and testing here shows whether they handle an expired token.
 import type { Store } from '../../storage/store.ts';
-import type { UpkeepTask } from '../upkeep.ts';
+import type { PeriodicTask } from '../upkeep.ts';
 
 const POLL_MS = 300_000;
 
-export interface PageExpiry extends UpkeepTask {
+export interface PageExpiry extends PeriodicTask {
   /** Continue tokens of older revisions have expired. */
   readonly oldestRevision: number;
 }

@@ -17,8 +17,8 @@ import type { Store, StoredEntry } from '../../storage/store.ts';
 import type { StoredObject } from '../api-request.ts';
 import { collectionPrefix, objectKey } from './object-keys.ts';
 import type { NamespacedName } from './object-keys.ts';
-import { encodeObject, encodeStorable, forgetView, storedAt } from './stored-view.ts';
-import { viewOf, writtenView } from './stored-view.ts';
+import { encodeObject, encodeStorable, forgetView, withResourceVersion } from './stored-view.ts';
+import { storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
 export interface Target extends NamespacedName {
   readonly resource: ResourceDefinition;
@@ -32,7 +32,7 @@ export type Change =
   | { readonly action: 'delete' };
 
 /** Returns a promise only if it has to wait, such as for a webhook. */
-export type Decide = (current: KubernetesObject) => Change | Promise<Change>;
+export type DecideChange = (current: KubernetesObject) => Change | Promise<Change>;
 
 export interface ChangeResult {
   /**
@@ -59,7 +59,7 @@ export function getObject<T extends KubernetesObject>(
   target: Target,
 ): StoredObject<T> | undefined {
   const entry = store.get(objectKey(target.resource, target));
-  return entry && viewOf<T>(entry);
+  return entry && storedObjectOf<T>(entry);
 }
 
 /** Like getObject; throws 404 (API-310). */
@@ -82,12 +82,12 @@ export function listObjects<T extends KubernetesObject>(
   namespace: string,
 ): T[] {
   const { entries } = store.list(collectionPrefix(resource, namespace));
-  return entries.map((entry) => viewOf<T>(entry).object);
+  return entries.map((entry) => storedObjectOf<T>(entry).object);
 }
 
 /** The AlreadyExists error, which mentions if the object is terminating. */
 function nameTaken({ resource, name }: Target, entry: StoredEntry): Error {
-  return alreadyExists(resource, name, isTerminating(viewOf(entry).object));
+  return alreadyExists(resource, name, isTerminating(storedObjectOf(entry).object));
 }
 
 /** Writes a new object. Throws 409 AlreadyExists (API-311). */
@@ -105,7 +105,7 @@ export async function createObject(
   for (;;) {
     try {
       const encode = (revision: number) => encodeStorable(object, revision);
-      return writtenView(await store.put(key, encode, { ifRevision: 0 }));
+      return writtenObjectOf(await store.put(key, encode, { ifRevision: 0 }));
     } catch (error) {
       if (!(error instanceof RevisionMismatchError)) throw error;
       const latest = store.getLatest(key);
@@ -128,7 +128,7 @@ function isDurable(store: Store, key: string, entry: StoredEntry | undefined): b
 export async function changeObject(
   store: Store,
   target: Target,
-  { decide, dryRun }: WriteMode & { decide: Decide },
+  { decide, dryRun }: WriteMode & { decide: DecideChange },
 ): Promise<ChangeResult> {
   const key = objectKey(target.resource, target);
   for (let tries = 0; tries < UPDATE_TRIES_MAX; tries++) {
@@ -136,7 +136,7 @@ export async function changeObject(
     let change: Change;
     try {
       if (!entry) throw notFound(target.resource, target.name);
-      const decided = decide(viewOf(entry).object);
+      const decided = decide(storedObjectOf(entry).object);
       // Await only a real promise, so that no other write comes in between.
       change = decided instanceof Promise ? await decided : decided;
     } catch (refusal) {
@@ -155,7 +155,11 @@ export async function changeObject(
 }
 
 /** Like changeObject, but ignores a missing object. */
-export async function changeIfThere(store: Store, target: Target, decide: Decide): Promise<void> {
+export async function changeIfExists(
+  store: Store,
+  target: Target,
+  decide: DecideChange,
+): Promise<void> {
   try {
     await changeObject(store, target, { decide, dryRun: false });
   } catch (error) {
@@ -164,12 +168,12 @@ export async function changeIfThere(store: Store, target: Target, decide: Decide
 }
 
 async function write(store: Store, entry: StoredEntry, change: Change): Promise<ChangeResult> {
-  const current = viewOf(entry);
+  const current = storedObjectOf(entry);
   const condition = { ifRevision: entry.revision };
   if (change.action === 'delete') {
     const encode = (revision: number) => encodeObject(current.object, revision);
     const gone = await store.delete(entry.key, encode, condition);
-    const stored = writtenView(gone);
+    const stored = writtenObjectOf(gone);
     forgetView(entry);
     forgetView(gone);
     return { stored, deleted: true };
@@ -182,13 +186,13 @@ async function write(store: Store, entry: StoredEntry, change: Change): Promise<
   const encode = (revision: number) => encodeStorable(object, revision);
   const written = await store.put(entry.key, encode, condition);
   forgetView(entry);
-  return { stored: writtenView(written), deleted: false };
+  return { stored: writtenObjectOf(written), deleted: false };
 }
 
 function preview(entry: StoredEntry, change: Change): ChangeResult {
-  const current = viewOf(entry);
+  const current = storedObjectOf(entry);
   if (change.action === 'put') {
-    return { stored: storedAt(change.object, entry.revision), deleted: false };
+    return { stored: withResourceVersion(change.object, entry.revision), deleted: false };
   }
   return { stored: current, deleted: change.action === 'delete' };
 }

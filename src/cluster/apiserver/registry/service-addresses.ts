@@ -8,7 +8,7 @@ import { ipAddresses } from '../../../core/api/other-resources.ts';
 import { services } from '../../../core/api/resources.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { EnsureOptions } from './ensure-stored.ts';
-import { changeIfThere, createObject, listObjects, type Target } from './object-store.ts';
+import { changeIfExists, createObject, listObjects, type Target } from './object-store.ts';
 
 const MANAGER_LABEL = 'ipaddress.kubernetes.io/managed-by';
 const MANAGER = 'ipallocator.k8s.io';
@@ -31,7 +31,7 @@ function parentOf({ metadata }: KubernetesObject) {
  * Updates the IPAddresses for a Service write. `before` is absent for a create, and `after` for a
  * delete. The IPAddress writes start synchronously, so that they can share the Service's commit.
  */
-export async function followService(
+export async function syncServiceAddresses(
   options: EnsureOptions,
   {
     before,
@@ -71,7 +71,7 @@ export async function repairAddresses(options: EnsureOptions): Promise<void> {
     ...stored
       .filter(isLeft)
       .map(({ metadata: { name = '' } }) =>
-        changeIfThere(options.store, targetOf(name), () => ({ action: 'delete' })),
+        changeIfExists(options.store, targetOf(name), () => ({ action: 'delete' })),
       ),
   ]);
 }
@@ -99,7 +99,7 @@ async function claim(
     if (!isAlreadyExists(error)) throw error;
     // The IPAddress belongs to a Service that is being deleted, or to a user. Take it over.
     const { spec } = object;
-    await changeIfThere(store, targetOf(address), (current) => ({
+    await changeIfExists(store, targetOf(address), (current) => ({
       action: 'put',
       object: { ...current, spec } as KubernetesObject,
     }));
@@ -113,7 +113,7 @@ function release(
   service: KubernetesObject,
 ): Promise<void> {
   const parent = parentOf(service);
-  return changeIfThere(store, targetOf(address), (current) => {
+  return changeIfExists(store, targetOf(address), (current) => {
     const isOurs = semanticEqual((current as IPAddress).spec?.parentRef, parent);
     return { action: isOurs ? 'delete' : 'keep' };
   });

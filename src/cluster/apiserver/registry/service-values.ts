@@ -4,7 +4,7 @@ import type { Service } from '../../../core/api/generated/types.ts';
 import { services } from '../../../core/api/resources.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
-import { viewOf } from './stored-view.ts';
+import { storedObjectOf } from './stored-view.ts';
 
 /** The key of a port in the index, which also holds addresses. */
 export function portKey(port: number): string {
@@ -16,7 +16,7 @@ function valuesOf(entry: StoredEntry | undefined): string[] {
     clusterIPs = [],
     ports = [],
     healthCheckNodePort,
-  } = (entry && viewOf<Service>(entry).object.spec) ?? {};
+  } = (entry && storedObjectOf<Service>(entry).object.spec) ?? {};
   const numbers = [...ports.map(({ nodePort }) => nodePort), healthCheckNodePort];
   return [...clusterIPs, ...numbers.flatMap((port) => (port ? [portKey(port)] : []))];
 }

@@ -4,7 +4,7 @@ import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
 import { createObject, listObjects } from './object-store.ts';
-import { settleVolumes } from './settle-volumes.ts';
+import { relocateVolumes } from './settle-volumes.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
 import type { Store } from '../../storage/store.ts';
 
@@ -31,7 +31,7 @@ async function settled(...volumes: PersistentVolume[]) {
     const target = { resource: persistentVolumes, namespace: '', name: nameOf(object) };
     await createObject(store, target, { object, dryRun: false });
   }
-  await settleVolumes({ store, volumesDirectory: '/new/volumes' });
+  await relocateVolumes({ store, volumesDirectory: '/new/volumes' });
   const found = listObjects(store, persistentVolumes, '');
   return Object.fromEntries(found.map((one) => [nameOf(one), one.spec?.local]));
 }
@@ -60,7 +60,7 @@ test('no volume is written if the data directory has not moved', async () => {
 test('where no disk can be mounted volumes become directories, once they are unpacked', async () => {
   await settled(volume('pvc-1', '/new/volumes/pvc-1'), volume('pvc-2', '/new/volumes/pvc-2'));
   const unpackVolume = async (path: string) => path.endsWith('pvc-1');
-  await settleVolumes({ store, volumesDirectory: '/new/volumes', unpackVolume });
+  await relocateVolumes({ store, volumesDirectory: '/new/volumes', unpackVolume });
   expect(listObjects(store, persistentVolumes, '').map(({ spec }) => spec?.local)).toEqual([
     { path: '/new/volumes/pvc-1' },
     { path: '/new/volumes/pvc-2', fsType: 'ext4' },

@@ -5,10 +5,10 @@ import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
 import { isOurs } from '../../../core/api/storage/volume-disk.ts';
-import { changeIfThere, listObjects } from './object-store.ts';
+import { changeIfExists, listObjects } from './object-store.ts';
 import type { Store } from '../../storage/store.ts';
 
-export interface SettleVolumesOptions {
+export interface RelocateVolumesOptions {
   readonly store: Store;
   /** Where the volumes of the local class are. */
   readonly volumesDirectory: string;
@@ -23,7 +23,7 @@ export interface SettleVolumesOptions {
  * Updates the volumes' paths, and unpacks the disk images that cannot be mounted here. It writes to
  * the store directly, because these fields are immutable in the API.
  */
-export async function settleVolumes(options: SettleVolumesOptions): Promise<void> {
+export async function relocateVolumes(options: RelocateVolumesOptions): Promise<void> {
   await bringHere(options);
   const { store, unpackVolume } = options;
   if (!unpackVolume) return;
@@ -39,7 +39,7 @@ function onDirectory(volume: PersistentVolume): PersistentVolume {
   return { ...volume, spec: { ...volume.spec, local: { path: volume.spec?.local?.path ?? '' } } };
 }
 
-async function bringHere({ store, volumesDirectory }: SettleVolumesOptions): Promise<void> {
+async function bringHere({ store, volumesDirectory }: RelocateVolumesOptions): Promise<void> {
   const volumes = listObjects(store, persistentVolumes, '');
   const former = new Set(volumes.flatMap((volume) => placeOf(volume) ?? []));
   former.delete(volumesDirectory);
@@ -55,7 +55,7 @@ async function change(
   decide: (current: PersistentVolume) => PersistentVolume | undefined,
 ): Promise<void> {
   const target = { resource: persistentVolumes, namespace: '', name: nameOf(volume) };
-  await changeIfThere(store, target, (current) => {
+  await changeIfExists(store, target, (current) => {
     const object = decide(current as PersistentVolume);
     return object ? { action: 'put', object } : { action: 'keep' };
   });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { encodeObject, forgetView, viewOf, writtenView } from './stored-view.ts';
+import { encodeObject, forgetView, storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
 const given = () => ({
   apiVersion: 'v1',
@@ -11,7 +11,7 @@ const entryOf = (value: Buffer) => ({ key: 'k', value, revision: 7, createRevisi
 
 it('readers share one object that none of them can change', () => {
   const entry = entryOf(encodeObject(given(), 7));
-  const [one, other] = [viewOf(entry).object, viewOf(entry).object];
+  const [one, other] = [storedObjectOf(entry).object, storedObjectOf(entry).object];
   expect(one).toBe(other);
   expect(() => Object.assign(one.metadata.labels ?? {}, { app: 'db' })).toThrow(TypeError);
   expect(one).toEqual(JSON.parse(entry.value.toString()));
@@ -19,11 +19,11 @@ it('readers share one object that none of them can change', () => {
 
 it('every view of a stored entry is equal and frozen, whenever it is created', () => {
   const entry = entryOf(encodeObject(given(), 7));
-  const reply = writtenView(entry);
-  const early = viewOf(entry);
+  const reply = writtenObjectOf(entry);
+  const early = storedObjectOf(entry);
   const answered = reply.object;
   forgetView(entry);
-  const late = viewOf(entry).object;
+  const late = storedObjectOf(entry).object;
   for (const object of [answered, early.object, late]) {
     expect(object).toEqual(JSON.parse(entry.value.toString()));
     expect(Object.isFrozen(object.metadata.labels)).toBe(true);

@@ -17,7 +17,9 @@ const views = new WeakMap<Buffer, View>();
  * Returns the view of an entry's object. The object is decoded on first use, and cached for as long
  * as the entry's bytes exist.
  */
-export function viewOf<T extends KubernetesObject>({ value }: StoredEntry): StoredObject<T> {
+export function storedObjectOf<T extends KubernetesObject>({
+  value,
+}: StoredEntry): StoredObject<T> {
   return (views.get(value) ?? new View(value)) as StoredObject as StoredObject<T>;
 }
 
@@ -25,7 +27,7 @@ export function viewOf<T extends KubernetesObject>({ value }: StoredEntry): Stor
  * The view of a newly written entry, for the reply. The decoded object stays cached only if a watch
  * has already used it, because most objects are never read again and take less memory as bytes.
  */
-export function writtenView(entry: StoredEntry): StoredObject {
+export function writtenObjectOf(entry: StoredEntry): StoredObject {
   return (views.get(entry.value) ?? new View(entry.value)).release();
 }
 
@@ -83,13 +85,13 @@ function refuseSize(bytes: number): void {
 }
 
 /**
- * The smallest request body that `refuseLarge` checks. A shorter body cannot make an object too
+ * The smallest request body that `assertStorableSize` checks. A shorter body cannot make an object too
  * large by itself.
  */
 const BODY_BYTES_MIN = 512 * 1024;
 
 /** Throws 500 early if a large request body has decoded to an object that is too large to store. */
-export function refuseLarge(object: KubernetesObject, body: unknown): void {
+export function assertStorableSize(object: KubernetesObject, body: unknown): void {
   if (!Buffer.isBuffer(body) || body.length < BODY_BYTES_MIN) return;
   refuseSize(leastBytes(object));
 }
@@ -138,7 +140,7 @@ function encodeJson(value: unknown): Buffer {
  * Returns the object with the revision as its resourceVersion, together with its bytes. The caller
  * must not modify `object` afterwards.
  */
-export function storedAt(object: KubernetesObject, revision: number): StoredObject {
+export function withResourceVersion(object: KubernetesObject, revision: number): StoredObject {
   return viewAt(object, revision);
 }
 

@@ -11,7 +11,7 @@ const NORMAL_CLOSURE = 1000;
 const TOKEN_PREFIX = 'base64url.bearer.authorization.k8s.io.';
 
 /** Upgrades to WebSocket. Each write to the result becomes one message. */
-export async function acceptMessages(
+export async function acceptMessageSocket(
   connection: Connection,
   context: StreamingContext,
 ): Promise<Reply> {

@@ -32,7 +32,7 @@ function held(output: Readable | undefined): Readable | undefined {
 /**
  * Starts buffering a process's output, which would be lost if it exited before the client connects.
  */
-export function holdOutput(process: RemoteProcess): RemoteProcess {
+export function bufferOutput(process: RemoteProcess): RemoteProcess {
   return {
     stdin: process.stdin,
     stdout: held(process.stdout) ?? process.stdout,

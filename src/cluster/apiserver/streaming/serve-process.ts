@@ -11,7 +11,7 @@ import {
   type Connection,
   type StreamingContext,
 } from './connection.ts';
-import { bridgeProcess, holdOutput, type ProcessChannels } from './process-bridge.ts';
+import { bridgeProcess, bufferOutput, type ProcessChannels } from './process-bridge.ts';
 import { chooseSpdyProtocol, spdyChannels } from './spdy-process.ts';
 import { websocketChannels } from './websocket-process.ts';
 
@@ -68,7 +68,7 @@ export async function serveProcess(
 ): Promise<void> {
   const prepare = isWebSocket(connection) ? overWebSocket : overSpdy;
   const accept = prepare(response, connection, context);
-  const process = holdOutput(await response.connect());
+  const process = bufferOutput(await response.connect());
   try {
     await bridgeProcess(process, await accept(), response);
   } catch (error) {

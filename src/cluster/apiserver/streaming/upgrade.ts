@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { WEBHOOK_LINE_PROTOCOL } from '../../../core/base/webhook-line.ts';
-import type { WebhookLineResponse } from '../api-request.ts';
+import type { WebhookTunnelResponse } from '../api-request.ts';
 import type { Dispatcher, LongRunning } from '../dispatcher.ts';
 import { createExchange, type Exchange } from '../wire/exchange.ts';
 import { send } from '../wire/reply.ts';
@@ -16,7 +16,7 @@ import {
   type Connection,
   type StreamingContext,
 } from './connection.ts';
-import { acceptMessages } from './message-reply.ts';
+import { acceptMessageSocket } from './message-reply.ts';
 import { serveLog } from './serve-log.ts';
 import { servePortForward } from './serve-port-forward.ts';
 import { serveProcess } from './serve-process.ts';
@@ -77,7 +77,7 @@ export function handleUpgrade(
   const connection = { request, socket, head, exchange, release };
   if (!dispatcher.isUpgrade(exchange)) {
     // Do not track the WebSocket, because the watch itself is notified when the server stops.
-    const messages = () => acceptMessages(connection, { clock, track: () => {} });
+    const messages = () => acceptMessageSocket(connection, { clock, track: () => {} });
     const acceptor = isWebSocket(connection) ? { acceptMessages: messages } : {};
     const upgrade = { socket, head, release, ...acceptor };
     void dispatcher.handle({ ...exchange, upgrade }, context.track);
@@ -91,7 +91,7 @@ export function handleUpgrade(
 
 /** Accepts a webhook tunnel from an operator in development (base/webhook-line.ts). */
 async function serveWebhookLine(
-  response: WebhookLineResponse,
+  response: WebhookTunnelResponse,
   connection: Connection,
   context: StreamingContext,
 ): Promise<void> {

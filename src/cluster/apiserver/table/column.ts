@@ -96,7 +96,7 @@ export function shortList(items: readonly string[], whenEmpty: string): string {
 }
 
 /** The addresses of load balancers, each once, in order. */
-export function sortedPoints(
+export function loadBalancerAddresses(
   points: readonly { ip?: string | undefined; hostname?: string | undefined }[] = [],
 ): string[] {
   const addresses = points.map(({ ip, hostname }) => ip || hostname || '');

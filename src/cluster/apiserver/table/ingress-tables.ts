@@ -15,7 +15,7 @@ import {
   column,
   field,
   nameColumn,
-  sortedPoints,
+  loadBalancerAddresses,
   type KindTable,
 } from './column.ts';
 
@@ -54,7 +54,7 @@ export const ingressTable: KindTable<Ingress> = {
       nameOf(ingress),
       spec?.ingressClassName ?? '<none>',
       hostsOf(ingress),
-      sortedPoints(points).join(','),
+      loadBalancerAddresses(points).join(','),
       (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
       ageOf(ingress, nowMs),
     ];

@@ -10,7 +10,7 @@ import {
   formatLabels,
   nameColumn,
   shortList,
-  sortedPoints,
+  loadBalancerAddresses,
   type KindTable,
 } from './column.ts';
 
@@ -18,7 +18,7 @@ function externalText({ spec, status }: Service): string {
   const external = spec?.externalIPs ?? [];
   if (spec?.type === 'ExternalName') return spec.externalName ?? '';
   if (spec?.type !== 'LoadBalancer') return external.join(',') || '<none>';
-  const points = sortedPoints(status?.loadBalancer?.ingress);
+  const points = loadBalancerAddresses(status?.loadBalancer?.ingress);
   return [...points, ...external].join(',') || '<pending>';
 }
 

@@ -2,7 +2,7 @@
 import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 
-export interface PodStory {
+export interface PodStatusColumns {
   readonly ready: number;
   readonly total: number;
   readonly reason: string;
@@ -118,7 +118,7 @@ function completedText(pod: Pod, { ready, failure }: MainStory): string {
   return failure ?? (ready > 0 ? 'NotReady' : 'Completed');
 }
 
-export function podStory(pod: Pod): PodStory {
+export function podStatusColumns(pod: Pod): PodStatusColumns {
   const init = initStory(pod);
   let reason = init.reason ?? phaseText(pod);
   let { ready, all: tally } = init;

@@ -2,13 +2,13 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { ageColumn, ageOf, column, field, nameColumn, wide, type KindTable } from './column.ts';
-import { podStory, type PodStory } from './pod-reason.ts';
+import { podStatusColumns, type PodStatusColumns } from './pod-reason.ts';
 
 const RESTARTS_TEXT =
   'The number of times the containers in this pod have been restarted and when the last ' +
   'container in this pod has restarted.';
 
-function restartText({ restarts, lastRestartMs }: PodStory, nowMs: number): string {
+function restartText({ restarts, lastRestartMs }: PodStatusColumns, nowMs: number): string {
   if (restarts === 0 || lastRestartMs === undefined) return String(restarts);
   return `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)`;
 }
@@ -41,7 +41,7 @@ export const podTable: KindTable<Pod> = {
     column('Readiness Gates', field('PodSpec', 'readinessGates'), wide),
   ],
   cells(pod, nowMs) {
-    const story = podStory(pod);
+    const story = podStatusColumns(pod);
     const { spec, status } = pod;
     return [
       pod.metadata.name ?? '',

@@ -3,7 +3,7 @@ import type { AdmissionregistrationV1WebhookClientConfig } from '../../../core/a
 import {
   findServiceEndpoint,
   HTTPS_PORT,
-  outsideEndpoint,
+  externalEndpoint,
   type ServiceEndpoint,
   type ServiceNetwork,
 } from '../service-endpoint.ts';
@@ -50,5 +50,5 @@ export function findEndpoint(config: WebhookConfig, network: ServiceNetwork): Se
   if (service) return findServiceEndpoint(service, network);
   const { hostname, port } = webhookUrl(config);
   const host = hostname.replace(/^\[|\]$/g, '');
-  return outsideEndpoint({ host, port: port === '' ? HTTPS_PORT : Number(port) }, network);
+  return externalEndpoint({ host, port: port === '' ? HTTPS_PORT : Number(port) }, network);
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { WEBHOOK_LINE_DOMAIN } from '../../../core/base/webhook-line.ts';
 import type { OutsideDialer } from '../dialers.ts';
 
-export interface WebhookLines {
+export interface WebhookTunnels {
   /** Adds a line, which carries a single connection. */
   offer(name: string, line: Duplex): void;
   readonly dial: OutsideDialer;
@@ -20,7 +20,7 @@ const WAIT_MS = 5000;
  * Creates the pool of tunnels. Its `dial` passes hosts that are not tunnel addresses to
  * `dialOutside`.
  */
-export function createWebhookLines(clock: Clock, dialOutside?: OutsideDialer): WebhookLines {
+export function createWebhookTunnels(clock: Clock, dialOutside?: OutsideDialer): WebhookTunnels {
   const free = new Map<Duplex, string>();
   const callers = new Map<(line: Duplex) => void, string>();
   const take = (name: string) =>

@@ -1,6 +1,6 @@
 import { connect, constants, type ClientHttp2Stream } from 'node:http2';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { unstored, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
+import { asSynthesizedObject, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
 import { configMaps } from '../../../core/api/resources.ts';
 import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
 
@@ -15,7 +15,7 @@ beforeAll(async () => {
     requests.push(request);
     const open = (sink: ApiWatchSink) => {
       sinks.push(sink);
-      sink.events([{ type: 'ADDED', stored: unstored(object) }]);
+      sink.events([{ type: 'ADDED', stored: asSynthesizedObject(object) }]);
       return { stop: () => {} };
     };
     return { kind: 'watch', resource: configMaps, open };
@@ -70,7 +70,7 @@ test('API-101: a watch outlives thousands of requests that are cancelled beside 
   }
   // The client was asked to open new connections, and the first one's watch still works.
   expect(moves.length).toBeGreaterThanOrEqual(1);
-  sink?.events([{ type: 'DELETED', stored: unstored(object) }]);
+  sink?.events([{ type: 'DELETED', stored: asSynthesizedObject(object) }]);
   expect(await firstData(lasting)).toContain('DELETED');
   session.destroy();
   first.session.destroy();

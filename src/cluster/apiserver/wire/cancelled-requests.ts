@@ -17,7 +17,7 @@ interface Cancelled {
   sinceMs: number;
 }
 
-export function spareConnections(http: Http2SecureServer, clock: Clock): void {
+export function drainCancellingClients(http: Http2SecureServer, clock: Clock): void {
   const bySession = new WeakMap<ServerHttp2Session, Cancelled>();
   http.on('session', (session) => bySession.set(session, { count: 0, sinceMs: steadyMs(clock) }));
   http.on('request', (request) => {

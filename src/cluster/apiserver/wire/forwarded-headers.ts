@@ -24,7 +24,7 @@ const WEB_SOCKET_PROTOCOL = 'sec-websocket-protocol';
 const TOKEN_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
 /** The headers of a request or reply that are forwarded to the other side. */
-export function passedOn(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+export function proxiedHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const named = (headers.connection ?? '').toLowerCase().split(/, */);
   const entries = Object.entries(headers).filter(
     ([name]) =>
@@ -56,7 +56,7 @@ export function headersFor({
   const before = headers['x-forwarded-for'];
   return {
     ...(typeof authority === 'string' ? { host: authority } : {}),
-    ...passedOn(headers),
+    ...proxiedHeaders(headers),
     'x-forwarded-for': before === undefined ? sourceIP : `${String(before)}, ${sourceIP}`,
     'x-forwarded-uri': path,
   };

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { configMaps } from '../../../core/api/resources.ts';
 import type { ConfigMap } from '../../../core/api/generated/types.ts';
 import { encodeList } from './list-encoding.ts';
-import { storedAt } from '../registry/stored-view.ts';
+import { withResourceVersion } from '../registry/stored-view.ts';
 
 const metadata = { resourceVersion: '7' };
 const item = (name: string, text: string) => {
   const object: ConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } };
-  return storedAt({ ...object, data: { text } } as ConfigMap, 7);
+  return withResourceVersion({ ...object, data: { text } } as ConfigMap, 7);
 };
 const listOf = (...items: ReturnType<typeof item>[]) =>
   encodeList({ kind: 'list', resource: configMaps, metadata, items, warnings: [] });

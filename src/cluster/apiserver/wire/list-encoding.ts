@@ -48,7 +48,7 @@ export function listValue(list: ListResponse): object {
 }
 
 /** Bytes that are sent piece by piece; `length` is that of all pieces together. */
-export interface Pieces {
+export interface ChunkedBody {
   readonly length: number;
   readonly pieces: Iterable<Buffer>;
 }
@@ -100,7 +100,7 @@ function* inPieces(head: Buffer, parts: Iterable<Part>): Generator<Buffer> {
  * The JSON of a list, whose `items` is never null (API-301). It is generated while it is sent,
  * because it can be huge. That is safe, because stored bytes never change.
  */
-export function encodeList(list: ListResponse): Pieces {
+export function encodeList(list: ListResponse): ChunkedBody {
   const { resource, items } = list;
   const prefix = typeMetaPrefix(resource);
   const apiVersion = groupVersion(resource);

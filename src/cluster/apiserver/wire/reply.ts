@@ -57,7 +57,7 @@ export async function send(
   { body, headers }: { body: Buffer | string; headers: OutgoingHttpHeaders },
 ): Promise<void> {
   const { reply } = context;
-  if (hasGone(reply)) return;
+  if (hasClientDisconnected(reply)) return;
   let bytes = typeof body === 'string' ? Buffer.from(body) : body;
   const head: OutgoingHttpHeaders = { 'cache-control': CACHE_CONTROL, ...headers };
   if (bytes.length > GZIP_BYTES_MIN && acceptsGzip(context)) {
@@ -70,7 +70,7 @@ export async function send(
 }
 
 /** True if the client has disconnected. */
-export function hasGone({ destroyed, stream }: Reply): boolean {
+export function hasClientDisconnected({ destroyed, stream }: Reply): boolean {
   return destroyed === true || stream?.destroyed === true;
 }
 
@@ -88,7 +88,7 @@ function drained(reply: Reply): Promise<void> {
 }
 
 /** Sends a body piece by piece, as fast as the caller reads; compressed as `send` does. */
-export async function sendPieces(
+export async function sendChunkedBody(
   context: ReplyContext,
   { length, pieces }: { readonly length: number; readonly pieces: Iterable<Buffer> },
   headers: OutgoingHttpHeaders,
@@ -97,7 +97,7 @@ export async function sendPieces(
   if (length <= GZIP_BYTES_MIN) {
     return send(context, 200, { body: Buffer.concat([...pieces], length), headers });
   }
-  if (hasGone(reply)) return;
+  if (hasClientDisconnected(reply)) return;
   const head = { 'cache-control': CACHE_CONTROL, ...headers };
   if (acceptsGzip(context)) {
     reply.writeHead(200, { ...head, ...GZIP_HEADERS });
@@ -108,7 +108,7 @@ export async function sendPieces(
   }
   reply.writeHead(200, { ...head, 'content-length': length });
   for (const piece of pieces) {
-    if (hasGone(reply)) return;
+    if (hasClientDisconnected(reply)) return;
     if (!reply.write(piece)) await drained(reply);
   }
   reply.end();
@@ -128,7 +128,7 @@ export function sendEncoded(
     const body = Buffer.concat([encoded, NEWLINE]);
     return send(context, code, { body, headers: { ...headers, ...type } });
   }
-  if (hasGone(reply)) return undefined;
+  if (hasClientDisconnected(reply)) return undefined;
   const length = { 'content-length': encoded.length + NEWLINE.length };
   const head = Object.assign({ 'cache-control': CACHE_CONTROL }, headers, type, length);
   reply.writeHead(code, head);

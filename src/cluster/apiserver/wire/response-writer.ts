@@ -17,12 +17,17 @@ import type {
 import { deprecationOf } from '../deprecation.ts';
 import { encodeList, listValue } from './list-encoding.ts';
 import type { Representation } from './negotiation.ts';
-import { notList, notSingle, partialMetadata, partialMetadataList } from '../partial-metadata.ts';
 import {
-  hasGone,
+  objectNotListError,
+  listNotObjectError,
+  partialMetadata,
+  partialMetadataList,
+} from '../partial-metadata.ts';
+import {
+  hasClientDisconnected,
   send,
   sendEncoded,
-  sendPieces,
+  sendChunkedBody,
   warningHeaders,
   type Reply,
   type ReplyContext,
@@ -80,7 +85,7 @@ async function transformedObject(response: ObjectResponse, context: ResponseCont
   const { transform } = context.representation;
   const { resource, stored, subresource } = response;
   if (!transform || !resource) return stored.object;
-  if (transform.kind === 'PartialObjectMetadataList') throw notList(resource);
+  if (transform.kind === 'PartialObjectMetadataList') throw objectNotListError(resource);
   if (transform.kind === 'PartialObjectMetadata') {
     return partialMetadata(stored.object, transform.version);
   }
@@ -104,7 +109,7 @@ async function transformedList(response: ListResponse, context: ResponseContext)
   const { resource, metadata } = response;
   if (!transform) return listValue(response);
   const objects = response.items.map(({ object }) => object);
-  if (transform.kind === 'PartialObjectMetadata') throw notSingle(resource);
+  if (transform.kind === 'PartialObjectMetadata') throw listNotObjectError(resource);
   if (transform.kind === 'PartialObjectMetadataList') {
     return partialMetadataList(objects, { metadata, version: transform.version });
   }
@@ -125,7 +130,7 @@ async function writeList(response: ListResponse, context: ResponseContext): Prom
   const headers = warningsAbout(response.resource, response.warnings);
   if (isPlainJson(context)) {
     const type = { 'content-type': 'application/json' };
-    return sendPieces(context, encodeList(response), { ...headers, ...type });
+    return sendChunkedBody(context, encodeList(response), { ...headers, ...type });
   }
   const value = await transformedList(response, context);
   await sendValue(context, { code: 200, value, headers });
@@ -185,7 +190,7 @@ export async function writeResponse(
   response: ApiResponse,
   context: ResponseContext,
 ): Promise<void> {
-  if (hasGone(context.reply)) {
+  if (hasClientDisconnected(context.reply)) {
     if (response.kind === 'stream') response.stream.destroy();
     return undefined;
   }

@@ -20,7 +20,7 @@ interface Reply {
 const isHalfSaid = (reply?: Reply) => reply?.headersSent && !reply.writableEnded;
 
 /** Installs the error responses for HTTP/1.1. HTTP/2 reports malformed requests in its own way. */
-export function answerUnreadable(http: Http2SecureServer, clock: Clock): void {
+export function handleMalformedRequests(http: Http2SecureServer, clock: Clock): void {
   const answered = new WeakSet<Duplex>();
   /** Connections on which the reply to an earlier request is under way. */
   const busy = new WeakMap<object, Reply>();

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { configMaps } from '../../../core/api/resources.ts';
-import { unstored, type ApiWatchSink } from '../api-request.ts';
+import { asSynthesizedObject, type ApiWatchSink } from '../api-request.ts';
 import type { Reply } from './reply.ts';
 import { writeWatch } from './watch-writer.ts';
 
@@ -36,7 +36,7 @@ class StuckReply extends EventEmitter implements Reply {
   }
 }
 
-const BIG = unstored({
+const BIG = asSynthesizedObject({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name: 'big' },

@@ -12,7 +12,7 @@ const WATCH_BACKLOG_BYTES_MAX = 128 * 1024;
 const DRAIN_MS = 10_000;
 
 /** Encodes an event's object in the negotiated representation. */
-export type EncodeWatched = (stored: StoredObject, type: ApiWatchEvent['type']) => Buffer;
+export type EncodeWatchObject = (stored: StoredObject, type: ApiWatchEvent['type']) => Buffer;
 
 const END = Buffer.from('}\n');
 const heads = new Map<string, Buffer>();
@@ -25,7 +25,7 @@ function headOf(type: string): Buffer {
   return made;
 }
 
-function frame(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer {
+function frame(events: readonly ApiWatchEvent[], encode: EncodeWatchObject): Buffer {
   return Buffer.concat(
     events.flatMap(({ type, stored }) => [headOf(type), encode(stored, type), END]),
   );
@@ -34,9 +34,9 @@ function frame(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer 
 /** Caches the last encoded event, which many watchers receive in the same event loop turn. */
 let lastTold: { readonly event: ApiWatchEvent; readonly line: Buffer } | undefined;
 
-export const encodePlain: EncodeWatched = ({ encoded }) => encoded;
+export const encodePlain: EncodeWatchObject = ({ encoded }) => encoded;
 
-function linesOf(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffer {
+function linesOf(events: readonly ApiWatchEvent[], encode: EncodeWatchObject): Buffer {
   const [event] = events;
   if (encode !== encodePlain || !event || events.length > 1) return frame(events, encode);
   const { type, stored } = event;
@@ -49,7 +49,7 @@ function linesOf(events: readonly ApiWatchEvent[], encode: EncodeWatched): Buffe
 
 export interface WatchWriterOptions {
   readonly reply: Reply;
-  readonly encode: EncodeWatched;
+  readonly encode: EncodeWatchObject;
   readonly clock: Clock;
   /** Writes each event separately, instead of in batches. */
   readonly oneByOne?: boolean;

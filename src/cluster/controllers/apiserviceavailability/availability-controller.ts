@@ -15,7 +15,12 @@ import type {
   ReconcileResult,
 } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { answered, obstacle, type Surroundings, type Verdict } from './plan/availability.ts';
+import {
+  conditionAfterProbe,
+  unreachableCondition,
+  type ServiceBackends,
+  type Verdict,
+} from './plan/availability.ts';
 
 /** Fetches the discovery document of an APIService. Throws Error if that fails. */
 export type CheckDiscovery = (apiServiceName: string) => Promise<void>;
@@ -59,7 +64,7 @@ function lookAround({ informers }: ControllerContext, enqueue: (name: string) =>
   return {
     informers: [registered, known, slices],
     find: (name: string) => registered.lister.get({ name }),
-    surroundingsOf({ spec }: APIService): Surroundings {
+    surroundingsOf({ spec }: APIService): ServiceBackends {
       const { namespace = '', name = '' } = spec?.service ?? {};
       return {
         service: known.lister.get({ namespace, name }),
@@ -99,8 +104,8 @@ export function createAvailabilityController(
   const reconcile = async (name: string): Promise<ReconcileResult | void> => {
     const registration = around.find(name);
     if (!registration?.spec?.service) return void failures.delete(name);
-    const missing = obstacle(registration, around.surroundingsOf(registration));
-    const verdict = missing ?? answered(await failureOf(checkDiscovery(name)));
+    const missing = unreachableCondition(registration, around.surroundingsOf(registration));
+    const verdict = missing ?? conditionAfterProbe(await failureOf(checkDiscovery(name)));
     await tell(registration, verdict);
     if (verdict.status === 'True' || missing) {
       failures.delete(name);

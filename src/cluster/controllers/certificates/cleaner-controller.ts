@@ -7,7 +7,7 @@ import { certificateSigningRequests } from '../../../core/api/other-resources.ts
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
-import { isPast } from './plan/is-past.ts';
+import { isRequestExpired } from './plan/is-past.ts';
 
 const INTERVAL_MS = 3_600_000;
 const ALL = 'all';
@@ -26,7 +26,7 @@ export function createCleanerController(context: ControllerContext): Runnable {
     async reconcile() {
       const nowMs = clock.now();
       for (const request of informer.lister.list()) {
-        if (!isPast(request, { nowMs, expiresMs: expiryOf(request) })) continue;
+        if (!isRequestExpired(request, { nowMs, expiresMs: expiryOf(request) })) continue;
         await api.delete({ name: nameOf(request) }).catch((error: unknown) => {
           if (!isNotFound(error)) throw error;
         });

@@ -31,7 +31,10 @@ export function createSigningController(
       ...request,
       status:
         problem === undefined
-          ? { ...status, certificate: Buffer.from(sign(wishOf(request))).toString('base64') }
+          ? {
+              ...status,
+              certificate: Buffer.from(sign(signingRequestOf(request))).toString('base64'),
+            }
           : { ...status, conditions: [...conditions, failure(problem)] },
     });
   });
@@ -42,7 +45,7 @@ function problemOf({ spec }: CertificateSigningRequest): string | undefined {
   return signerProblem(spec.signerName, wanted, spec.usages ?? []);
 }
 
-function wishOf({ spec }: CertificateSigningRequest) {
+function signingRequestOf({ spec }: CertificateSigningRequest) {
   const { request, usages = [], expirationSeconds } = spec;
   return { request, usages, expirationSeconds };
 }

@@ -26,7 +26,7 @@ import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import { watchObjects } from '../../../core/client/watches.ts';
 import { findDependents, watchDependents } from '../../../core/workload/dependents.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
-import { planCronJob, withoutJobs, withStarted, type CronPlan } from './plan/plan-cronjob.ts';
+import { planCronJob, withoutJobs, withStartedJob, type CronPlan } from './plan/plan-cronjob.ts';
 
 /** Timers stop while a laptop sleeps, so recheck at least this often. */
 const POLL_MS_MAX = 300_000;
@@ -76,7 +76,7 @@ async function syncCronJob(
     removed.length === plan.remove.length ? await start(cronJob, plan, context) : undefined;
   await writeStatus(
     cronJob,
-    next && plan.start ? withStarted(status, next, plan.start.dueMs) : status,
+    next && plan.start ? withStartedJob(status, next, plan.start.dueMs) : status,
     context,
   );
   if (removed.length < plan.remove.length) throw new Error('not all old jobs could be deleted');

@@ -31,7 +31,7 @@ import { slowStart } from '../../../core/workload/slow-start.ts';
 import { daemonPod } from './plan/daemon-pod.ts';
 import { hashOf } from './plan/daemon-revisions.ts';
 import { daemonStatus, nextAvailabilityMs, statusDiffers } from './plan/daemon-status.ts';
-import { viewDaemons, type DaemonView } from './plan/daemon-view.ts';
+import { daemonViewOf, type DaemonView } from './plan/daemon-view.ts';
 import { planDaemons, type DaemonPlan } from './plan/plan-daemons.ts';
 import { syncRevision, truncateHistory, type RevisionContext } from './sync-revision.ts';
 
@@ -122,7 +122,7 @@ async function syncDaemons(set: DaemonSet, context: SyncContext): Promise<Reconc
     onAdopted: (pod) => writes.record(set, pod),
   });
   const hash = hashOf(found.current);
-  const view = viewDaemons({
+  const view = daemonViewOf({
     set,
     hash,
     nodes: context.nodes.list(),

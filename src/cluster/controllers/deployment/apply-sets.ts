@@ -12,7 +12,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { TransientError, type EventRecorder } from '../../../core/client/controller-context.ts';
 import type { OwnWrites } from '../../../core/workload/own-writes.ts';
 import { hasDeadline } from './plan/deployment-status.ts';
-import { state } from './plan/deployment-conditions.ts';
+import { withCondition } from './plan/deployment-conditions.ts';
 import { allSets, isOfTemplate, sizeOf } from './plan/replica-sets.ts';
 import type { DeploymentPlan } from './plan/plan-deployment.ts';
 
@@ -117,7 +117,7 @@ async function tellFailure(
   recorder.event(deployment, 'Warning', { reason, message });
   if (!hasDeadline(deployment)) return;
   const statement = { type: 'Progressing', status: 'False', reason, message } as const;
-  const conditions = state(deployment.status?.conditions ?? [], statement, { nowMs });
+  const conditions = withCondition(deployment.status?.conditions ?? [], statement, { nowMs });
   const status = { ...deployment.status, conditions: [...conditions] };
   // Ignore a failed status update, so that the caller reports the original create error.
   await client

@@ -33,7 +33,7 @@ import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { applySets } from './apply-sets.ts';
 import { isRolling } from './plan/fenceposts.ts';
 import { planDeployment } from './plan/plan-deployment.ts';
-import { REVISION, type Sets } from './plan/replica-sets.ts';
+import { REVISION, type DeploymentReplicaSets } from './plan/replica-sets.ts';
 
 interface SyncContext extends Pick<ControllerContext, 'client' | 'clock'> {
   readonly recorder: EventRecorder;
@@ -130,7 +130,7 @@ async function syncDeployment(
 /** Also writes the revision annotation, which `kubectl rollout` reads. */
 async function writeStatus(
   deployment: Deployment,
-  { sets, status }: { sets: Sets; status: DeploymentStatus },
+  { sets, status }: { sets: DeploymentReplicaSets; status: DeploymentStatus },
   { client, writes }: SyncContext,
 ): Promise<void> {
   const { annotations } = deployment.metadata;

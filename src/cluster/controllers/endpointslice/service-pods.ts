@@ -13,7 +13,7 @@ import type {
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
 import { parsedLabels } from '../../../core/workload/plan/selector.ts';
 import { WritePace } from '../../../core/workload/write-pace.ts';
-import { standing } from './plan/service-endpoints.ts';
+import { endpointFingerprint } from './plan/service-endpoints.ts';
 
 export interface ServicePods {
   readonly services: Informer<Service>;
@@ -161,7 +161,7 @@ class Selection {
       previous && pod && !semanticEqual(previous.metadata.labels, pod.metadata.labels);
     const left = previous && (hasMoved || !pod) ? this.#put(previous, false) : [];
     const entered = pod ? this.#put(pod, true) : [];
-    if (!hasMoved && standing(previous) === standing(pod)) return;
+    if (!hasMoved && endpointFingerprint(previous) === endpointFingerprint(pod)) return;
     for (const key of [...left, ...entered]) this.#tell(key, 'pods');
   }
 

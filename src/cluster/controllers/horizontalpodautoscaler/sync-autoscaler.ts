@@ -21,9 +21,9 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ControllerContext, EventRecorder } from '../../../core/client/controller-context.ts';
 import type { Lister } from '../../../core/client/informer.ts';
 import { scaledResource } from '../../../core/workload/scaled-resource.ts';
-import { combineMetrics, type MetricAnswer } from './plan/combine-metrics.ts';
+import { combineMetrics, type MetricProposal } from './plan/combine-metrics.ts';
 import { replicasForUsage } from './plan/pod-usage.ts';
-import { limitReplicas, recent, type ScalingHistory } from './plan/scaling-limits.ts';
+import { limitReplicas, pruneScalingHistory, type ScalingHistory } from './plan/scaling-limits.ts';
 import { readUsage } from './read-usage.ts';
 
 const TOLERANCE = 0.1;
@@ -154,7 +154,7 @@ async function lookAtMetrics(
   const question = { scaler, current, proposed: proposal.replicas, history, nowMs };
   const { replicas, conditions } = limitReplicas(question);
   const proposals = [...history.proposals, { atMs: nowMs, replicas: proposal.replicas }];
-  histories.set(key, recent({ ...history, proposals }, nowMs));
+  histories.set(key, pruneScalingHistory({ ...history, proposals }, nowMs));
   const found = `the HPA was able to successfully calculate a replica count from ${proposal.name}`;
   const reason = replicas > current ? `${proposal.name} above target` : 'All metrics below target';
   return {
@@ -171,7 +171,7 @@ async function askMetrics(
   scaler: HorizontalPodAutoscaler,
   scale: Scale,
   context: AutoscalerContext,
-): Promise<MetricAnswer[]> {
+): Promise<MetricProposal[]> {
   const metrics = scaler.spec?.metrics ?? [];
   const text = scale.status?.selector ?? '';
   try {
@@ -214,7 +214,7 @@ async function ask(
   scaler: HorizontalPodAutoscaler,
   { metric, scale, pods }: { metric: MetricSpec; scale: Scale; pods: readonly Pod[] },
   { client, clock }: AutoscalerContext,
-): Promise<MetricAnswer> {
+): Promise<MetricProposal> {
   const source = metric.resource ?? metric.containerResource;
   if (!source) {
     const reason = `FailedGet${metric.type}Metric`;

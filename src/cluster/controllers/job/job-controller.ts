@@ -22,7 +22,13 @@ import { endOf } from '../../../core/workload/plan/job-end.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createPodControl } from '../../../core/workload/pod-control.ts';
 import { isTracked } from './plan/job-pod.ts';
-import { isManagedElsewhere, keepsPods, letGo, syncJob, type JobContext } from './sync-job.ts';
+import {
+  isManagedElsewhere,
+  managesPodFinalizers,
+  removeTrackingFinalizer,
+  syncJob,
+  type JobContext,
+} from './sync-job.ts';
 
 export function createJobController(context: ControllerContext): Runnable {
   const { client, informers, clock, logger, metrics } = context;
@@ -69,10 +75,12 @@ function createPodReleaser(
   const { owners, podInformer, sync } = parts;
   const isLeft = (pod: Pod) => {
     const kind = controllerOf(pod)?.kind ?? 'Job';
-    return isTracked(pod) && kind === 'Job' && !keepsPods(ownerOf(pod, owners));
+    return isTracked(pod) && kind === 'Job' && !managesPodFinalizers(ownerOf(pod, owners));
   };
   const leftOf = (job: Job) =>
-    keepsPods(owners.lister.get({ namespace: namespaceOf(job), name: job.metadata.name ?? '' }))
+    managesPodFinalizers(
+      owners.lister.get({ namespace: namespaceOf(job), name: job.metadata.name ?? '' }),
+    )
       ? []
       : sync.pods.of(uidOf(job)).filter(isLeft).map(keyOf);
   return createController({
@@ -86,7 +94,7 @@ function createPodReleaser(
     ],
     async reconcile(key) {
       const pod = podInformer.lister.get(splitKey(key));
-      if (pod && isLeft(pod)) await letGo(undefined, pod, sync);
+      if (pod && isLeft(pod)) await removeTrackingFinalizer(undefined, pod, sync);
     },
   });
 }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import { TRACKING } from './plan/job-pod.ts';
-import { letGo } from './sync-job.ts';
+import { removeTrackingFinalizer } from './sync-job.ts';
 
 test("a conflict while removing a pod's finalizer fails the sync, so it is not counted twice", async () => {
   const patch = () => Promise.reject(statusError('Conflict', 'the object has been modified'));
   const context = { client: { resource: () => ({ patch }) } } as never;
   const pod = { metadata: { name: 'p', namespace: 'default', finalizers: [TRACKING] } } as never;
-  await expect(letGo({} as never, pod, context)).rejects.toThrow('modified');
-  await expect(letGo(undefined, pod, context)).resolves.toBeUndefined();
+  await expect(removeTrackingFinalizer({} as never, pod, context)).rejects.toThrow('modified');
+  await expect(removeTrackingFinalizer(undefined, pod, context)).resolves.toBeUndefined();
 });

@@ -22,16 +22,16 @@ import { slowStart } from '../../../core/workload/slow-start.ts';
 import { deadlineInMs, outcomeOf, type Outcome } from './plan/job-outcome.ts';
 import { isTracked, TRACKING } from './plan/job-pod.ts';
 import {
-  accountFor,
+  accountForPods,
   countedStatus,
   endedStatus,
   suspensionChange,
-  type Accounts,
-  type Done,
+  type JobAccounting,
+  type AppliedPodChanges,
 } from './plan/job-status.ts';
 import { viewJob, type JobView } from './plan/job-view.ts';
 import { planPods, type PodPlan } from './plan/plan-pods.ts';
-import { addEnded, NO_FAILURES, type Failures } from './plan/pod-backoff.ts';
+import { addFinishedPods, NO_FAILURES, type Failures } from './plan/pod-backoff.ts';
 
 export interface JobContext {
   readonly client: Client;
@@ -49,13 +49,13 @@ export async function syncJob(job: Job, context: JobContext): Promise<ReconcileR
   const key = keyOf(job);
   const owned = await claimPods(job, context);
   const view = viewJob(job, owned, clock.now());
-  const failed = addEnded(failures.get(key) ?? NO_FAILURES, view.newlyEnded);
+  const failed = addFinishedPods(failures.get(key) ?? NO_FAILURES, view.newlyEnded);
   const outcome = outcomeOf(view);
   const plan = outcome ? { ...NO_PODS, remove: view.active } : planPods(view, failed);
   const { done, error } = await carryOut(view, plan, { ...context, isOver: outcome !== undefined });
   // Record the outcome only once all of the Job's active pods have been deleted.
   const isDecided = outcome && done.removed.length === view.active.length;
-  const accounts = accountFor(view, { outcome: isDecided ? outcome : undefined, done });
+  const accounts = accountForPods(view, { outcome: isDecided ? outcome : undefined, done });
   const written = await writeStatus(job, accounts.status, context);
   failures.set(key, failed);
   await finish(written, { owned, accounts }, context);
@@ -90,13 +90,13 @@ async function carryOut(
   { job }: JobView,
   { create, remove }: PodPlan,
   context: JobContext & { readonly isOver: boolean },
-): Promise<{ done: Done; error: unknown }> {
+): Promise<{ done: AppliedPodChanges; error: unknown }> {
   const { control, isOver } = context;
   const removed: Pod[] = [];
   let created = 0;
   const results = await Promise.allSettled(
     remove.map(async (pod) => {
-      if (!isOver) await letGo(job, pod, context);
+      if (!isOver) await removeTrackingFinalizer(job, pod, context);
       await control.delete(job, pod);
       removed.push(pod);
     }),
@@ -118,7 +118,7 @@ async function carryOut(
  * Removes the tracking finalizer. If no Job is given, the patch requires the pod to be unchanged,
  * because a Job may just have adopted the pod.
  */
-export async function letGo(
+export async function removeTrackingFinalizer(
   job: Job | undefined,
   pod: Pod,
   { client, writes }: Pick<JobContext, 'client' | 'writes'>,
@@ -160,11 +160,13 @@ function withCounts(status: JobStatus = {}): JobStatus {
 /** Removes the finalizers of recorded pods, and finishes the Job when all are counted. */
 async function finish(
   job: Job,
-  { owned, accounts }: { owned: readonly Pod[]; accounts: Accounts },
+  { owned, accounts }: { owned: readonly Pod[]; accounts: JobAccounting },
   context: JobContext,
 ): Promise<void> {
   const { release, outcome } = accounts;
-  const results = await Promise.allSettled(release.map((pod) => letGo(job, pod, context)));
+  const results = await Promise.allSettled(
+    release.map((pod) => removeTrackingFinalizer(job, pod, context)),
+  );
   const released = release.filter((_pod, index) => results[index]?.status === 'fulfilled');
   const left = owned.filter((pod) => !released.includes(pod));
   const counted = countedStatus(job.status ?? {}, left);
@@ -175,7 +177,7 @@ async function finish(
 }
 
 /** An indexed Job takes its success count from the completed indexes. */
-function withSucceeded(counted: JobStatus, { status }: Accounts): JobStatus {
+function withSucceeded(counted: JobStatus, { status }: JobAccounting): JobStatus {
   const isIndexed = (status.completedIndexes ?? '') !== '';
   return isIndexed ? { ...counted, succeeded: status.succeeded } : counted;
 }
@@ -198,6 +200,6 @@ export function isManagedElsewhere({ spec }: Job): boolean {
 const OWN_NAME = 'kubernetes.io/job-controller';
 
 /** True if the Job's own controller will remove the finalizers of its pods. */
-export function keepsPods(job: Job | undefined): boolean {
+export function managesPodFinalizers(job: Job | undefined): boolean {
   return job !== undefined && (isManagedElsewhere(job) || !endOf(job));
 }

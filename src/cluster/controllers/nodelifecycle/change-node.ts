@@ -20,7 +20,7 @@ export interface NodeWriter {
  * Calls `write` with the node, and after a conflict with its newest version. Returns undefined if
  * the node no longer exists.
  */
-export async function withNewest<T>(
+export async function writeNodeWithRetry<T>(
   { client }: NodeWriter,
   node: Node,
   write: (node: Node) => Promise<T>,
@@ -36,7 +36,7 @@ export async function changeTaints(
   node: Node,
   change: (node: Node) => TaintChange,
 ): Promise<void> {
-  await withNewest(writer, node, async (newest) => {
+  await writeNodeWithRetry(writer, node, async (newest) => {
     const taints = changedTaints(newest, change(newest), formatTime(writer.clock.now()));
     if (taints === undefined) return;
     const { resourceVersion, uid } = newest.metadata;

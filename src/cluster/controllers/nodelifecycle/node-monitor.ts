@@ -8,11 +8,11 @@ import { nodes } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { ControllerContext, EventRecorder } from '../../../core/client/controller-context.ts';
 import type { Lister } from '../../../core/client/informer.ts';
-import { changeTaints, withNewest } from './change-node.ts';
+import { changeTaints, writeNodeWithRetry } from './change-node.ts';
 import { markPodsNotReady } from './mark-pods-not-ready.ts';
 import { judgeHealth } from './plan/node-health.ts';
 import type { GracePeriods, HealthVerdict, NodeHealth } from './plan/node-health.ts';
-import { hasNoExecute, planNoExecute, REACHABLE } from './plan/taint-change.ts';
+import { hasNoExecute, planNoExecute, REMOVE_NO_EXECUTE_TAINTS } from './plan/taint-change.ts';
 import { INITIAL_RATE_PER_SECOND, isExcluded, planDisruption, zoneOf } from './plan/zones.ts';
 import type { ZoneState } from './plan/zones.ts';
 import { ZoneTainter } from './zone-tainter.ts';
@@ -127,7 +127,7 @@ export class NodeMonitor {
   async #look(node: Node): Promise<HealthVerdict | undefined> {
     const name = nameOf(node);
     return this.#attempt(node, async () => {
-      const verdict = await withNewest(this.#options, node, async (newest) => {
+      const verdict = await writeNodeWithRetry(this.#options, node, async (newest) => {
         const judged = this.#judge(newest);
         const { conditions } = judged;
         if (conditions) {
@@ -188,7 +188,7 @@ export class NodeMonitor {
   }
 
   async #markReachable(node: Node): Promise<void> {
-    await changeTaints(this.#options, node, () => REACHABLE);
+    await changeTaints(this.#options, node, () => REMOVE_NO_EXECUTE_TAINTS);
     this.#tainter(node).delete(nameOf(node));
   }
 

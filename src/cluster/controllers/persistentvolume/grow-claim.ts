@@ -8,7 +8,7 @@ import {
   resized,
   resizeFailed,
   resizePending,
-  resizeTakenBack,
+  resizeWithdrawn,
   resizing,
 } from './plan/growth-status.ts';
 import { grownSize, isLess } from './plan/local-volume.ts';
@@ -36,7 +36,7 @@ export async function growClaim(
     return undefined;
   }
   if (storage === undefined) {
-    const settled = resizeTakenBack(claim);
+    const settled = resizeWithdrawn(claim);
     if (settled) await store.updateClaimStatus(settled);
     return undefined;
   }

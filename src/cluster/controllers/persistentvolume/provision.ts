@@ -19,7 +19,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
 import { waitsForConsumer } from '../../../core/api/storage/match-volume.ts';
 import type { ClaimEvents } from './claim-events.ts';
-import { localVolume, onDisk } from './plan/local-volume.ts';
+import { localVolume, withFileSystem } from './plan/local-volume.ts';
 import {
   annotated,
   annotationOf,
@@ -106,7 +106,7 @@ async function makeVolume(
     events.tell(claim, { type, reason, message });
   try {
     const { fsType, sizeNote } = await backend.create(volume, origin);
-    const created = await store.createVolume(fsType ? onDisk(volume, fsType) : volume);
+    const created = await store.createVolume(fsType ? withFileSystem(volume, fsType) : volume);
     if (sizeNote !== undefined) tell('Normal', 'SizeNotEnforced', sizeNote);
     tell('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${nameOf(volume)}`);
     return created;

@@ -2,7 +2,7 @@
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 
 /** How the backend has created a volume. */
-export interface MadeVolume {
+export interface ProvisionedVolume {
   /** The file system type, if the volume has its own disk image. Absent for a plain directory. */
   readonly fsType?: string;
   /** Why the size is not enforced, if that should be reported. */
@@ -24,7 +24,7 @@ export interface VolumeBackend {
    * Creates the storage for a new volume of the local class. Unless the volume has a data source
    * (`origin`), the backend may defer this to the first mount.
    */
-  create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<MadeVolume>;
+  create(volume: PersistentVolume, origin?: VolumeOrigin): Promise<ProvisionedVolume>;
   /**
    * Expands a local volume to `storage` (SS-874). Returns false if its file system can grow only
    * once no pod uses it. Throws GrowthRefusedError, which leaves the volume unchanged, or another

@@ -22,7 +22,7 @@ const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
  * Writes the volume plan to the PVs and PVCs. The PersistentVolume controller then completes the
  * bindings. Throws StatusError.
  */
-export async function promiseVolumes(
+export async function applyVolumePlan(
   plan: VolumePlan,
   node: string,
   { client, reservations }: { client: Client; reservations: VolumeReservations },

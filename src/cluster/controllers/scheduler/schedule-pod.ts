@@ -8,9 +8,9 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
-import { bindPod, promiseVolumes } from './bind-pod.ts';
+import { bindPod, applyVolumePlan } from './bind-pod.ts';
 import type { ClusterState } from './plan/cluster-state.ts';
-import { isWaiting, mayGetLateClaims } from './plan/cluster-state.ts';
+import { isWaiting, mayHaveRecreatedClaims } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import { chooseNode, type ClusterView } from './plan/choose-node.ts';
 import { planPreemption } from './plan/plan-preemption.ts';
@@ -48,7 +48,7 @@ export async function schedulePod(
   if (state.isConfirmed(key)) return;
   const pod = context.pod(key);
   state.forget(key);
-  if (pod && mayGetLateClaims(pod)) return await promiseLateClaims(pod, context);
+  if (pod && mayHaveRecreatedClaims(pod)) return await promiseLateClaims(pod, context);
   if (!pod || !isWaiting(pod)) return pending.delete(key);
   const facts = podFacts(pod);
   const decision = chooseNode(facts, context.view());
@@ -64,7 +64,7 @@ export async function schedulePod(
   state.assume(facts, node);
   try {
     if (decision.volumes.reserve.length + decision.volumes.provision.length > 0) {
-      await promiseVolumes(decision.volumes, node, { client, reservations });
+      await applyVolumePlan(decision.volumes, node, { client, reservations });
       // The pod is requeued when its PVC changes. Until then it stays assumed on the node.
       return { requeueAfterMs: RETRY_MS };
     }
@@ -109,7 +109,7 @@ async function refuse(
 /**
  * Selects the pod's node for PVCs that were recreated after the pod was scheduled. The pod's set
  * recreates a PVC that is deleted during scheduling (SS-212), and the new PVC would wait forever,
- * because the pod is not scheduled again. `pod` must satisfy `mayGetLateClaims`. Throws
+ * because the pod is not scheduled again. `pod` must satisfy `mayHaveRecreatedClaims`. Throws
  * StatusError.
  */
 async function promiseLateClaims(
@@ -122,5 +122,5 @@ async function promiseLateClaims(
   const placed = nodes.find(({ name }) => name === pod.spec?.nodeName);
   if (!placed) return;
   const plan = planVolumes(claims, placed.node, volumes);
-  if (typeof plan !== 'string') await promiseVolumes(plan, placed.name, context);
+  if (typeof plan !== 'string') await applyVolumePlan(plan, placed.name, context);
 }

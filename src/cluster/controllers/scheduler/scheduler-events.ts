@@ -4,7 +4,7 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { EventHandler } from '../../../core/client/informer.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { isWaiting, mayGetLateClaims, type ClusterState } from './plan/cluster-state.ts';
+import { isWaiting, mayHaveRecreatedClaims, type ClusterState } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import type { VolumeInformers, VolumeReservations } from './volume-reservations.ts';
 
@@ -21,7 +21,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
   return {
     add(pod: Pod) {
       state.setPod(pod);
-      if (isWaiting(pod) || mayGetLateClaims(pod)) enqueue(keyOf(pod));
+      if (isWaiting(pod) || mayHaveRecreatedClaims(pod)) enqueue(keyOf(pod));
     },
     update(previous: Pod, pod: Pod) {
       state.setPod(pod);
@@ -34,7 +34,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
         return;
       }
       pending.delete(keyOf(pod));
-      if (!wasPlaced && mayGetLateClaims(pod)) enqueue(keyOf(pod));
+      if (!wasPlaced && mayHaveRecreatedClaims(pod)) enqueue(keyOf(pod));
       const frees = wasPlaced && !isTerminal(previous) && isTerminal(pod);
       // The affinity of a pending pod may depend on the labels of this one.
       const isRelabelled = !semanticEqual(previous.metadata.labels, pod.metadata.labels);

@@ -8,7 +8,12 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
-import { ClusterState, isWaiting, mayGetLateClaims, SCHEDULER_NAME } from './plan/cluster-state.ts';
+import {
+  ClusterState,
+  isWaiting,
+  mayHaveRecreatedClaims,
+  SCHEDULER_NAME,
+} from './plan/cluster-state.ts';
 import { PendingPods } from './pending-pods.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { schedulePod, type SchedulingContext } from './schedule-pod.ts';
@@ -30,7 +35,7 @@ function allowedBy({ metadata, status }: PodDisruptionBudget): number {
 }
 
 const claimsWaitedFor = (pod: Pod) =>
-  isWaiting(pod) || mayGetLateClaims(pod) ? claimKeys(pod) : [];
+  isWaiting(pod) || mayHaveRecreatedClaims(pod) ? claimKeys(pod) : [];
 
 /** Serves pods whose schedulerName is `default-scheduler`. */
 export function createScheduler(context: ControllerContext): Runnable {

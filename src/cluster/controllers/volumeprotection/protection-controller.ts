@@ -21,7 +21,7 @@ export interface Protection<T extends KubernetesObject> {
   readonly finalizer: string;
   /** Called only for terminating objects. */
   readonly isInUse: (object: T) => boolean | Promise<boolean>;
-  /** Watches of the objects that can use a protected object. Create them with `usersIn`. */
+  /** Watches of the objects that can use a protected object. Create them with `watchUsers`. */
   readonly users: readonly Watch[];
 }
 
@@ -29,7 +29,7 @@ export interface Protection<T extends KubernetesObject> {
  * Watches objects that use protected objects. When such a user changes, `letGo` returns the keys of
  * the protected objects that it may have released. `current` is absent if the user was deleted.
  */
-export function usersIn<T extends KubernetesObject>(
+export function watchUsers<T extends KubernetesObject>(
   informer: Informer<T>,
   letGo: (previous: T, current?: T) => readonly string[],
 ): Watch {

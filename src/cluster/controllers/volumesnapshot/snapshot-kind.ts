@@ -24,10 +24,10 @@ import { holdClaim } from './claim-protection.ts';
 import {
   classOf,
   isBound,
-  isNamed,
-  isOfOthers,
+  refersByName,
+  isOfThirdPartyDriver,
   isReady,
-  isToBeTold,
+  shouldReplaceMessage,
   waitingMessage,
   withFinalizers,
   withoutFinalizers,
@@ -170,7 +170,7 @@ async function adopt<T extends AnySnapshot, C extends AnyContent>(
   if (!content) return await fail(look, `there is no ${what} ${kind.namesOf(snapshot).given}`);
   if (content.spec.driver !== LOCAL_PROVISIONER) return {};
   const reference = kind.referenceOf(content);
-  if (!isNamed(reference, snapshot) || reference.uid !== undefined) {
+  if (!refersByName(reference, snapshot) || reference.uid !== undefined) {
     return await fail(look, `its ${what} is for another ${kind.words.noun}`);
   }
   const kept = withFinalizers(snapshot, kind.finalizers);
@@ -205,7 +205,7 @@ async function fail<T extends AnySnapshot, C extends AnyContent>(
   why: string,
 ): Promise<ReconcileResult> {
   const message = waitingMessage(why);
-  if (isToBeTold(message, snapshot.status?.error?.message)) {
+  if (shouldReplaceMessage(message, snapshot.status?.error?.message)) {
     const error = { time: formatTime(clock.now()), message };
     const status = { ...snapshot.status, readyToUse: false, error };
     await store.updateStatus(kind.snapshots, { ...snapshot, status });
@@ -222,7 +222,7 @@ async function end<T extends AnySnapshot, C extends AnyContent>(
 ): Promise<ReconcileResult> {
   const { store } = context;
   const name = kind.namesOf(snapshot).className ?? '';
-  if (isOfOthers(content, await store.find(kind.classes, { name }))) return {};
+  if (isOfThirdPartyDriver(content, await store.find(kind.classes, { name }))) return {};
   const own = content && isBound(kind.referenceOf(content), snapshot) ? content : undefined;
   if (await kind.isHeldBack(snapshot, own, context)) return { requeueAfterMs: RETRY_MS };
   if (own?.spec.deletionPolicy === 'Delete') {

@@ -11,7 +11,7 @@ import {
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import type { Client, ListSelection, ObjectName } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { restores } from './plan/snapshot-facts.ts';
+import { isRestoringFrom } from './plan/snapshot-facts.ts';
 
 export type SnapshotStore = ReturnType<typeof createSnapshotStore>;
 
@@ -27,7 +27,7 @@ export function createSnapshotStore({ client, informers }: ControllerContext) {
     contentInformer: informers.informer(volumeSnapshotContents),
     /** True while a PVC is being restored from the snapshot. */
     isInUse: (snapshot: VolumeSnapshot) =>
-      claimInformer.lister.list().some((claim) => restores(claim, snapshot)),
+      claimInformer.lister.list().some((claim) => isRestoringFrom(claim, snapshot)),
     snapshot: (name: ObjectName) => objects.find(volumeSnapshots, name),
     content: (name: string) => objects.find(volumeSnapshotContents, { name }),
     claim: (name: ObjectName) => objects.find(persistentVolumeClaims, name),

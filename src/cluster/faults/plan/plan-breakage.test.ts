@@ -4,7 +4,7 @@ import {
   breakagesOf,
   withoutBreakage,
 } from '../../../core/api/ordinal/breakage.ts';
-import { annotationAfter, planBreakage } from './plan-breakage.ts';
+import { nextFaultAnnotation, planBreakage } from './plan-breakage.ts';
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
 const EARLIER = '2029-01-01T00:00:00.000000Z';
@@ -41,7 +41,7 @@ test.each([
   ['refused: no', { isBroken: false }, undefined],
   [undefined, { isBroken: false }, undefined],
 ])('the fault annotation "%s" with the outcome %j becomes %s', (value, outcome, after) => {
-  expect(annotationAfter(plan(value), outcome)).toBe(after);
+  expect(nextFaultAnnotation(plan(value), outcome)).toBe(after);
 });
 
 test('fault annotations are stripped from copies, and only active faults are listed', () => {

@@ -38,7 +38,7 @@ export interface BreakageOutcome {
  * The new value of the fault annotation. Null removes the annotation, and undefined leaves it
  * unchanged.
  */
-export function annotationAfter(
+export function nextFaultAnnotation(
   { state, sinceMs }: BreakagePlan,
   { isBroken, failure }: BreakageOutcome,
 ): string | null | undefined {

@@ -4,7 +4,7 @@ import type { Field } from './field.ts';
 import { switchPlugin } from './read-admission.ts';
 import { addLabel, addTaint, type NodeDraft } from './read-nodes.ts';
 
-export interface Patched {
+export interface KubeadmPatchTargets {
   /** The nodes that the patch applies to. */
   readonly nodes: readonly NodeDraft[];
   /** The node that would run `kubeadm init`. The others would run `kubeadm join`. */
@@ -12,7 +12,7 @@ export interface Patched {
   readonly plugins: Record<string, boolean>;
 }
 
-export function applyPatch(patch: Field, { nodes, first, plugins }: Patched): void {
+export function applyPatch(patch: Field, { nodes, first, plugins }: KubeadmPatchTargets): void {
   const document = patch.document();
   const kind = document.at('kind').text();
   const concerned = nodes.filter((node) => (node === first) === (kind === 'InitConfiguration'));

@@ -56,7 +56,7 @@ const FIELDS = [
 ] as const;
 type Fields = Record<(typeof FIELDS)[number], Field>;
 
-export interface Surroundings {
+export interface ConfigEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Reads a file that the configuration names. */
   readonly readFile: (path: string) => string;
@@ -69,7 +69,7 @@ export interface Surroundings {
 export function readConfig(
   text: string,
   name: string,
-  { env, readFile }: Surroundings,
+  { env, readFile }: ConfigEnvironment,
 ): ClusterConfig {
   const notes: string[] = [];
   const root = Field.parse(OF_K3D.test(text) ? withVariables(text, env) : text, { name, notes });
@@ -96,7 +96,7 @@ export function readConfig(
  * Substitutes `$NAME` and `${NAME}` in the whole text, as k3d does. An unset variable becomes an
  * empty string.
  */
-function withVariables(text: string, env: Surroundings['env']): string {
+function withVariables(text: string, env: ConfigEnvironment['env']): string {
   return text.replaceAll(
     /\$(?:\{(\w+)\}|(\w+))/g,
     (_, braced?: string, bare?: string) => env[braced ?? bare ?? ''] ?? '',

@@ -8,7 +8,7 @@ import type { ContainerRecord } from './container-record.ts';
 import type { EngineCommand } from './engine.ts';
 import { assertMountable, pathInContainer } from './run-arguments.ts';
 import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
-import { differences, optionWords } from '../lifecycle/running-server.ts';
+import { differences, optionArguments } from '../lifecycle/running-server.ts';
 
 export interface ContainerOptions extends UpOptions {
   readonly in?: EngineCommand;
@@ -41,7 +41,7 @@ export function mountedAt(path: string, mounts: readonly string[]): string | und
 }
 
 /** The arguments for the `up` in the container. Throws OrdinalError `ORD_IN_CONTAINER`. */
-export function innerWords(options: UpOptions, mounts: readonly string[]): string[] {
+export function innerUpArguments(options: UpOptions, mounts: readonly string[]): string[] {
   if (options.hostAccess === 'none') {
     const message = '--host-access none is not supported for a cluster in a container';
     throw new OrdinalError('ORD_IN_CONTAINER', message, { action: 'use --host-access all' });
@@ -72,7 +72,7 @@ export function innerWords(options: UpOptions, mounts: readonly string[]): strin
     mounts: node.mounts.map((mount) => ({ ...mount, hostPath: inside(mount.hostPath) })),
   }));
   const layout = nodes && { ...options.layout, nodes };
-  return optionWords({ ...options, ...files, layout, port: undefined });
+  return optionArguments({ ...options, ...files, layout, port: undefined });
 }
 
 /**

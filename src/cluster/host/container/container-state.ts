@@ -2,7 +2,7 @@
 // commands that run in the container.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
-import { tryEngine, findEngine, type Engine } from './engine.ts';
+import { tryEngine, findEngine, type ContainerEngine } from './engine.ts';
 
 export interface ContainerState {
   /**
@@ -13,7 +13,10 @@ export interface ContainerState {
   readonly restarts: number;
 }
 
-export async function containerState(engine: Engine, name: string): Promise<ContainerState> {
+export async function containerState(
+  engine: ContainerEngine,
+  name: string,
+): Promise<ContainerState> {
   const format = '--format={{.State.Status}} {{.RestartCount}}';
   const { isDone, stdout, stderr } = await tryEngine(engine, [
     'container',
@@ -28,7 +31,7 @@ export async function containerState(engine: Engine, name: string): Promise<Cont
 }
 
 /** Finds the container engine and the container's status. Throws OrdinalError `ORD_NO_ENGINE`. */
-export async function lookAt(record: ContainerRecord) {
+export async function inspectContainer(record: ContainerRecord) {
   const engine = await findEngine([record.engine]);
   const { status } = await containerState(engine, record.name);
   return { engine, status, isRunning: status === 'running' && !record.isStopped };

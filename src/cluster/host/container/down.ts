@@ -1,7 +1,7 @@
 // The part of `ordinal down` that the container engine performs.
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { readContainerRecord } from './container-record.ts';
-import { lookAt } from './container-state.ts';
+import { inspectContainer } from './container-state.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { takeDirectory } from '../lifecycle/take-directory.ts';
 import { removeVolume, stopContainer, stopPods, type StopOptions } from './stop-container.ts';
@@ -11,7 +11,7 @@ export async function downInContainer(options: StopOptions): Promise<boolean> {
   const { directory, now, wipe } = options;
   const seen = readContainerRecord(directory);
   if (!seen) return false;
-  const { engine, status } = await lookAt(seen);
+  const { engine, status } = await inspectContainer(seen);
   // With `--now`, kills the pods before taking the directory lock, which another `down` may hold
   // while it waits for them.
   if (now && seen.isStopped && status === 'running')

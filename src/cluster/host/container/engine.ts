@@ -6,7 +6,7 @@ import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 export const ENGINE_COMMANDS = ['docker', 'podman'] as const;
 export type EngineCommand = (typeof ENGINE_COMMANDS)[number];
 
-export interface Engine {
+export interface ContainerEngine {
   readonly command: EngineCommand;
   /** Also true if Podman is installed as `docker`. */
   readonly isPodman: boolean;
@@ -31,7 +31,7 @@ const settings = () => ({ windowsHide: true, env: { ...process.env, DOCKER_CLI_H
 
 /** Never rejects. */
 export function tryEngine(
-  { command }: Pick<Engine, 'command'>,
+  { command }: Pick<ContainerEngine, 'command'>,
   args: readonly string[],
   timeoutMs = ANSWER_MS,
 ): Promise<EngineAnswer> {
@@ -52,14 +52,14 @@ export function tryEngine(
 /**
  * Runs a command of the container engine and returns its stdout. Throws OrdinalError `ORD_ENGINE`.
  */
-export async function runEngine(engine: Engine, args: readonly string[]): Promise<string> {
+export async function runEngine(engine: ContainerEngine, args: readonly string[]): Promise<string> {
   const { isDone, stdout, stderr } = await tryEngine(engine, args);
   if (isDone) return stdout;
   throw new OrdinalError('ORD_ENGINE', `${engine.command} ${args[0]} failed: ${oneLine(stderr)}`);
 }
 
 export function startEngine(
-  { command }: Pick<Engine, 'command'>,
+  { command }: Pick<ContainerEngine, 'command'>,
   args: readonly string[],
   stdio: StdioOptions = 'inherit',
 ): ChildProcess {
@@ -91,7 +91,7 @@ const FOR_PODS: EngineNeed = {
 export async function findEngine(
   commands: readonly EngineCommand[] = ENGINE_COMMANDS,
   { reason, action }: EngineNeed = FOR_PODS,
-): Promise<Engine> {
+): Promise<ContainerEngine> {
   const problems: OrdinalError[] = [];
   for (const command of commands) {
     const found = await probeEngine(command);
@@ -104,7 +104,9 @@ export async function findEngine(
 }
 
 /** Returns undefined if the command is not installed. */
-async function probeEngine(command: EngineCommand): Promise<Engine | OrdinalError | undefined> {
+async function probeEngine(
+  command: EngineCommand,
+): Promise<ContainerEngine | OrdinalError | undefined> {
   const version = await tryEngine({ command }, ['--version'], GREETING_MS);
   if (!version.isInstalled) return undefined;
   const engine = { command, isPodman: /podman/i.test(version.stdout) };
@@ -116,7 +118,7 @@ async function probeEngine(command: EngineCommand): Promise<Engine | OrdinalErro
   return new OrdinalError('ORD_NO_ENGINE', message, { action });
 }
 
-async function runsWindows(engine: Engine): Promise<boolean> {
+async function runsWindows(engine: ContainerEngine): Promise<boolean> {
   if (engine.isPodman || process.platform !== 'win32') return false;
   const { stdout } = await tryEngine(engine, ['version', '--format', '{{.Server.Os}}']);
   return stdout.trim() === 'windows';

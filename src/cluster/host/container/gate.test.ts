@@ -3,7 +3,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
-import { createGate, type GateOptions } from './gate.ts';
+import { createApiForwarder, type ApiForwarderOptions } from './gate.ts';
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -16,7 +16,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-const ready: GateOptions = {
+const ready: ApiForwarderOptions = {
   apiPort: () => 1,
   kubeconfig: () => '    server: https://127.0.0.1:1\n',
 };
@@ -24,9 +24,9 @@ const ready: GateOptions = {
 async function ask(
   line: string,
   headers: Record<string, string>,
-  options: Partial<GateOptions> = {},
+  options: Partial<ApiForwarderOptions> = {},
 ) {
-  const port = await listening(createGate({ ...ready, ...options }));
+  const port = await listening(createApiForwarder({ ...ready, ...options }));
   const [method, path] = line.split(' ');
   const asking = request({ host: '127.0.0.1', port, method, path, headers, agent: false }).end();
   const [response] = (await once(asking, 'response')) as [IncomingMessage];
@@ -60,6 +60,6 @@ test.each([
 
 test('TLS is forwarded to the API as it is', async () => {
   const apiPort = await listening(createServer((socket) => socket.pipe(socket)));
-  const port = await listening(createGate({ ...ready, apiPort: () => apiPort }));
+  const port = await listening(createApiForwarder({ ...ready, apiPort: () => apiPort }));
   expect(await text(connect(port, '127.0.0.1').end('\x16hello'))).toBe('\x16hello');
 });

@@ -5,7 +5,7 @@ import { createServer as createHttpServer, type IncomingMessage } from 'node:htt
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
 
-export interface GateOptions {
+export interface ApiForwarderOptions {
   /** The API server's port on 127.0.0.1, or undefined while the server is down. */
   readonly apiPort: () => number | undefined;
   /** Undefined if the kubeconfig is not served over HTTP. */
@@ -18,7 +18,7 @@ const HANDSHAKE = 0x16;
 const SILENCE_MS = 30_000;
 
 /** Creates the server for the main port. The caller makes it listen. */
-export function createGate(options: GateOptions): Server {
+export function createApiForwarder(options: ApiForwarderOptions): Server {
   const plain = createHttpServer((request, response) => {
     const [status, text] = answer(request, options);
     const headers = { 'content-type': 'text/plain; charset=utf-8', connection: 'close' };
@@ -40,7 +40,7 @@ export function createGate(options: GateOptions): Server {
  * Creates a server that forwards every connection to a port of 127.0.0.1. The caller makes the
  * server listen.
  */
-export function createPlainGate(port: () => number | undefined): Server {
+export function createTcpForwarder(port: () => number | undefined): Server {
   return createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     passOn(
       client.on('error', () => client.destroy()),
@@ -60,7 +60,7 @@ function passOn(client: Socket, port: number | undefined): void {
 
 function answer(
   { method, url, headers }: IncomingMessage,
-  { apiPort, kubeconfig }: GateOptions,
+  { apiPort, kubeconfig }: ApiForwarderOptions,
 ): [status: number, text: string] {
   if (url !== '/readyz' && url !== '/kubeconfig') {
     return [

@@ -4,7 +4,7 @@ import type { ListedLink } from '../../multicluster/link/list-links.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { execArguments } from './container-state.ts';
-import { tryEngine, type Engine } from './engine.ts';
+import { tryEngine, type ContainerEngine } from './engine.ts';
 
 export interface Counts {
   readonly nodes: number;
@@ -21,7 +21,10 @@ export type InnerStatus = { readonly running: boolean } & Partial<
 >;
 
 /** Throws OrdinalError `ORD_CONTAINER`. */
-export async function innerStatus(engine: Engine, record: ContainerRecord): Promise<InnerStatus> {
+export async function innerStatus(
+  engine: ContainerEngine,
+  record: ContainerRecord,
+): Promise<InnerStatus> {
   const { stdout, stderr } = await tryEngine(
     engine,
     execArguments(record, ['status', '--output=json']),

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { VERSION } from '../../../core/base/version.ts';
-import { tryEngine, exitCodeOf, startEngine, type Engine } from './engine.ts';
+import { tryEngine, exitCodeOf, startEngine, type ContainerEngine } from './engine.ts';
 
 export interface ImageRecipe {
   /** The folder of the package. */
@@ -25,7 +25,7 @@ const UNUSED = /\.map$|^dist[\\/]types\b|\bnode_modules\b/;
  * Builds the image unless it exists, and returns its name, which is unique to this build of the
  * package.
  */
-export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<string> {
+export async function ensureImage(engine: ContainerEngine, recipe: ImageRecipe): Promise<string> {
   const hash = createHash('sha256').update(recipe.baseImage ?? '');
   for (const file of [RECIPE, ...packageFiles(recipe.root)]) {
     hash.update(readFileSync(join(recipe.root, file)));
@@ -42,7 +42,7 @@ export async function ensureImage(engine: Engine, recipe: ImageRecipe): Promise<
 
 /** The engine's output goes to standard error. Throws OrdinalError `ORD_IMAGE_BUILD`. */
 export async function buildImage(
-  engine: Engine,
+  engine: ContainerEngine,
   { root, baseImage }: ImageRecipe,
   tag: string,
 ): Promise<void> {

@@ -19,7 +19,7 @@ import { execArguments } from './container-state.ts';
 import { exitCodeOf, startEngine } from './engine.ts';
 import { openTunnel, splitAddress, type PortAddress, type PortTunnel } from './port-tunnel.ts';
 
-export interface CarriedPorts {
+export interface ForwardedPorts {
   readonly process: KnownProcess;
   readonly open: readonly PortAddress[];
   /** The ports that could not be opened, each with its system error. */
@@ -32,17 +32,17 @@ const END_POLLS = 250;
 const POLL_MS = 20;
 
 /** Returns undefined if the forwarding process is not running. */
-export function readCarriedPorts({ portsFile }: DataDirectory): CarriedPorts | undefined {
+export function readForwardedPorts({ portsFile }: DataDirectory): ForwardedPorts | undefined {
   try {
-    const ports = JSON.parse(readFileSync(portsFile, 'utf8')) as CarriedPorts;
+    const ports = JSON.parse(readFileSync(portsFile, 'utf8')) as ForwardedPorts;
     return isRunning(ports.process) ? ports : undefined;
   } catch {
     return undefined;
   }
 }
 
-export async function endCarrier(directory: DataDirectory): Promise<void> {
-  const carrier = readCarriedPorts(directory)?.process;
+export async function stopPortForwarder(directory: DataDirectory): Promise<void> {
+  const carrier = readForwardedPorts(directory)?.process;
   if (carrier) signalProcess(carrier, 'SIGKILL');
   for (let look = 0; look < END_POLLS && isRunning(carrier); look++)
     await sleep(systemClock, POLL_MS);
@@ -50,7 +50,7 @@ export async function endCarrier(directory: DataDirectory): Promise<void> {
 }
 
 /** Resolves when the cluster has been stopped or removed. */
-export async function carryPorts(directory: DataDirectory): Promise<void> {
+export async function runPortForwarder(directory: DataDirectory): Promise<void> {
   const ports = new OpenPorts(directory);
   await ports.replace([]);
   for (;;) {
@@ -118,7 +118,7 @@ class OpenPorts {
     this.#servers.set(address, server);
   }
 
-  #tell(ports: CarriedPorts): void {
+  #tell(ports: ForwardedPorts): void {
     const [text, path] = [JSON.stringify(ports), this.#directory.portsFile];
     if (text === this.#told) return;
     try {

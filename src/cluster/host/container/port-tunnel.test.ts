@@ -6,7 +6,7 @@ import { Duplex, PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../core/base/clock.ts';
-import { loopbackListeners, offerPorts, openTunnel } from './port-tunnel.ts';
+import { loopbackListeners, servePortTunnel, openTunnel } from './port-tunnel.ts';
 
 async function listening(onConnection: (socket: Socket) => void): Promise<number> {
   const server = createServer({ allowHalfOpen: true }, onConnection).listen(0, '127.0.0.1');
@@ -21,7 +21,7 @@ const wire = (readable: PassThrough, writable: PassThrough) =>
 function tunnelWith(ports: string[]) {
   const [there, back] = [new PassThrough(), new PassThrough()];
   const told: string[][] = [];
-  void offerPorts(wire(there, back), { ports: () => ports, clock: systemClock });
+  void servePortTunnel(wire(there, back), { ports: () => ports, clock: systemClock });
   const tunnel = openTunnel(wire(back, there), (now) => told.push(now));
   onTestFinished(() => tunnel.close());
   return { tunnel, told };

@@ -29,7 +29,7 @@ export function loopbackListeners(table: string): PortAddress[] {
 }
 
 /** The container's side of the tunnel. Resolves when the host disconnects. */
-export function offerPorts(
+export function servePortTunnel(
   wire: Duplex,
   { ports, clock }: { ports: () => readonly PortAddress[]; clock: Clock },
 ): Promise<void> {

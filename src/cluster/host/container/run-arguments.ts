@@ -1,15 +1,15 @@
 // The engine's arguments for creating the container of a cluster. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
-import type { Engine } from './engine.ts';
+import type { ContainerEngine } from './engine.ts';
 
 /** These values must match the Containerfile. */
-export const GATE_PORT = 6443;
+export const CONTAINER_API_PORT = 6443;
 /**
  * The port that forwards to the registry, if the container has the environment variable
  * ORDINAL_PUBLISHES_REGISTRY.
  */
-export const REGISTRY_GATE_PORT = 6444;
+export const CONTAINER_REGISTRY_PORT = 6444;
 export const PUBLISHES_REGISTRY = 'ORDINAL_PUBLISHES_REGISTRY';
 const VOLUME_PATH = '/var/lib/ordinal';
 
@@ -28,7 +28,7 @@ const STOP_SECONDS = 60;
 
 /** `upWords` are the options of `ordinal up` inside the container. */
 export function runArguments(
-  { isPodman }: Engine,
+  { isPodman }: ContainerEngine,
   { name, image, port, registryPort, mounts }: ContainerRecord,
   upWords: readonly string[],
 ): string[] {
@@ -46,11 +46,11 @@ export function runArguments(
     '--no-healthcheck',
     ...capabilities.map((capability) => `--cap-add=${capability}`),
     ...unconfined.map((option) => `--security-opt=${option}`),
-    `--publish=127.0.0.1:${port}:${GATE_PORT}`,
+    `--publish=127.0.0.1:${port}:${CONTAINER_API_PORT}`,
     ...(registryPort === undefined
       ? []
       : [
-          `--publish=127.0.0.1:${registryPort}:${REGISTRY_GATE_PORT}`,
+          `--publish=127.0.0.1:${registryPort}:${CONTAINER_REGISTRY_PORT}`,
           `--env=${PUBLISHES_REGISTRY}=true`,
         ]),
     `--volume=${name}:${VOLUME_PATH}`,

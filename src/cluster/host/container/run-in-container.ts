@@ -5,16 +5,16 @@ import { basename, resolve } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
 import { readContainerRecord, type ContainerRecord } from './container-record.ts';
-import { execArguments, lookAt } from './container-state.ts';
-import { tryEngine, exitCodeOf, startEngine, runEngine, type Engine } from './engine.ts';
+import { execArguments, inspectContainer } from './container-state.ts';
+import { tryEngine, exitCodeOf, startEngine, runEngine, type ContainerEngine } from './engine.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { assertNoFileName, saveFromEngine } from '../image/engine-image.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from '../lifecycle/cluster-location.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 import { mountedAt } from './container-options.ts';
 
 interface Running {
-  readonly engine: Engine;
+  readonly engine: ContainerEngine;
   readonly record: ContainerRecord;
 }
 
@@ -25,10 +25,10 @@ async function runningContainer(dataDir: string): Promise<Running | undefined> {
   const directory = dataDirectory(dataDir);
   const record = readContainerRecord(directory);
   if (!record) return undefined;
-  const { engine, isRunning } = await lookAt(record);
+  const { engine, isRunning } = await inspectContainer(record);
   if (isRunning) return { engine, record };
   throw new OrdinalError('ORD_NOT_RUNNING', 'the container of this cluster is not running', {
-    action: `start it: ${ordinalCommand('up', '--detach', ...placeArguments(directory.root))}`,
+    action: `start it: ${ordinalCommand('up', '--detach', ...clusterLocationArguments(directory.root))}`,
   });
 }
 
@@ -39,7 +39,7 @@ export async function runInContainer(dataDir: string, words: readonly string[]):
 }
 
 /** Runs `ordinal image load` in the cluster's container, with files and images from the host. */
-export async function passImagesOn(
+export async function loadImagesInContainer(
   dataDir: string,
   { sources, tag }: { sources: readonly string[]; tag: string | undefined },
 ): Promise<void> {
@@ -57,13 +57,13 @@ export async function passImagesOn(
  * Runs `ordinal logs` in the cluster's container. The log of a removed container is in the data
  * directory.
  */
-export async function passLogsOn(
+export async function showLogsInContainer(
   dataDir: string,
   { follow, tail }: { follow: boolean; tail?: number },
 ): Promise<void> {
   const record = readContainerRecord(dataDirectory(dataDir));
   if (!record || record.isStopped) return;
-  const { engine } = await lookAt(record);
+  const { engine } = await inspectContainer(record);
   const how = [...(follow ? ['--follow'] : []), ...(tail === undefined ? [] : [`--tail=${tail}`])];
   process.exit(
     await exitCodeOf(startEngine(engine, ['logs', ...how, record.name], ['ignore', 1, 1])),

@@ -7,10 +7,14 @@ import { Duplex } from 'node:stream';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import { exitCodeOf } from './engine.ts';
-import { createGate, createPlainGate } from './gate.ts';
+import { createApiForwarder, createTcpForwarder } from './gate.ts';
 import { prepareContainer } from './prepare-container.ts';
-import { loopbackListeners, offerPorts } from './port-tunnel.ts';
-import { GATE_PORT, PUBLISHES_REGISTRY, REGISTRY_GATE_PORT } from './run-arguments.ts';
+import { loopbackListeners, servePortTunnel } from './port-tunnel.ts';
+import {
+  CONTAINER_API_PORT,
+  PUBLISHES_REGISTRY,
+  CONTAINER_REGISTRY_PORT,
+} from './run-arguments.ts';
 import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { PROGRAM } from '../../../core/shell/printed-commands.ts';
@@ -39,10 +43,10 @@ export async function serveInContainer(
   prepareContainer();
   let apiPort: number | undefined;
   const kubeconfig = handsOut ? () => readFileSync(directory.kubeconfig, 'utf8') : undefined;
-  const gate = createGate({ apiPort: () => apiPort, kubeconfig });
+  const gate = createApiForwarder({ apiPort: () => apiPort, kubeconfig });
   if (publishesRegistry()) {
     const registryPort = () => readServerRecord(directory)?.record.registryPort;
-    await once(createPlainGate(registryPort).listen(REGISTRY_GATE_PORT), 'listening');
+    await once(createTcpForwarder(registryPort).listen(CONTAINER_REGISTRY_PORT), 'listening');
   }
   let up: ChildProcess | undefined;
   const asked = new AbortController();
@@ -70,9 +74,10 @@ export async function serveInContainer(
     const record = readServerRecord(directory)?.record;
     apiPort = record && portOf(record);
     // Listens only now, because some tools treat an open port as readiness.
-    if (!gate.listening) await once(gate.listen(GATE_PORT), 'listening').catch(cannotListen);
+    if (!gate.listening)
+      await once(gate.listen(CONTAINER_API_PORT), 'listening').catch(cannotListen);
     process.stdout.write(
-      `ordinal is ready: Kubernetes API at port ${GATE_PORT} of the container\n`,
+      `ordinal is ready: Kubernetes API at port ${CONTAINER_API_PORT} of the container\n`,
     );
     const code = await ended;
     apiPort = undefined;
@@ -88,7 +93,7 @@ export async function serveInContainer(
 function cannotListen(cause: unknown): never {
   throw new OrdinalError(
     'ORD_LISTEN',
-    `cannot listen on port ${GATE_PORT}: ${errorMessage(cause)}`,
+    `cannot listen on port ${CONTAINER_API_PORT}: ${errorMessage(cause)}`,
     {
       cause,
     },
@@ -96,7 +101,7 @@ function cannotListen(cause: unknown): never {
 }
 
 /** Serves the port tunnel to the host over stdio. Resolves when the host disconnects. */
-export function offerOwnPorts(): Promise<void> {
+export function servePortTunnelOnStdio(): Promise<void> {
   const directory = ownDirectory();
   let inner: readonly string[] = [];
   const ports = () => {
@@ -109,5 +114,5 @@ export function offerOwnPorts(): Promise<void> {
     return all.filter((address) => !inner.includes(address) && !address.startsWith(DOCKER_DNS));
   };
   const wire = Duplex.from({ readable: process.stdin, writable: process.stdout });
-  return offerPorts(wire, { ports, clock: systemClock });
+  return servePortTunnel(wire, { ports, clock: systemClock });
 }

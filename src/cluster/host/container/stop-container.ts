@@ -4,11 +4,11 @@ import { createInterface } from 'node:readline';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { writeContainerRecord, type ContainerRecord } from './container-record.ts';
 import { containerState, execArguments } from './container-state.ts';
-import { tryEngine, exitCodeOf, startEngine, runEngine, type Engine } from './engine.ts';
-import { endCarrier } from './port-carrier.ts';
+import { tryEngine, exitCodeOf, startEngine, runEngine, type ContainerEngine } from './engine.ts';
+import { stopPortForwarder } from './port-carrier.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from '../lifecycle/cluster-location.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 
 export interface StopOptions {
   readonly directory: DataDirectory;
@@ -25,7 +25,7 @@ const LOG_LINES_KEPT = 10_000;
  * not running.
  */
 export async function stopContainer(
-  engine: Engine,
+  engine: ContainerEngine,
   record: ContainerRecord,
   options: StopOptions,
 ): Promise<boolean> {
@@ -38,7 +38,7 @@ export async function stopContainer(
     if (log.isDone) writeFileSync(directory.logFile, log.stderr, { mode: 0o600 });
     await runEngine(engine, ['rm', '--force', record.name]);
   }
-  await endCarrier(directory);
+  await stopPortForwarder(directory);
   return status === 'running';
 }
 
@@ -47,7 +47,7 @@ export async function stopContainer(
  * processes are killed with the container.
  */
 export async function stopPods(
-  engine: Engine,
+  engine: ContainerEngine,
   record: ContainerRecord,
   { directory, now, wipe }: StopOptions,
 ): Promise<void> {
@@ -57,7 +57,7 @@ export async function stopPods(
     ...(wipe ? ['--wipe'] : []),
   ]);
   const child = startEngine(engine, down, ['ignore', 'ignore', 'pipe']);
-  const hurry = ordinalCommand('down', '--now', ...placeArguments(directory.root));
+  const hurry = ordinalCommand('down', '--now', ...clusterLocationArguments(directory.root));
   const say = (line: string) => {
     process.stderr.write(`${line.replace(/ordinal down --now.*/, () => hurry)}\n`);
   };
@@ -66,7 +66,10 @@ export async function stopPods(
 }
 
 /** Throws OrdinalError `ORD_ENGINE`. */
-export async function removeVolume(engine: Engine, { name }: ContainerRecord): Promise<void> {
+export async function removeVolume(
+  engine: ContainerEngine,
+  { name }: ContainerRecord,
+): Promise<void> {
   const { isDone, stderr } = await tryEngine(engine, ['volume', 'rm', name]);
   if (isDone || /no such/i.test(stderr)) return;
   throw new OrdinalError('ORD_ENGINE', `cannot remove the volume ${name}: ${stderr.trim()}`);

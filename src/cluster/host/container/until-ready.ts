@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ContainerRecord } from './container-record.ts';
 import { containerState } from './container-state.ts';
-import { tryEngine, type Engine } from './engine.ts';
+import { tryEngine, type ContainerEngine } from './engine.ts';
 
 const READY_MS = 120_000;
 const ANSWER_MS = 2000;
@@ -15,7 +15,10 @@ const POLL_MS = 100;
 const POLLS_PER_STATE = 10;
 
 /** Throws the OrdinalError of `up` in the container, or `ORD_CONTAINER`. */
-export async function untilReady(engine: Engine, { name, port }: ContainerRecord): Promise<void> {
+export async function untilReady(
+  engine: ContainerEngine,
+  { name, port }: ContainerRecord,
+): Promise<void> {
   const endMs = steadyMs(systemClock) + READY_MS;
   let restartsBefore: number | undefined;
   for (let look = 0; steadyMs(systemClock) < endMs; look++) {

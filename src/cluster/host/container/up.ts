@@ -19,31 +19,31 @@ import {
   startEngine,
   exitCodeOf,
   runEngine,
-  type Engine,
+  type ContainerEngine,
 } from './engine.ts';
 import { innerStatus } from './inner-status.ts';
 import { ensureImage } from './own-image.ts';
-import { readCarriedPorts } from './port-carrier.ts';
+import { readForwardedPorts } from './port-carrier.ts';
 import { runArguments } from './run-arguments.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { namesInUse } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
-import { certainPort, preferredPort } from '../network/preferred-port.ts';
+import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
 import { untilSignal } from '../../../core/base/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../../../core/shell/printed-commands.ts';
 import { applyAtLogin } from '../lifecycle/at-login.ts';
-import { takenPortWords, registryPorts } from '../lifecycle/machine-ports.ts';
-import { notePlace } from '../lifecycle/known-clusters.ts';
+import { takenPortArguments, registryPorts } from '../lifecycle/machine-ports.ts';
+import { rememberDataDirectory } from '../lifecycle/known-clusters.ts';
 import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
-import { placeArguments } from '../lifecycle/cluster-location.ts';
-import { takeContextsOut } from '../lifecycle/cluster-context.ts';
-import { assertNotOfRoot } from '../lifecycle/root-cluster.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
+import { uninstallContexts } from '../lifecycle/cluster-context.ts';
+import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
 import { comparedOptions } from '../lifecycle/running-server.ts';
 import { takeDirectory } from '../lifecycle/take-directory.ts';
 import { choosePorts, prepareUp, report } from '../lifecycle/up.ts';
 import {
   assertContainerFits,
-  innerWords,
+  innerUpArguments,
   mountsOf,
   type ContainerOptions,
 } from './container-options.ts';
@@ -51,7 +51,7 @@ import { stopContainer } from './stop-container.ts';
 import { untilReady } from './until-ready.ts';
 
 interface Start {
-  readonly engine: Engine;
+  readonly engine: ContainerEngine;
   readonly options: ContainerOptions;
   readonly directory: DataDirectory;
 }
@@ -77,9 +77,9 @@ export async function upInContainer(asked: ContainerOptions): Promise<number> {
  * Finds the container engine, and rejects a cluster that was created elsewhere. Runs before
  * anything is created.
  */
-async function chooseEngine(asked: ContainerOptions): Promise<Engine> {
+async function chooseEngine(asked: ContainerOptions): Promise<ContainerEngine> {
   const directory = dataDirectory(asked.dataDir);
-  assertNotOfRoot(directory, 'up');
+  assertNotRootCluster(directory, 'up');
   if (namesInUse(directory).includes('pki')) throw ofTheMachine(directory);
   const last = readContainerRecord(directory)?.engine;
   if (last !== undefined && asked.in !== undefined && asked.in !== last) {
@@ -92,7 +92,7 @@ async function chooseEngine(asked: ContainerOptions): Promise<Engine> {
 const ofTheMachine = (directory: DataDirectory) => otherPlace(directory, 'without a container');
 
 function otherPlace({ root }: DataDirectory, where: string): OrdinalError {
-  const wipe = ordinalCommand('down', '--wipe', ...placeArguments(root));
+  const wipe = ordinalCommand('down', '--wipe', ...clusterLocationArguments(root));
   return new OrdinalError('ORD_OTHER_PLACE', `${root} belongs to a cluster that runs ${where}`, {
     action: `choose another --name, or delete that cluster and its data: ${wipe}`,
   });
@@ -102,13 +102,13 @@ async function ensureContainer(start: Start) {
   const { engine, options, directory } = start;
   const last = readContainerRecord(directory);
   if (last && !last.isStopped && (await containerState(engine, last.name)).status === 'running') {
-    assertContainerFits(last, options, placeArguments(directory.root));
+    assertContainerFits(last, options, clusterLocationArguments(directory.root));
     await untilReady(engine, last);
     return { record: last, isOld: true };
   }
   const mounts = mountsOf(options, last);
   const registryPort = await publishedRegistryPort(start, last);
-  const words = innerWords({ ...options, ...(registryPort && { registryPort }) }, mounts);
+  const words = innerUpArguments({ ...options, ...(registryPort && { registryPort }) }, mounts);
   if (last) await assertVolume(start, last);
   const baseImage = options.baseImage ?? last?.baseImage;
   const image = await ensureImage(engine, { root: ROOT, baseImage });
@@ -125,7 +125,7 @@ async function ensureContainer(start: Start) {
     options: comparedOptions({ ...options }),
     isStopped: false,
   };
-  words.push(...(await takenPortWords(options)));
+  words.push(...(await takenPortArguments(options)));
   await create(start, { record, words, isNew: !last });
   // Removes the previous image. This is safe, because the container engine refuses if another
   // cluster still uses it.
@@ -139,7 +139,7 @@ async function ensureContainer(start: Start) {
  */
 async function assertVolume({ engine, directory }: Start, { name }: ContainerRecord) {
   if ((await tryEngine(engine, ['volume', 'inspect', name])).isDone) return;
-  const wipe = ordinalCommand('down', '--wipe', ...placeArguments(directory.root));
+  const wipe = ordinalCommand('down', '--wipe', ...clusterLocationArguments(directory.root));
   throw new OrdinalError(
     'ORD_NO_VOLUME',
     `${engine.command} does not have the volume ${name}, which holds the data of this cluster`,
@@ -153,7 +153,7 @@ async function assertVolume({ engine, directory }: Start, { name }: ContainerRec
  * Picks a fixed port, because one that the container engine picks changes when the engine restarts.
  */
 async function publishedPort({ options, directory }: Start): Promise<number> {
-  return await certainPort((await choosePorts(options, directory)).port);
+  return await resolveZeroPort((await choosePorts(options, directory)).port);
 }
 
 /**
@@ -170,7 +170,7 @@ async function publishedRegistryPort(
   const wanted = registryPorts(options, directory);
   if (wanted.length === 0) return undefined;
   const known = { host: '127.0.0.1', last: last?.registryPort };
-  return await certainPort(await preferredPort(wanted, known));
+  return await resolveZeroPort(await preferredPort(wanted, known));
 }
 
 /** On failure, removes the container and, for a new cluster, everything else that was created. */
@@ -210,9 +210,9 @@ async function connect(
   if (!isOld) rememberStart(directory, options, { server, dnsPort: 0 });
   else if (options.given.has('atLogin')) rememberAtLogin(directory, options.atLogin === true);
   applyAtLogin(directory, options.atLogin);
-  notePlace(directory.root);
+  rememberDataDirectory(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
-    const logs = ordinalCommand('logs', ...placeArguments(directory.root));
+    const logs = ordinalCommand('logs', ...clusterLocationArguments(directory.root));
     process.stderr.write(
       `ordinal: pods run as plain processes, without images; for the reason, run: ${logs}\n`,
     );
@@ -230,7 +230,7 @@ const POLL_MS = 25;
  * another.
  */
 async function ensureCarrier(directory: DataDirectory): Promise<void> {
-  if (readCarriedPorts(directory)) return;
+  if (readForwardedPorts(directory)) return;
   const args = [PROGRAM, 'container', 'carry-ports', directory.root];
   const cwd = parse(process.execPath).root;
   const child = spawn(process.execPath, args, {
@@ -241,7 +241,7 @@ async function ensureCarrier(directory: DataDirectory): Promise<void> {
   });
   child.on('error', () => {}).unref();
   for (let look = 0; look < CARRIER_POLLS && child.exitCode === null; look++) {
-    if (readCarriedPorts(directory)) return;
+    if (readForwardedPorts(directory)) return;
     await sleep(systemClock, POLL_MS);
   }
   process.stderr.write(
@@ -260,7 +260,7 @@ async function stay({ engine, directory }: Start, record: ContainerRecord): Prom
   log.kill();
   if (ended) return readContainerRecord(directory)?.isStopped === false ? 1 : 0;
   await stopContainer(engine, record, { directory, now: false });
-  await takeContextsOut(directory);
+  await uninstallContexts(directory);
   return 0;
 }
 

@@ -3,10 +3,10 @@ import type { UpOptions } from '../lifecycle/up-options.ts';
 import { isInContainer } from './container-record.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { IS_LINUX } from '../process/known-process.ts';
-import { likeLastTime } from '../lifecycle/last-options.ts';
+import { withLastOptions } from '../lifecycle/last-options.ts';
 
 export function wantsContainer(asked: UpOptions): boolean {
   const directory = dataDirectory(asked.dataDir);
   if (asked.given.has('in') || isInContainer(directory)) return true;
-  return !IS_LINUX && likeLastTime(asked, directory).nodes > 0;
+  return !IS_LINUX && withLastOptions(asked, directory).nodes > 0;
 }

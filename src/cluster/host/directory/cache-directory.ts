@@ -17,7 +17,7 @@ import { isAbsolute, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
 import { windowsData } from './data-directory.ts';
-import { isOfCaller, rootsHome } from './sudo-caller.ts';
+import { isOwnedBySudoCaller, rootHomeDirectory } from './sudo-caller.ts';
 
 /** Each file ends with a checksum, because a host crash can corrupt it. */
 const CHECKSUM_BYTES = 4;
@@ -31,11 +31,11 @@ const FILES_MAX = 64;
 /** Undefined for a user without a home directory. */
 export function cacheDirectory(): string | undefined {
   const xdg = process.env['XDG_CACHE_HOME'] ?? '';
-  if (isAbsolute(xdg) && !isOfCaller(xdg)) return join(xdg, 'ordinal');
+  if (isAbsolute(xdg) && !isOwnedBySudoCaller(xdg)) return join(xdg, 'ordinal');
   const local = windowsData(process.env);
   if (local !== undefined) return join(local, 'ordinal.cache');
   try {
-    const home = isOfCaller(homedir()) ? rootsHome() : homedir();
+    const home = isOwnedBySudoCaller(homedir()) ? rootHomeDirectory() : homedir();
     return isAbsolute(home) ? join(home, '.cache', 'ordinal') : undefined;
   } catch {
     return undefined; // the user has no passwd entry

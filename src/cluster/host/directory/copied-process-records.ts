@@ -7,7 +7,7 @@ import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-o
 import { isAlive, isSameFile, readIdentity } from '../../node/runtime/process-identity.ts';
 import { isOwnNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { DataDirectory } from './data-directory.ts';
-import { isServerOfOther, readServerRecord, removeServerRecord } from './server-record.ts';
+import { servesOtherDirectory, readServerRecord, removeServerRecord } from './server-record.ts';
 
 /** Replaces the boot ID in a process record, so that the record matches no process. */
 const NO_BOOT = 'copied';
@@ -16,7 +16,7 @@ const NO_BOOT = 'copied';
  * Forgets the processes of the cluster that this directory was copied from. Returns false if it is
  * not a copy.
  */
-export function forgetCopiedTraces(directory: DataDirectory): boolean {
+export function forgetCopiedProcesses(directory: DataDirectory): boolean {
   if (!hasCopiedTraces(directory)) return false;
   for (const path of identityFiles(directory)) {
     const [, stat] = /^\S+ (.*)$/s.exec(readTextOrEmpty(path)) ?? [];
@@ -32,13 +32,13 @@ export function forgetCopiedTraces(directory: DataDirectory): boolean {
 /** Checking one process is enough, because all records were copied together. */
 function hasCopiedTraces(directory: DataDirectory): boolean {
   const record = readServerRecord(directory)?.record;
-  if (record && isServerOfOther(directory, record)) return true;
+  if (record && servesOtherDirectory(directory, record)) return true;
   const isOwn = isOwnNamespace(directory.runtime);
   if (isOwn !== undefined) return !isOwn;
   // Pods that are plain processes have no cluster namespace, so their shims are checked instead. A
   // shim's working directory is its container's folder, which shows the data directory that it
   // belongs to.
-  const containers = partsOf(directory, 'c').filter((path) =>
+  const containers = runtimeRecordDirectories(directory, 'c').filter((path) =>
     isAlive(readIdentity(join(path, 'shim'))),
   );
   const isHome = containers.map((path) => {
@@ -51,19 +51,19 @@ function identityFiles(directory: DataDirectory): string[] {
   const ofCluster = readDirectoryOrEmpty(directory.runtime)
     .filter((name) => /^(holder|network-(process|retired)\.\d+)$/.test(name))
     .map((name) => join(directory.runtime, name));
-  const ofContainers = partsOf(directory, 'c').flatMap((path) => [
+  const ofContainers = runtimeRecordDirectories(directory, 'c').flatMap((path) => [
     join(path, 'shim'),
     join(path, 'init'),
   ]);
   return [
     ...ofCluster,
     ...ofContainers,
-    ...partsOf(directory, 'p').map((path) => join(path, 'pause')),
+    ...runtimeRecordDirectories(directory, 'p').map((path) => join(path, 'pause')),
   ];
 }
 
 /** Directories of all pods (`p`) or containers (`c`), in the layout of node/runtime/records.ts. */
-export function partsOf({ runtime }: DataDirectory, kind: 'c' | 'p'): string[] {
+export function runtimeRecordDirectories({ runtime }: DataDirectory, kind: 'c' | 'p'): string[] {
   return readDirectoryOrEmpty(runtime)
     .filter((name) => /^ordinal-\d+$/.test(name))
     .flatMap((node) => {

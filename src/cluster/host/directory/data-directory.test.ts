@@ -14,7 +14,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { dataDirectory, defaultDataDirectory, type DataDirectory } from './data-directory.ts';
-import { assertUsable, isOurs, namesInUse } from './directory-mark.ts';
+import { assertUsable, isOrdinalDirectory, namesInUse } from './directory-mark.ts';
 import { encodeOwner, ownRecord } from './owner-record.ts';
 import { protectDirectory, protectNode } from './protect-directory.ts';
 
@@ -91,9 +91,9 @@ describe('recognizing a data directory', () => {
   ];
 
   test.each(signs)('it counts as ours by %s', async (_name, leave) => {
-    expect(isOurs(directory)).toBe(false);
+    expect(isOrdinalDirectory(directory)).toBe(false);
     await leave();
-    expect(isOurs(directory)).toBe(true);
+    expect(isOrdinalDirectory(directory)).toBe(true);
     expect(() => assertUsable(directory)).not.toThrow();
   });
 

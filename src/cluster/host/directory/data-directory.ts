@@ -5,7 +5,7 @@ import { homedir, userInfo } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 
-import { isOfCaller, rootsHome } from './sudo-caller.ts';
+import { isOwnedBySudoCaller, rootHomeDirectory } from './sudo-caller.ts';
 
 export interface DataDirectory {
   readonly root: string;
@@ -54,8 +54,8 @@ export function dataHome(environment: NodeJS.ProcessEnv): string {
   const usual = isAbsolute(xdg)
     ? xdg
     : (windowsData(environment) ?? join(homeFolder(), '.local', 'share'));
-  if (!isOfCaller(usual) || hasClustersOfRoot(usual)) return usual;
-  return join(rootsHome(), '.local', 'share');
+  if (!isOwnedBySudoCaller(usual) || hasClustersOfRoot(usual)) return usual;
+  return join(rootHomeDirectory(), '.local', 'share');
 }
 
 /** The local application data folder on Windows; undefined on other systems. */
@@ -117,7 +117,7 @@ const REMAINS =
  * Whether Ordinal creates this name in the root of a data directory. Other names belong to the
  * user.
  */
-export function isOurName({ root, ...parts }: DataDirectory, name: string): boolean {
+export function isDataDirectoryEntry({ root, ...parts }: DataDirectory, name: string): boolean {
   return Object.values(parts).includes(join(root, name)) || REMAINS.test(name);
 }
 

@@ -14,7 +14,7 @@ export const OWNER_MARK = 'ordinal';
  * Whether an Ordinal server has used the directory. Version 0.1.0 left no marker and is recognized
  * by its files.
  */
-export function isOurs(directory: DataDirectory): boolean {
+export function isOrdinalDirectory(directory: DataDirectory): boolean {
   return (
     hasMark(directory.ownerFile) ||
     hasStore(join(directory.store, 'store.mdb')) ||
@@ -37,11 +37,11 @@ export function namesInUse(directory: DataDirectory): string[] {
  */
 export function assertUsable(directory: DataDirectory): void {
   const names = namesInUse(directory);
-  if (names.length === 0 || isOurs(directory)) return;
-  throw foreign(directory, names, 'choose another directory with --data-dir');
+  if (names.length === 0 || isOrdinalDirectory(directory)) return;
+  throw foreignDirectoryError(directory, names, 'choose another directory with --data-dir');
 }
 
-export function foreign(
+export function foreignDirectoryError(
   { root }: DataDirectory,
   names: readonly string[],
   action: string,

@@ -13,7 +13,7 @@ import {
   releaseDirectory,
   type AcquireOptions,
 } from './directory-owner.ts';
-import { keepDirectory } from './keep-directory.ts';
+import { keepOwnership } from './keep-directory.ts';
 import { encodeOwner, ownRecord, type OwnerRecord } from './owner-record.ts';
 
 let directory: DataDirectory;
@@ -117,7 +117,7 @@ test.each([true, false])(
     if (!first) throw new Error('not free');
     const clock = new ManualClock();
     const lost: (OwnerRecord | undefined)[] = [];
-    const keeper = keepDirectory(first.ownership, { clock, onLost: (next) => lost.push(next) });
+    const keeper = keepOwnership(first.ownership, { clock, onLost: (next) => lost.push(next) });
     const [one, two] = [0, 1].map(() => {
       clock.advance(3000);
       return readOwner(directory.ownerFile)?.beat ?? 0;
@@ -144,7 +144,7 @@ test('a directory that was removed is lost too', async () => {
   if (!held) throw new Error('not free');
   const clock = new ManualClock();
   const lost: unknown[] = [];
-  keepDirectory(held.ownership, { clock, onLost: (next) => lost.push(next) });
+  keepOwnership(held.ownership, { clock, onLost: (next) => lost.push(next) });
   rmSync(directory.root, { recursive: true });
   clock.advance(3000);
   expect(lost).toEqual([undefined]);

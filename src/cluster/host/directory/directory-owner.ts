@@ -18,14 +18,14 @@ import { dirname } from 'node:path';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import {
-  declareUse,
+  announceDirectoryUse,
   IS_LINUX,
   isRunning,
   signalProcess,
   usesDirectory,
 } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
-import { withClaim } from './claim-lock.ts';
+import { withClaimLock } from './claim-lock.ts';
 import { lockDescriptor, type LockResult } from './kernel-lock.ts';
 import {
   decodeOwner,
@@ -103,8 +103,8 @@ export async function acquireDirectory(
   options: AcquireOptions,
 ): Promise<HeldDirectory | undefined> {
   if (IS_LINUX) return await acquire(directory, options);
-  declareUse(directory.root);
-  return await withClaim(directory, () => acquire(directory, options));
+  announceDirectoryUse(directory.root);
+  return await withClaimLock(directory, () => acquire(directory, options));
 }
 
 async function acquire(

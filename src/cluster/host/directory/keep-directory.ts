@@ -4,7 +4,7 @@ import { closeSync, constants, fstatSync, fsyncSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { declareUse } from '../process/known-process.ts';
+import { announceDirectoryUse } from '../process/known-process.ts';
 import { ownerState, readOwner, writeOwner, type Ownership } from './directory-owner.ts';
 import { ownRecord, type OwnerRecord } from './owner-record.ts';
 
@@ -33,11 +33,11 @@ export interface KeepOptions {
 }
 
 /** Keeps the ownership of the directory for this process. */
-export function keepDirectory(
+export function keepOwnership(
   ownership: Ownership,
   { clock, onLost }: KeepOptions,
 ): DirectoryKeeper {
-  declareUse(dirname(ownership.path));
+  announceDirectoryUse(dirname(ownership.path));
   let record = ownRecord(ownership);
   let timer: Timer | undefined;
   let isLost = false;

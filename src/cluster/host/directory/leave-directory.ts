@@ -27,7 +27,7 @@ export interface LeaveOptions {
  * Exits this process immediately. Its pods are killed too, unless the directory's new owner can
  * adopt them. Nothing is written to the directory.
  */
-export function leaveDirectory(
+export function exitAfterLostOwnership(
   successor: OwnerRecord | undefined,
   { directory, inNamespace, logger }: LeaveOptions,
 ): never {

@@ -6,7 +6,7 @@ import { isDiskFull } from '../../../core/base/errors.ts';
 import { readDirectoryOrEmpty, readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readRecord, writeRecord } from '../../node/runtime/disk-record.ts';
 import type { ContainerRecord } from '../../node/runtime/records.ts';
-import { partsOf } from './copied-process-records.ts';
+import { runtimeRecordDirectories } from './copied-process-records.ts';
 import type { DataDirectory } from './data-directory.ts';
 
 /** Stores the data directory path that the records refer to. Earlier releases did not write it. */
@@ -16,12 +16,12 @@ const placeFile = ({ runtime }: DataDirectory) => join(runtime, 'place');
  * Rewrites the records for the current path. The caller must own the directory. Returns the
  * previous path, if it is known and different.
  */
-export function bringRecordsHere(directory: DataDirectory): string | undefined {
+export function relocateRecords(directory: DataDirectory): string | undefined {
   const { root, runtime } = directory;
   const known = readTextOrEmpty(placeFile(directory));
   if (known === root || !existsSync(runtime)) return undefined;
   const former = new Set(known === '' ? [] : [known]);
-  for (const path of partsOf(directory, 'c')) {
+  for (const path of runtimeRecordDirectories(directory, 'c')) {
     const place = bringContainer(join(path, 'container.json'), root);
     if (place !== undefined) former.add(place);
   }

@@ -3,7 +3,7 @@ import type { LockResult } from './kernel-lock.ts';
 import {
   decodeOwner,
   encodeOwner,
-  isElsewhere,
+  isRemoteOwner,
   judgeOwner,
   ownRecord,
   RECORD_BYTES,
@@ -64,9 +64,9 @@ test('an owner record has a fixed size, and a torn one reads as absent', () => {
 });
 
 test('an owner on another host or in another PID namespace counts as remote', () => {
-  expect(isElsewhere(undefined)).toBe(false);
-  expect(isElsewhere({ ...here, process: dead })).toBe(false);
-  expect(isElsewhere(otherSpace)).toBe(true);
-  expect(isElsewhere({ ...otherBoot, host: 'another' })).toBe(true);
-  expect(isElsewhere(otherBoot)).toBe(false); // this machine, before its last start
+  expect(isRemoteOwner(undefined)).toBe(false);
+  expect(isRemoteOwner({ ...here, process: dead })).toBe(false);
+  expect(isRemoteOwner(otherSpace)).toBe(true);
+  expect(isRemoteOwner({ ...otherBoot, host: 'another' })).toBe(true);
+  expect(isRemoteOwner(otherBoot)).toBe(false); // this machine, before its last start
 });

@@ -107,7 +107,7 @@ export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): V
  * True if the owner ran in another PID namespace or on another host, so that this process cannot
  * see whether it is alive.
  */
-export function isElsewhere(owner: OwnerRecord | undefined): boolean {
+export function isRemoteOwner(owner: OwnerRecord | undefined): boolean {
   if (owner?.process === undefined) return false;
   const isSameKernel = owner.process.bootId === machineName();
   return isSameKernel ? owner.pidNamespace !== pidNamespace() : owner.host !== hostname();

@@ -3,7 +3,7 @@
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { isOurName, type DataDirectory } from './data-directory.ts';
+import { isDataDirectoryEntry, type DataDirectory } from './data-directory.ts';
 
 const PRIVATE = 0o700;
 /** Other users may traverse the folder but not list it. */
@@ -21,7 +21,7 @@ export function protectDirectory(directory: DataDirectory, hasGuests: boolean): 
   const passable = hasGuests ? TRAVERSABLE : PRIVATE;
   // A folder that also has the user's files keeps its mode. Ordinal's entries are protected
   // individually.
-  const isOnlyOurs = readdirSync(root).every((name) => isOurName(directory, name));
+  const isOnlyOurs = readdirSync(root).every((name) => isDataDirectoryEntry(directory, name));
   if (isOnlyOurs) setMode(root, passable, (old) => (old & OTHERS) !== 0);
   const folders: [string, number][] = [
     [store, PRIVATE],

@@ -69,7 +69,7 @@ export function readServerRecord(directory: DataDirectory): FoundServer | undefi
   }
   const record = parseRecord(text);
   if (!record) return undefined;
-  return { record, alive: isRunning(record.process) && !isServerOfOther(directory, record) };
+  return { record, alive: isRunning(record.process) && !servesOtherDirectory(directory, record) };
 }
 
 function notReadable(root: string, cause: unknown): OrdinalError {
@@ -85,7 +85,10 @@ function notReadable(root: string, cause: unknown): OrdinalError {
  * Whether the recorded server is running but uses another data directory, from which this directory
  * was copied. The PID alone cannot show that.
  */
-export function isServerOfOther({ root, store }: DataDirectory, record: ServerRecord): boolean {
+export function servesOtherDirectory(
+  { root, store }: DataDirectory,
+  record: ServerRecord,
+): boolean {
   if (!isRunning(record.process)) return false;
   const uses = [root, store].map((path) => usesDirectory(record.process, path));
   return uses.every((isUsed) => isUsed === false);

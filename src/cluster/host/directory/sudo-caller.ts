@@ -31,7 +31,7 @@ export function sudoCaller(): SudoCaller | undefined {
 }
 
 /** Whether the sudo user owns the path or its nearest existing ancestor. */
-export function isOfCaller(path: string): boolean {
+export function isOwnedBySudoCaller(path: string): boolean {
   const ids = callerIds();
   if (!ids) return false;
   let place = path;
@@ -39,7 +39,7 @@ export function isOfCaller(path: string): boolean {
   return ownerOf(place) === ids.uid;
 }
 
-export const rootsHome = (): string => userInfo().homedir;
+export const rootHomeDirectory = (): string => userInfo().homedir;
 
 function ownerOf(path: string): number | undefined {
   return path === '' ? undefined : statSync(path, { throwIfNoEntry: false })?.uid;

@@ -6,7 +6,7 @@ import { join, posix } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
 import { TarReader } from '../../../core/archive/tar-reader.ts';
-import { tryEngine, runEngine, type Engine } from '../container/engine.ts';
+import { tryEngine, runEngine, type ContainerEngine } from '../container/engine.ts';
 import type { NodeLayer } from './program-image.ts';
 
 interface BaseImage {
@@ -22,7 +22,10 @@ const ELF_MACHINE_AT = 18;
 const ELF_MACHINES: Readonly<Record<number, string>> = { 62: 'amd64', 183: 'arm64' };
 
 /** Throws OrdinalError `ORD_IMAGE_BUILD`, `ORD_IMAGE_NAME` and `ORD_ENGINE`. */
-export async function exportNodeLayer(engine: Engine, base: BaseImage): Promise<NodeLayer> {
+export async function exportNodeLayer(
+  engine: ContainerEngine,
+  base: BaseImage,
+): Promise<NodeLayer> {
   const archive = await exportFiles(engine, base);
   const programs = nodePrograms(archive);
   const found = programs.find(({ architecture }) => `linux/${architecture}` === base.platform);
@@ -32,7 +35,10 @@ export async function exportNodeLayer(engine: Engine, base: BaseImage): Promise<
   throw new OrdinalError('ORD_IMAGE_BUILD', message, { action: 'choose another --base-image' });
 }
 
-async function exportFiles(engine: Engine, { image, platform }: BaseImage): Promise<Buffer> {
+async function exportFiles(
+  engine: ContainerEngine,
+  { image, platform }: BaseImage,
+): Promise<Buffer> {
   const name = formatReference(parseImageReference(image));
   const create = ['create', `--platform=${platform}`, '--network=none', name, 'node'];
   const created = await tryEngine(engine, create, CREATE_TIMEOUT_MS);

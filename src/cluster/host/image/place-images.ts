@@ -6,7 +6,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type {
   MachineImages,
   MachineImagesOptions,
-  MachineUser,
+  RegistryUser,
 } from '../../node/image/machine-images.ts';
 import { needsLinux } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
@@ -37,7 +37,7 @@ export function machineImages(
 }
 
 /** The current user, whose registry logins and proxy settings apply. */
-export function machineUser(): MachineUser {
+export function machineUser(): RegistryUser {
   return { env: process.env, home: homedir(), uid: process.getuid?.() ?? 0 };
 }
 

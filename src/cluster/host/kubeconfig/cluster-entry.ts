@@ -40,7 +40,7 @@ function fieldsOf(
 }
 
 /** Builds the list item for `entry`. An existing context keeps the fields that the user added. */
-export function itemFor(
+export function kubeconfigItemFor(
   config: Kubeconfig,
   list: ListName,
   { name, cluster, user, alias = name }: ClusterEntry,
@@ -90,7 +90,7 @@ export function withEntry(config: Kubeconfig, entry: ClusterEntry, mayBeCurrent:
   const changed = { ...config };
   for (const [list] of LISTS) {
     const items = (config[list] ?? []) as readonly { name: string }[];
-    const item = itemFor(config, list, entry);
+    const item = kubeconfigItemFor(config, list, entry);
     const isThere = items.some(({ name }) => name === entry.name);
     changed[list] = isThere
       ? items.map((other) => (other.name === entry.name ? item : other))

@@ -7,7 +7,7 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { yamlFault } from '../../../core/client/connection/yaml-fault.ts';
 import {
-  itemFor,
+  kubeconfigItemFor,
   LISTS,
   withEntry,
   withoutEntry,
@@ -67,7 +67,7 @@ export function addEntry(
     (a, b) => Number(!(a in config)) - Number(!(b in config)),
   );
   return edit(parsed, { wanted, path }, (text) => [
-    ...lists.flatMap((list) => text.setItem(list, itemFor(config, list, entry))),
+    ...lists.flatMap((list) => text.setItem(list, kubeconfigItemFor(config, list, entry))),
     ...(isNewCurrent ? text.setCurrent(entry.name) : []),
   ]);
 }

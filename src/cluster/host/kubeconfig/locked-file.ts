@@ -19,7 +19,7 @@ import { dirname } from 'node:path';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { replaceFile } from '../directory/replace-file.ts';
-import { isOfCaller } from '../directory/sudo-caller.ts';
+import { isOwnedBySudoCaller } from '../directory/sudo-caller.ts';
 
 const POLL_MS = 50;
 /**
@@ -106,7 +106,7 @@ function putInPlace(path: string, bytes: Buffer, like: Stats | undefined): void 
     try {
       writeSync(descriptor, bytes);
       if (like) makeAlike(descriptor, like);
-      else if (isOfCaller(path)) giveToOwnerOf(dirname(path), descriptor);
+      else if (isOwnedBySudoCaller(path)) giveToOwnerOf(dirname(path), descriptor);
       // Flushes a file that replaces another. Otherwise a host crash could lose both the old and
       // the new content.
       if (like) fsyncSync(descriptor);

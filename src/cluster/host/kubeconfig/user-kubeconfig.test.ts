@@ -22,7 +22,7 @@ import { dataDirectory } from '../directory/data-directory.ts';
 import {
   addContext,
   assertMayAdd,
-  fileForNew,
+  fileForNewContext,
   removeContexts,
   userKubeconfigs,
 } from './user-kubeconfig.ts';
@@ -206,7 +206,7 @@ test('an empty file, as mktemp makes it, is filled', async () => {
 
 test('KUBECONFIG: the first file that exists gets it, else the last; one current context', async () => {
   const [first, second] = [join(folder, 'first'), join(folder, 'second')];
-  expect(fileForNew([first, second])).toBe(second);
+  expect(fileForNewContext([first, second])).toBe(second);
   writeFileSync(second, PROD);
   writeFileSync(first, 'contexts: []\n');
   expect(await add([first, second])).toEqual({ file: first, name: 'ordinal', isCurrent: false });

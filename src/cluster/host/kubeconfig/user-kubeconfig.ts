@@ -38,7 +38,7 @@ function isOfOrdinal(path: string): boolean {
 /**
  * The file that a new context goes into, by kubectl's rule: the first that exists, else the last.
  */
-export function fileForNew(files: readonly string[]): string {
+export function fileForNewContext(files: readonly string[]): string {
   return files.find((path) => read(path) !== undefined) ?? files.at(-1) ?? '';
 }
 
@@ -68,7 +68,7 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
   const { files, directory, makesFolder } = options;
   const own = readFileSync(directory.kubeconfig, 'utf8');
   const name = /^current-context: "?(.*?)"?$/m.exec(own)?.[1] ?? '';
-  const file = fileForNew(files);
+  const file = fileForNewContext(files);
   const others = files.filter((path) => path !== file).map(currentIn);
   let current = others.find((other) => other !== '') ?? '';
   const change = (bytes: Buffer | undefined): Change => {

@@ -7,7 +7,7 @@ import type { Logger } from '../../../core/base/logger.ts';
 import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EmbeddedNode } from '../../embedded/machines.ts';
-import { closeAbsentNodes } from '../../embedded/nodes.ts';
+import { taintAbsentNodes } from '../../embedded/nodes.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { stopPods } from './stop-pods.ts';
 
@@ -42,7 +42,7 @@ export async function endAbsentNodes(options: AbsentNodesOptions): Promise<void>
     const { items } = await client.resource(pods).list();
     await stopPods({ nodes: absent, pods: items, logger });
     const started = new Set(nodes.map(({ name }) => name));
-    await closeAbsentNodes({ client, clock: systemClock, started });
+    await taintAbsentNodes({ client, clock: systemClock, started });
   } catch (error) {
     logger.error('pods of removed nodes may still be running', { error: errorMessage(error) });
   }

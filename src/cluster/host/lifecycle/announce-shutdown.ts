@@ -5,7 +5,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { changeIfThere } from '../../apiserver/registry/object-store.ts';
+import { changeIfExists } from '../../apiserver/registry/object-store.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
@@ -41,7 +41,7 @@ export function announceStoredShutdown(
 ): Promise<void> {
   return announce(items, logger, (marked) => {
     const target = { resource: pods, namespace: namespaceOf(marked), name: nameOf(marked) };
-    return changeIfThere(store, target, (current) =>
+    return changeIfExists(store, target, (current) =>
       uidOf(current) === uidOf(marked) ? { action: 'put', object: marked } : { action: 'keep' },
     );
   });

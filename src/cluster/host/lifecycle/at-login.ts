@@ -9,8 +9,8 @@ import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { loginService, type LoginService } from './login-service.ts';
 import { ordinalCommand, PROGRAM } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from './cluster-location.ts';
-import { isOfCaller, rootsHome } from '../directory/sudo-caller.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { isOwnedBySudoCaller, rootHomeDirectory } from '../directory/sudo-caller.ts';
 
 /**
  * Throws OrdinalError `ORD_AT_LOGIN` if a cluster cannot be started at login in this environment.
@@ -91,10 +91,10 @@ export function endAtLogin(directory: DataDirectory): boolean {
 function serviceOf({ root }: DataDirectory): LoginService {
   return loginService({
     platform: process.platform,
-    home: isOfCaller(homeFolder()) ? rootsHome() : homeFolder(),
+    home: isOwnedBySudoCaller(homeFolder()) ? rootHomeDirectory() : homeFolder(),
     environment: process.env,
     root,
-    place: placeArguments(root),
+    place: clusterLocationArguments(root),
     program: [process.execPath, PROGRAM],
   });
 }

@@ -37,7 +37,7 @@ export function preloadContexts(options: ContextOptions): void {
  * Adds the context to the chosen kubeconfig, or returns undefined if there is none. A problem with
  * the user's default kubeconfig is only a warning.
  */
-export async function placeContext(options: ContextOptions): Promise<AddedContext | undefined> {
+export async function installContext(options: ContextOptions): Promise<AddedContext | undefined> {
   const { directory, kubeconfig } = options;
   // A server of version 0.1.0 may have no kubeconfig in its data directory.
   if (!hasContextToPlace(options) || !existsSync(directory.kubeconfig)) return undefined;
@@ -58,7 +58,7 @@ export async function placeContext(options: ContextOptions): Promise<AddedContex
 /**
  * Removes the context from all kubeconfigs that got it, and reports files that cannot be changed.
  */
-export async function takeContextsOut(directory: DataDirectory): Promise<void> {
+export async function uninstallContexts(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.contextsFile)) return;
   const { removeContexts } = await import('../kubeconfig/user-kubeconfig.ts');
   await removeContexts(directory, (error) =>

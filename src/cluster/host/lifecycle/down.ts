@@ -11,22 +11,30 @@ import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-names
 import { detachDevices } from '../../node/volume/loop-devices.ts';
 import { isInContainer } from '../container/container-record.ts';
 import { endAtLogin } from './at-login.ts';
-import { dataDirectory, isOurName, type DataDirectory } from '../directory/data-directory.ts';
-import { foreign, isOurs, namesInUse } from '../directory/directory-mark.ts';
+import {
+  dataDirectory,
+  isDataDirectoryEntry,
+  type DataDirectory,
+} from '../directory/data-directory.ts';
+import {
+  foreignDirectoryError,
+  isOrdinalDirectory,
+  namesInUse,
+} from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { drainLeftPods } from './drain.ts';
 import { endNetworkProcesses } from '../network/network-files.ts';
-import { forgetPlace } from './known-clusters.ts';
+import { forgetDataDirectory } from './known-clusters.ts';
 import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
-import { placeArguments } from './cluster-location.ts';
-import { takeContextsOut } from './cluster-context.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { uninstallContexts } from './cluster-context.ts';
 import {
   readServerRecord,
   removeServerRecord,
   type ServerRecord,
 } from '../directory/server-record.ts';
-import { hideFromCaller } from './sudo-handover.ts';
+import { unshareFromSudoCaller } from './sudo-handover.ts';
 import { describeWaiting } from './stop-report.ts';
 import { takeDirectory } from './take-directory.ts';
 
@@ -53,7 +61,7 @@ export interface Stopped {
 
 export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Promise<Stopped> {
   const directory = dataDirectory(dataDir);
-  if (!isOurs(directory)) return leaveAlone(directory, wipe);
+  if (!isOrdinalDirectory(directory)) return leaveAlone(directory, wipe);
   let wasThere = false;
   if (readServerRecord(directory)?.record.ofRoot) {
     const { stopRootCluster } = await import('./stop-root-cluster.ts');
@@ -78,8 +86,8 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   // Mounts disappear with the namespace, but the devices of raw block volumes must be detached.
   if (IS_LINUX && process.geteuid?.() === 0)
     await detachDevices(commandRunner(), directory.volumes);
-  if (!isRestart) await takeContextsOut(directory);
-  hideFromCaller(directory);
+  if (!isRestart) await uninstallContexts(directory);
+  unshareFromSudoCaller(directory);
   if (!isRestart && endAtLogin(directory) && !wipe) {
     process.stderr.write(
       'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
@@ -95,7 +103,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
   releaseDirectory(found.held);
   if (wipe) {
     removeIfEmpty(directory.root);
-    forgetPlace(directory.root);
+    forgetDataDirectory(directory.root);
   }
   return { wasRunning: wasThere || record !== undefined, isWiped: wipe };
 }
@@ -113,7 +121,8 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
  */
 function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
   const names = wipe ? namesInUse(directory) : [];
-  if (names.length > 0) throw foreign(directory, names, 'nothing was deleted; check --data-dir');
+  if (names.length > 0)
+    throw foreignDirectoryError(directory, names, 'nothing was deleted; check --data-dir');
   return { wasRunning: false, isWiped: false };
 }
 
@@ -136,7 +145,7 @@ async function stopServer(
   // A server that is already stopping is not signalled again, because it would then exit without
   // waiting for its pods.
   else if (!stopping) signalProcess(server, 'SIGTERM');
-  const place = placeArguments(directory.root);
+  const place = clusterLocationArguments(directory.root);
   process.once('SIGINT', () => {
     process.stderr.write(
       `ordinal: the cluster continues to stop in the background; see ${ordinalCommand('status', ...place)}\n`,
@@ -184,7 +193,7 @@ async function wipePodFiles({ images, nodes, runtime, volumes }: DataDirectory):
 /** Removes Ordinal's files from the data directory, the owner file last. */
 function removeData(directory: DataDirectory): void {
   const { root, ownerFile } = directory;
-  const names = readdirSync(root).filter((name) => isOurName(directory, name));
+  const names = readdirSync(root).filter((name) => isDataDirectoryEntry(directory, name));
   for (const path of names.map((name) => join(root, name))) {
     // Retries, because Windows keeps a process's files locked for a moment after it exits.
     if (path !== ownerFile) rmSync(path, { recursive: true, force: true, maxRetries: 5 });

@@ -16,7 +16,7 @@ import { serverEnvironment } from './process-settings.ts';
 import type { ProgramHost } from '../run-program.ts';
 import { serve, type RunningServer } from './serve.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { stoppable } from './stop-report.ts';
+import { withStopReport } from './stop-report.ts';
 import { tolerateUnreadOutput } from '../unread-output.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
 
@@ -59,7 +59,7 @@ async function run({ keepCompiledCode }: ProgramHost): Promise<number> {
   setImmediate(keepCompiledCode);
   try {
     return await untilStopped(
-      stoppable(running, { ...options, logger: log.json ? logger : undefined }),
+      withStopReport(running, { ...options, logger: log.json ? logger : undefined }),
     );
   } catch (error) {
     logger.error('the server exited before its shutdown was complete', {

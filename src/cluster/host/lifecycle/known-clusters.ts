@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { dataHome } from '../directory/data-directory.ts';
-import { placeArguments } from './cluster-location.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
 
 /**
  * The path of the list. Its name cannot collide with a cluster's folder, which is `ordinal` or
@@ -19,15 +19,15 @@ import { placeArguments } from './cluster-location.ts';
 const placesFile = () => join(dataHome(process.env), 'ordinal.clusters');
 
 /** The listed data directories that still exist. */
-export function knownPlaces(): string[] {
+export function knownDataDirectories(): string[] {
   return [...new Set(readPlaces())].filter((path) => existsSync(path));
 }
 
 /** Adds a data directory to the list. Write errors are ignored. */
-export function notePlace(root: string): void {
-  const [flag] = placeArguments(root);
+export function rememberDataDirectory(root: string): void {
+  const [flag] = clusterLocationArguments(root);
   if (flag !== '--data-dir' || root.includes('\n')) return;
-  const [all, known] = [readPlaces(), knownPlaces()];
+  const [all, known] = [readPlaces(), knownDataDirectories()];
   try {
     // Prunes deleted directories, such as those of tests.
     if (known.length < all.length) writePlaces(known);
@@ -39,7 +39,7 @@ export function notePlace(root: string): void {
   }
 }
 
-export function forgetPlace(root: string): void {
+export function forgetDataDirectory(root: string): void {
   const all = readPlaces();
   if (!all.includes(root)) return;
   try {

@@ -19,10 +19,10 @@ interface LastStart extends MachinePorts {
   readonly port?: number | undefined;
   readonly dnsPort?: number | undefined;
   /** The sudo user's directory for this cluster; see sudo-caller.ts. */
-  readonly seen?: SeenPlace | undefined;
+  readonly seen?: SudoCallerDirectory | undefined;
 }
 
-export interface SeenPlace {
+export interface SudoCallerDirectory {
   readonly root: string;
   readonly uid: number;
   readonly gid: number;
@@ -47,7 +47,7 @@ interface Asked {
 }
 
 /** Fills in the last start's options, except those that were given now. */
-export function likeLastTime<T extends Asked>(asked: T, directory: DataDirectory): T {
+export function withLastOptions<T extends Asked>(asked: T, directory: DataDirectory): T {
   const { options } = readLastStart(directory);
   const kept = Object.entries(onlyKept(options)).filter(([name]) => !asked.given.has(name));
   return { ...asked, ...Object.fromEntries(kept) };
@@ -90,12 +90,15 @@ export function rememberStart(
   }
 }
 
-export function rememberSeen(directory: DataDirectory, seen: SeenPlace | undefined): void {
+export function rememberCallerDirectory(
+  directory: DataDirectory,
+  seen: SudoCallerDirectory | undefined,
+): void {
   writeRecord(directory.lastFile, { ...readLastStart(directory), seen });
 }
 
 /** The context name of the last start. */
-export function nameOfLast(directory: DataDirectory): string | undefined {
+export function lastContextName(directory: DataDirectory): string | undefined {
   const { name } = readLastStart(directory).options;
   return typeof name === 'string' ? name : undefined;
 }

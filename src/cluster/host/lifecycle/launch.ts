@@ -9,11 +9,11 @@ import { parse } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
-import { listenOnBoth } from '../../net/dns/listen-on-both.ts';
+import { listenOnTcpAndUdp } from '../../net/dns/listen-on-both.ts';
 import { withToolPath } from '../../node/runtime/command-runner.ts';
 import { clusterNamespaceCommand } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { LogSettings } from '../../../core/base/console-logger.ts';
-import { MORE_AUTHORITIES } from '../network/extra-cas.ts';
+import { EXTRA_CA_VARIABLE } from '../network/extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from '../network/network-files.ts';
 import { serverEnvironment, serverFlags } from './process-settings.ts';
 import { IS_LINUX } from '../process/known-process.ts';
@@ -111,7 +111,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
     env: {
       ...serverEnvironment,
       ...withToolPath(process.env),
-      [MORE_AUTHORITIES]: undefined,
+      [EXTRA_CA_VARIABLE]: undefined,
       ...launched,
     },
     stdio: [sockets.registry ?? 'ignore', output, output, ...inherited],
@@ -178,7 +178,7 @@ while read -r line <&3; do
   case $line in
     *network*)
       (
-        unset ${CHANNEL} ${MORE_AUTHORITIES}
+        unset ${CHANNEL} ${EXTRA_CA_VARIABLE}
         set -- "$@" ${NETWORK_PROCESS_FLAG} "$network" "$dir"
         setsid "$@" </dev/null >"$dir/network.log" 2>&1 3>&- &
       )
@@ -237,7 +237,7 @@ function innerCommand({ detachedLog }: LaunchOptions): string[] {
 
 async function openSockets({ host, port, dnsPort, registryPorts }: LaunchOptions) {
   const api = await listenTcp({ host, port, flag: '--port' });
-  const dns = await listenOnBoth(dnsPort, {
+  const dns = await listenOnTcpAndUdp(dnsPort, {
     listen: (wanted) => listenTcp({ host, port: wanted, flag: '--dns-port' }),
     bind: (same) => bindUdp(host, same),
   });

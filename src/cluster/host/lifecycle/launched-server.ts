@@ -3,10 +3,10 @@
 import type { ChildProcess } from 'node:child_process';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { launch, type LaunchOptions } from './launch.ts';
-import { takeContextsOut } from './cluster-context.ts';
+import { uninstallContexts } from './cluster-context.ts';
 import type { ReadyMessage } from './serve.ts';
 import { readServerRecord } from '../directory/server-record.ts';
-import { hideFromCaller } from './sudo-handover.ts';
+import { unshareFromSudoCaller } from './sudo-handover.ts';
 import { removeUnusedNamespace } from '../directory/unused-namespace.ts';
 import { signalProcess } from '../process/known-process.ts';
 import { INTERRUPTED, onStopSignal } from '../../../core/base/until-stopped.ts';
@@ -101,6 +101,6 @@ function exitCode(child: ChildProcess): Promise<number> {
 async function tidy(directory: DataDirectory): Promise<void> {
   removeUnusedNamespace(directory.runtime);
   if (readServerRecord(directory)) return;
-  await takeContextsOut(directory);
-  hideFromCaller(directory);
+  await uninstallContexts(directory);
+  unshareFromSudoCaller(directory);
 }

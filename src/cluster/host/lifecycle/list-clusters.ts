@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { readDirectoryOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readContainerRecord, type ContainerRecord } from '../container/container-record.ts';
-import { lookAt } from '../container/container-state.ts';
+import { inspectContainer } from '../container/container-state.ts';
 import { dataDirectory, dataHome, DEFAULT_NAME } from '../directory/data-directory.ts';
-import { isOurs } from '../directory/directory-mark.ts';
-import { knownPlaces } from './known-clusters.ts';
-import { nameOfLast } from './last-options.ts';
+import { isOrdinalDirectory } from '../directory/directory-mark.ts';
+import { knownDataDirectories } from './known-clusters.ts';
+import { lastContextName } from './last-options.ts';
 import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
 
 export interface Cluster {
@@ -32,7 +32,7 @@ export async function listClusters(): Promise<Cluster[]> {
     const name = folder === DEFAULT_NAME ? folder : folder.slice(prefix.length);
     return [join(home, folder), name] as const;
   });
-  const own = knownPlaces()
+  const own = knownDataDirectories()
     .toSorted()
     .map((path) => [path, undefined] as const);
   const found = await Promise.all([...named, ...own].map(([path, name]) => clusterIn(path, name)));
@@ -42,11 +42,11 @@ export async function listClusters(): Promise<Cluster[]> {
 async function clusterIn(path: string, name: string | undefined): Promise<Cluster | undefined> {
   const directory = dataDirectory(path);
   try {
-    if (!isOurs(directory)) return undefined;
+    if (!isOrdinalDirectory(directory)) return undefined;
     const found = readServerRecord(directory);
     const { server, nodes } = found?.alive ? found.record : {};
     const dataDir = found?.record.ofRoot?.dataDir ?? directory.root;
-    const known = name ?? nameOfLast(directory) ?? DEFAULT_NAME;
+    const known = name ?? lastContextName(directory) ?? DEFAULT_NAME;
     const contained = readContainerRecord(directory);
     if (contained) return { name: known, ...(await inContainer(contained)), dataDir };
     return { name: known, state: stateOf(found), server, nodes, dataDir };
@@ -59,7 +59,7 @@ async function clusterIn(path: string, name: string | undefined): Promise<Cluste
 async function inContainer(record: ContainerRecord): Promise<Omit<Cluster, 'name' | 'dataDir'>> {
   const none = { server: undefined, nodes: undefined };
   if (record.isStopped) return { state: 'stopped', ...none };
-  const found = await lookAt(record).catch(() => undefined);
+  const found = await inspectContainer(record).catch(() => undefined);
   if (!found?.isRunning) return { state: 'killed', ...none };
   const nodes = Number(record.options['nodes']);
   return { state: 'running', server: `https://127.0.0.1:${record.port}`, nodes };

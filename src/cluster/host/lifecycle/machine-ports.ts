@@ -25,7 +25,10 @@ const REGISTRY_PORT = 5001;
 const inTurn = (port: number, last: number | undefined) =>
   port === 0 && last ? [last, 0] : [port];
 
-export function httpWishes(options: PortOptions, directory: DataDirectory): ServeOptions['http'] {
+export function requestedHttpPorts(
+  options: PortOptions,
+  directory: DataDirectory,
+): ServeOptions['http'] {
   const { httpPort: http, httpsPort: https, takenPorts = [] } = options;
   const last = readLastStart(directory);
   const asked = {
@@ -50,7 +53,7 @@ export function registryPorts(
  * on the host. The container must use the same port numbers as the host. Throws OrdinalError
  * `ORD_LISTEN` if a requested port is busy.
  */
-export async function takenPortWords(options: PortOptions): Promise<string[]> {
+export async function takenPortArguments(options: PortOptions): Promise<string[]> {
   for (const name of ['http', 'https', 'registry'] as const) {
     const port = options[`${name}Port`];
     if (!port || port === 'none' || (await isFree(LOOPBACK, port))) continue;

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { assertNotOfRoot } from './root-cluster.ts';
+import { assertNotRootCluster } from './root-cluster.ts';
 import { readServerRecord } from '../directory/server-record.ts';
 
 export interface LogsOptions {
@@ -19,7 +19,7 @@ const CHUNK_BYTES = 64 * 1024;
 /** Resolves with the exit code. With `follow`, it never resolves. */
 export async function logs({ dataDir, follow, tail }: LogsOptions): Promise<number> {
   const directory = dataDirectory(dataDir);
-  assertNotOfRoot(directory, 'logs');
+  assertNotRootCluster(directory, 'logs');
   let descriptor: number;
   try {
     descriptor = openSync(directory.logFile, 'r');

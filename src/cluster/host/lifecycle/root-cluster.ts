@@ -20,7 +20,7 @@ export interface RootCluster {
 }
 
 /** Formats a `sudo ordinal …` command with the options that select the cluster. */
-export function asRoot({ place }: RootCluster, ...words: readonly string[]): string {
+export function sudoCommand({ place }: RootCluster, ...words: readonly string[]): string {
   return `sudo ${ordinalCommand(...words, ...place)}`;
 }
 
@@ -28,11 +28,11 @@ export function asRoot({ place }: RootCluster, ...words: readonly string[]): str
  * Throws OrdinalError `ORD_OF_ROOT` if root runs the cluster, for commands that only root can run
  * on it.
  */
-export function assertNotOfRoot(directory: DataDirectory, ...words: readonly string[]): void {
+export function assertNotRootCluster(directory: DataDirectory, ...words: readonly string[]): void {
   const { ofRoot } = readServerRecord(directory)?.record ?? {};
   if (!ofRoot) return;
   throw new OrdinalError('ORD_OF_ROOT', 'the cluster belongs to root', {
-    action: `use ${asRoot(ofRoot, ...words)}`,
+    action: `use ${sudoCommand(ofRoot, ...words)}`,
   });
 }
 
@@ -40,7 +40,7 @@ export function assertNotOfRoot(directory: DataDirectory, ...words: readonly str
  * Given root's data directory, which the user cannot read, finds the directory in the user's home
  * that represents the same cluster.
  */
-export function seenFrom(dataDir: string): string | undefined {
+export function callerDirectoryOf(dataDir: string): string | undefined {
   const home = dataHome(process.env);
   const { root } = dataDirectory(dataDir);
   const folders = existsSync(home) ? readdirSync(home) : [];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assertFits, comparedOptions, differences } from './running-server.ts';
+import { assertSameOptions, comparedOptions, differences } from './running-server.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 
 const called = {
@@ -55,7 +55,7 @@ test('differing options are reported as flags with the values of the running ser
   expect(differing({ featureGates: {} }, running)).toEqual(['--feature-gates A=true,B=false']);
   expect(differing({ auditLog: '/a' })).toEqual(['--audit-log (none)']);
   const call = { options: { nodes: 2 }, given: new Set(['nodes']) };
-  expect(() => assertFits(record, call, [])).toThrow(
+  expect(() => assertSameOptions(record, call, [])).toThrow(
     'the cluster is already running (pid 17) with --nodes 1',
   );
 });

@@ -52,7 +52,7 @@ const ANY: Readonly<Record<string, unknown>> = {
  */
 const ACCESS: ReadonlySet<string> = new Set(['hostAccess', 'linkLocalAccess', 'registryAccess']);
 
-export interface Call {
+export interface UpInvocation {
   /** All options, by their names in UpOptions. */
   readonly options: Readonly<Record<string, unknown>>;
   /** Names of the options that the user gave. */
@@ -73,7 +73,7 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
  */
 export function differences(
   record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & MachinePorts,
-  { options, given }: Call,
+  { options, given }: UpInvocation,
 ): string[] {
   const called = record.options ?? {};
   const { runtime, nodes, dnsPort, httpPort, httpsPort, registryPort } = record;
@@ -105,7 +105,7 @@ function show(name: string, value: unknown): string {
 }
 
 /** The flags that give a server these options. */
-export function optionWords(options: Readonly<Record<string, unknown>>): string[] {
+export function optionArguments(options: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(COMPARED)
     .filter(([name]) => options[name] !== undefined)
     .map(([name, flag]) => `${flag}=${formatOptionValue(name, options[name])}`);
@@ -121,7 +121,11 @@ function formatOptionValue(name: string, value: unknown): string {
 }
 
 /** Throws OrdinalError `ORD_RUNNING` if the running server does not have the requested options. */
-export function assertFits(record: ServerRecord, call: Call, place: readonly string[]): void {
+export function assertSameOptions(
+  record: ServerRecord,
+  call: UpInvocation,
+  place: readonly string[],
+): void {
   const others = differences(record, call);
   if (others.length === 0) return;
   const message = `the cluster is already running (pid ${record.process.pid}) with ${others.join(', ')}`;

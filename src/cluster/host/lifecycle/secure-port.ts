@@ -4,7 +4,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { ApiServerSettings } from '../../embedded/api-server-settings.ts';
 import type { Embedded } from '../../embedded/embedded.ts';
 import { machineSockets } from '../../net/services/listener-sockets.ts';
-import type { Outside } from './serve-options.ts';
+import type { HostNetworkAccess } from './serve-options.ts';
 
 export function readApiServerFile(path: string | undefined): ApiServerSettings | undefined {
   if (path === undefined) return undefined;
@@ -15,7 +15,7 @@ export function readApiServerFile(path: string | undefined): ApiServerSettings |
 export async function openSecurePort(
   embedded: Embedded,
   { host, port }: ApiServerSettings['address'],
-  outside: Outside | undefined,
+  outside: HostNetworkAccess | undefined,
 ): Promise<void> {
   try {
     const listener = await (outside ?? machineSockets).listen({ address: host, port });

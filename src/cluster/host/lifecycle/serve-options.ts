@@ -87,7 +87,7 @@ export interface ServeOptions {
 }
 
 /** Access to the host network for a server that runs in the cluster's network namespace. */
-export interface Outside {
+export interface HostNetworkAccess {
   readonly dial: OutsideDialer;
   readonly listen: ListenerSockets['listen'];
   /** Starts the network process in the host network. */

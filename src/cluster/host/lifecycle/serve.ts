@@ -29,16 +29,19 @@ import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
 import type { createLinkCarrier } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
-import { createProcessNodePorts, PLAIN_POLICIES } from '../../net/services/process-node-ports.ts';
+import {
+  createProcessNodePorts,
+  NO_POLICY_ENFORCER,
+} from '../../net/services/process-node-ports.ts';
 import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
 import { endAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
 import { operatorsAmong } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
-import { keepDirectory, type DirectoryKeeper } from '../directory/keep-directory.ts';
-import { leaveDirectory } from '../directory/leave-directory.ts';
-import { moreAuthorities } from '../network/extra-cas.ts';
+import { keepOwnership, type DirectoryKeeper } from '../directory/keep-directory.ts';
+import { exitAfterLostOwnership } from '../directory/leave-directory.ts';
+import { extraCaSource } from '../network/extra-cas.ts';
 import { machineImages } from '../image/place-images.ts';
 import { announceRegistry, startRegistry, type LocalRegistry } from '../registry/local-registry.ts';
 import {
@@ -48,7 +51,7 @@ import {
   type ServerRecord,
 } from '../directory/server-record.ts';
 import { createNodes, reserveAddresses } from './create-nodes.ts';
-import type { Outside, RuntimeChoice, ServeOptions } from './serve-options.ts';
+import type { HostNetworkAccess, RuntimeChoice, ServeOptions } from './serve-options.ts';
 import { lockIdentities, thisProcess } from '../process/known-process.ts';
 import { replaceFile } from '../directory/replace-file.ts';
 import { announceShutdown } from './announce-shutdown.ts';
@@ -83,13 +86,13 @@ const POD_API_PORT = 443;
 export async function serve(
   options: ServeOptions,
   logger: Logger,
-  outside?: Outside,
+  outside?: HostNetworkAccess,
 ): Promise<RunningServer> {
   const directory = dataDirectory(options.dataDir);
   const inNamespace = options.runtime.name === 'sandbox';
-  const keeper = keepDirectory(options.ownership, {
+  const keeper = keepOwnership(options.ownership, {
     clock: systemClock,
-    onLost: (successor) => leaveDirectory(successor, { directory, inNamespace, logger }),
+    onLost: (successor) => exitAfterLostOwnership(successor, { directory, inNamespace, logger }),
   });
   const releaseAddresses = await reserveAddresses(options, directory);
   const nodes = await createNodes(options, directory, logger);
@@ -120,10 +123,10 @@ export async function serve(
     podListen: inNamespace ? { host: KUBERNETES_SERVICE_ADDRESS, port: POD_API_PORT } : undefined,
     nodes,
     dialOutside: outside?.dial,
-    moreAuthorities: moreAuthorities(options.moreAuthorities),
+    moreAuthorities: extraCaSource(options.moreAuthorities),
     dns: { ...(await dnsSettings(options, outside)), ...network?.dns },
     traffic: inNamespace || nodes.length === 0 ? network?.traffic : createProcessNodePorts(),
-    policies: inNamespace || nodes.length === 0 ? network?.policies : PLAIN_POLICIES,
+    policies: inNamespace || nodes.length === 0 ? network?.policies : NO_POLICY_ENFORCER,
     images: outside && nodeImages(options, { directory, outside, logger }),
     imageMode: ({ registry: 'images', strict: 'only-images', host: 'machine' } as const)[
       options.images
@@ -330,7 +333,7 @@ async function createStore(
  */
 function nodeImages(
   { runtime, images }: ServeOptions,
-  tools: { directory: DataDirectory; outside: Outside; logger: Logger },
+  tools: { directory: DataDirectory; outside: HostNetworkAccess; logger: Logger },
 ): ImageService | undefined {
   if (runtime.name !== 'sandbox' || images === 'host') return undefined;
   const { directory, outside, logger } = tools;
@@ -348,7 +351,7 @@ function nodeImages(
   });
 }
 
-async function dnsSettings(options: ServeOptions, outside: Outside | undefined) {
+async function dnsSettings(options: ServeOptions, outside: HostNetworkAccess | undefined) {
   const inNamespace = options.runtime.name === 'sandbox';
   const podDns = inNamespace ? [{ address: DNS_SERVICE_ADDRESS, port: 53 }] : [];
   return {
@@ -360,7 +363,7 @@ async function dnsSettings(options: ServeOptions, outside: Outside | undefined) 
 
 async function openForwarder(
   options: ServeOptions,
-  outside: Outside | undefined,
+  outside: HostNetworkAccess | undefined,
 ): Promise<Forwarder> {
   const { forwardFd, resolvers } = options;
   const socket = createSocket('udp4');

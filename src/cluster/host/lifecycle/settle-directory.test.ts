@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { isAlive, ownIdentity, readIdentity } from '../../node/runtime/process-identity.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord } from '../directory/server-record.ts';
-import { settleDirectory } from './settle-directory.ts';
+import { adaptMovedDirectory } from './settle-directory.ts';
 
 let folder: string;
 let original: DataDirectory;
@@ -54,7 +54,7 @@ const recordOf = ({ root }: DataDirectory) =>
 test('records of a directory that was moved name its new place', () => {
   const moved = dataDirectory(join(folder, 'moved'));
   renameSync(original.root, moved.root);
-  settleDirectory(moved);
+  adaptMovedDirectory(moved);
   const { config } = recordOf(moved);
   expect(config.logPath).toBe(join(moved.root, POD, 'logs/c/0.log'));
   expect(config.mounts.map(({ hostPath }) => hostPath)).toEqual([
@@ -72,7 +72,7 @@ test('a copy forgets the processes and contexts of its original', () => {
   const copy = dataDirectory(join(folder, 'copy'));
   cpSync(original.root, copy.root, { recursive: true, verbatimSymlinks: true });
   expect(readServerRecord(copy)).toMatchObject({ alive: false });
-  settleDirectory(copy);
+  adaptMovedDirectory(copy);
   const shim = ({ root }: DataDirectory) => readIdentity(join(root, CONTAINER, 'shim'));
   expect(isAlive(shim(copy))).toBe(false);
   expect(isAlive(shim(original))).toBe(true);

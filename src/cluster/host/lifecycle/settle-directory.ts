@@ -3,16 +3,16 @@
 // cluster.
 import { existsSync, rmSync } from 'node:fs';
 import { endAtLogin } from './at-login.ts';
-import { forgetCopiedTraces } from '../directory/copied-process-records.ts';
+import { forgetCopiedProcesses } from '../directory/copied-process-records.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { keepLastStart, readLastStart, rememberForCopy } from './last-options.ts';
-import { bringRecordsHere } from '../directory/moved-records.ts';
+import { relocateRecords } from '../directory/moved-records.ts';
 
 /** Call this after acquiring the directory and before trusting any record in it. */
-export function settleDirectory(directory: DataDirectory): void {
+export function adaptMovedDirectory(directory: DataDirectory): void {
   const last = readLastStart(directory);
-  const hasOtherProcesses = forgetCopiedTraces(directory);
-  const former = bringRecordsHere(directory);
+  const hasOtherProcesses = forgetCopiedProcesses(directory);
+  const former = relocateRecords(directory);
   const isCopy =
     hasOtherProcesses || (former !== undefined && existsSync(dataDirectory(former).ownerFile));
   // A copy forgets the recorded contexts. They belong to the original cluster, so `down` in the

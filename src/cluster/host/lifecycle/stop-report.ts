@@ -3,7 +3,7 @@
 import type { Logger } from '../../../core/base/logger.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from './cluster-location.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
 import type { RunningServer } from './serve.ts';
 import type { WaitingPod } from './stop-pods.ts';
 import type { Stoppable } from '../../../core/base/until-stopped.ts';
@@ -36,11 +36,11 @@ export interface StopReportOptions {
 }
 
 /** Wraps the server so that stopping it reports progress. */
-export function stoppable(
+export function withStopReport(
   server: RunningServer,
   { dataDir, logger }: StopReportOptions,
 ): Stoppable {
-  const place = placeArguments(dataDirectory(dataDir).root);
+  const place = clusterLocationArguments(dataDirectory(dataDir).root);
   const say = (text: string) => {
     if (logger) logger.warn(text);
     else process.stderr.write(`ordinal: ${text}\n`);

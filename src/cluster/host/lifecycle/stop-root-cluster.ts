@@ -6,8 +6,8 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { isAlive } from '../../node/runtime/process-identity.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { openCluster } from '../connection/open-cluster.ts';
-import { takeContextsOut } from './cluster-context.ts';
-import { assertNotOfRoot } from './root-cluster.ts';
+import { uninstallContexts } from './cluster-context.ts';
+import { assertNotRootCluster } from './root-cluster.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 import { askToStop } from './stop-request.ts';
 
@@ -21,9 +21,9 @@ export async function stopRootCluster(
   { now, wipe }: { now: boolean; wipe: boolean },
 ): Promise<boolean> {
   const found = readServerRecord(directory);
-  if (wipe) assertNotOfRoot(directory, 'down', '--wipe');
+  if (wipe) assertNotRootCluster(directory, 'down', '--wipe');
   if (found?.alive) await endServer(directory, found.record, now);
-  await takeContextsOut(directory);
+  await uninstallContexts(directory);
   rmSync(directory.root, { recursive: true, force: true });
   return found?.alive === true;
 }

@@ -17,10 +17,10 @@ import {
 import { namesInUse } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
-import { readLastStart, rememberSeen } from './last-options.ts';
+import { readLastStart, rememberCallerDirectory } from './last-options.ts';
 import { PROGRAM } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from './cluster-location.ts';
-import { placeContext } from './cluster-context.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { installContext } from './cluster-context.ts';
 import {
   readServerRecord,
   writeServerRecord,
@@ -37,22 +37,22 @@ interface Shown {
   readonly record: ServerRecord;
 }
 
-export interface SeenCluster {
+export interface SharedRootCluster {
   /** The path of a kubeconfig that the user can read. */
   readonly kubeconfig: string;
   readonly context?: AddedContext | undefined;
 }
 
 /** Returns undefined without sudo. Failures are only reported, and the cluster keeps running. */
-export async function showToCaller(
+export async function shareWithSudoCaller(
   directory: DataDirectory,
   { name, isPlain }: Pick<Shown, 'name' | 'isPlain'>,
-): Promise<SeenCluster | undefined> {
+): Promise<SharedRootCluster | undefined> {
   const caller = sudoCaller();
   const record = caller && readServerRecord(directory)?.record;
   if (!caller || !record) return undefined;
   const kubeconfig = readFileSync(directory.kubeconfig, 'utf8');
-  const ofRoot = { dataDir: directory.root, place: placeArguments(directory.root) };
+  const ofRoot = { dataDir: directory.root, place: clusterLocationArguments(directory.root) };
   const shown: Shown = { name, isPlain, kubeconfig, record: { ...record, ofRoot } };
   const child = spawn(process.execPath, [PROGRAM, 'see-root-cluster'], {
     ...asCaller(caller),
@@ -62,8 +62,8 @@ export async function showToCaller(
   try {
     const failed = new Promise<never>((_, reject) => child.once('error', reject));
     child.stdin.end(JSON.stringify(shown));
-    const seen = JSON.parse(await Promise.race([text(child.stdout), failed])) as SeenCluster;
-    rememberSeen(directory, { ...caller, root: dirname(seen.kubeconfig) });
+    const seen = JSON.parse(await Promise.race([text(child.stdout), failed])) as SharedRootCluster;
+    rememberCallerDirectory(directory, { ...caller, root: dirname(seen.kubeconfig) });
     return seen;
   } catch (error) {
     const why = errorMessage(error);
@@ -73,7 +73,7 @@ export async function showToCaller(
 }
 
 /** Removes the sudo user's files for a stopped cluster, running as that user. */
-export function hideFromCaller(directory: DataDirectory): void {
+export function unshareFromSudoCaller(directory: DataDirectory): void {
   const { seen } = readLastStart(directory);
   if (!seen || process.geteuid?.() !== 0) return;
   // The directory may hold one of the user's own clusters by now.
@@ -88,14 +88,14 @@ const asCaller = ({ uid, gid, home }: SudoCaller) => {
 };
 
 /** Implements `ordinal see-root-cluster`, which runs as the sudo user. */
-export async function seeRootCluster(input: string): Promise<SeenCluster> {
+export async function registerRootCluster(input: string): Promise<SharedRootCluster> {
   const { name, isPlain, kubeconfig, record } = JSON.parse(input) as Shown;
   const directory = folderFor(name, { isPlain, record });
   createDataDirectory(directory);
   markDirectory(directory);
   writeFileSync(directory.kubeconfig, kubeconfig, { mode: 0o600 });
   writeServerRecord(directory, { ...record, kubeconfig: directory.kubeconfig });
-  const context = await placeContext({ directory, kubeconfig: undefined, isPlain });
+  const context = await installContext({ directory, kubeconfig: undefined, isPlain });
   return { kubeconfig: directory.kubeconfig, context };
 }
 

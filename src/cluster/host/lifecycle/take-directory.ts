@@ -8,11 +8,13 @@ import { signalProcess } from '../process/known-process.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import { acquireDirectory, type HeldDirectory } from '../directory/directory-owner.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { placeArguments } from './cluster-location.ts';
-import { settleDirectory } from './settle-directory.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
+import { adaptMovedDirectory } from './settle-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
 
-export type Found = { readonly running: ServerRecord } | { readonly held: HeldDirectory };
+export type ServerOrDirectory =
+  | { readonly running: ServerRecord }
+  | { readonly held: HeldDirectory };
 
 const POLL_MS = 50;
 /** The number of polls for a starting or stopping server: two minutes. */
@@ -27,7 +29,7 @@ const QUIET_POLLS = 40;
 export async function takeDirectory(
   directory: DataDirectory,
   { takeOver = false }: { takeOver?: boolean } = {},
-): Promise<Found> {
+): Promise<ServerOrDirectory> {
   const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
   // Reading a UUID from the kernel is faster than loading node:crypto.
   const id = readTextOrEmpty('/proc/sys/kernel/random/uuid').trim() || crypto().randomUUID();
@@ -39,7 +41,7 @@ export async function takeDirectory(
     if (found?.alive && takeOver) signalProcess(found.record.process, 'SIGKILL');
     const held = found?.alive ? undefined : await acquire(directory, options);
     if (held) {
-      settleDirectory(directory);
+      adaptMovedDirectory(directory);
       return { held };
     }
     if (look === QUIET_POLLS) {
@@ -50,7 +52,7 @@ export async function takeDirectory(
     }
     await sleep(systemClock, POLL_MS);
   }
-  const force = ordinalCommand('up', '--take-over', ...placeArguments(directory.root));
+  const force = ordinalCommand('up', '--take-over', ...clusterLocationArguments(directory.root));
   throw new OrdinalError('ORD_DATA_DIR_IN_USE', `${directory.root} is in use by another command`, {
     action: `wait for it to finish, or stop it: ${force}`,
   });

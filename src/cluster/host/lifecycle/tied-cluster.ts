@@ -20,7 +20,7 @@ import {
 } from '../../../core/client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../../core/client/connection/kubeconfig.ts';
 
-export interface TiedCluster {
+export interface TemporaryCluster {
   readonly client: Client;
   readonly connection: HttpConnection;
   readonly kubeconfig: string;
@@ -55,10 +55,10 @@ exit "$code"`;
  * Starts a cluster in a new temporary folder, and resolves when it is ready. `options` are those of
  * `ordinal up`, and so are the OrdinalErrors that it throws.
  */
-export async function startTiedCluster(
+export async function startTemporaryCluster(
   options: readonly string[],
   logger: Logger,
-): Promise<TiedCluster> {
+): Promise<TemporaryCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-'));
   const argv = [folder, commandPath(), process.execPath, ...options];
   const guard = spawn('sh', ['-c', GUARD, 'sh', ...argv], {

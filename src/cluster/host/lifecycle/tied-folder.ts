@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-export function tiedFolder(): { readonly path: string; remove(): void } {
+export function selfDeletingFolder(): { readonly path: string; remove(): void } {
   const path = mkdtempSync(join(tmpdir(), 'ordinal-'));
   const guard = spawn('sh', ['-c', 'read -r _; rm -rf "$1"', 'sh', path], {
     cwd: '/',

@@ -25,29 +25,29 @@ import { assertGatesExist } from './feature-gates.ts';
 import { surviveFullDisk } from './full-disk.ts';
 import { forgetAbilities } from '../machine/known-abilities.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
-import { httpWishes, registryPorts } from './machine-ports.ts';
-import { notePlace } from './known-clusters.ts';
-import { likeLastTime, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
+import { requestedHttpPorts, registryPorts } from './machine-ports.ts';
+import { rememberDataDirectory } from './known-clusters.ts';
+import { withLastOptions, readLastStart, rememberAtLogin, rememberStart } from './last-options.ts';
 import { launchServer } from './launched-server.ts';
-import { moreAuthoritiesPath } from '../network/extra-cas.ts';
+import { extraCaPath } from '../network/extra-cas.ts';
 import {
   assertFileTakesContext,
-  placeContext,
+  installContext,
   preloadContexts,
-  takeContextsOut,
+  uninstallContexts,
 } from './cluster-context.ts';
-import { placeArguments } from './cluster-location.ts';
+import { clusterLocationArguments } from './cluster-location.ts';
 import { preferredPort } from '../network/preferred-port.ts';
 import { protectDirectory } from '../directory/protect-directory.ts';
-import { assertFits, comparedOptions, readyMessage } from './running-server.ts';
-import { assertNotOfRoot } from './root-cluster.ts';
+import { assertSameOptions, comparedOptions, readyMessage } from './running-server.ts';
+import { assertNotRootCluster } from './root-cluster.ts';
 import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
 import type { ReadyMessage } from './serve.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
-import { stoppable } from './stop-report.ts';
+import { withStopReport } from './stop-report.ts';
 import { shareImages } from '../image/share-images.ts';
-import { hideFromCaller, showToCaller } from './sudo-handover.ts';
-import { isOfCaller, sudoCaller } from '../directory/sudo-caller.ts';
+import { unshareFromSudoCaller, shareWithSudoCaller } from './sudo-handover.ts';
+import { isOwnedBySudoCaller, sudoCaller } from '../directory/sudo-caller.ts';
 import { takeDirectory } from './take-directory.ts';
 import { untilStopped } from '../../../core/base/until-stopped.ts';
 import type { UpOptions } from './up-options.ts';
@@ -61,7 +61,7 @@ const LOOPBACK = '127.0.0.1';
 export async function up(asked: UpOptions, logger: Logger): Promise<number> {
   const { options, directory } = await prepareUp(asked);
   const isRunning = readServerRecord(directory)?.alive;
-  if (!isRunning) assertNotOfRoot(directory, 'up');
+  if (!isRunning) assertNotRootCluster(directory, 'up');
   if (!isRunning) assertSameNetwork(options, directory);
   const found = await takeDirectory(directory, options);
   if ('running' in found) return await reportRunning(found.running, options, directory);
@@ -75,7 +75,7 @@ export async function prepareUp<T extends UpOptions>(asked: T) {
   // Private files get explicit modes. Pod files get the usual umask of containers.
   process.umask(0o022);
   const directory = dataDirectory(asked.dataDir);
-  const options = withAbsolutePaths(likeLastTime(asked, directory));
+  const options = withAbsolutePaths(withLastOptions(asked, directory));
   assertGatesExist(options.featureGates, options.emulatedVersion);
   if (asked.atLogin) assertStartsAtLogin();
   createDataDirectory(directory);
@@ -107,8 +107,8 @@ async function reportRunning(
   options: UpOptions,
   directory: DataDirectory,
 ): Promise<number> {
-  const place = placeArguments(directory.root);
-  assertFits(record, { options: { ...options }, given: options.given }, place);
+  const place = clusterLocationArguments(directory.root);
+  assertSameOptions(record, { options: { ...options }, given: options.given }, place);
   if (options.given.has('atLogin')) {
     rememberAtLogin(directory, options.atLogin === true);
     applyAtLogin(directory, options.atLogin);
@@ -136,9 +136,9 @@ export async function report(
 ): Promise<void> {
   const where = contextOptions(options, directory);
   // Under sudo, the context belongs in the calling user's kubeconfig.
-  const seen = await showToCaller(directory, { name: options.name, isPlain: where.isPlain });
-  const isTheirs = where.isPlain && isOfCaller(homeFolder());
-  const own = isTheirs ? undefined : await placeContext(where);
+  const seen = await shareWithSudoCaller(directory, { name: options.name, isPlain: where.isPlain });
+  const isTheirs = where.isPlain && isOwnedBySudoCaller(homeFolder());
+  const own = isTheirs ? undefined : await installContext(where);
   const context = seen?.context ?? own;
   const file = existsSync(directory.kubeconfig) ? directory.kubeconfig : ready.kubeconfig;
   const told = { ...ready, kubeconfig: options.kubeconfig ?? seen?.kubeconfig ?? file };
@@ -164,7 +164,7 @@ function assertSameNetwork({ podNetwork, given }: UpOptions, directory: DataDire
   if (!given.has('podNetwork') || !clusterNamespaceHolder(directory.runtime)) return;
   const inUse = clusterAddressPlan(directory.runtime).podNetwork;
   if (inUse === podNetwork) return;
-  const down = ordinalCommand('down', ...placeArguments(directory.root));
+  const down = ordinalCommand('down', ...clusterLocationArguments(directory.root));
   throw new OrdinalError(
     'ORD_RUNNING',
     `pods of the previous server are still running in the pod network ${inUse}`,
@@ -185,7 +185,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
   const onReady = (ready: ReadyMessage) => {
     rememberStart(directory, options, ready);
     applyAtLogin(directory, options.atLogin);
-    notePlace(directory.root);
+    rememberDataDirectory(directory.root);
     return report(ready, { options, directory, version, isOld: false });
   };
   if (runtime.name !== 'sandbox' && !options.detach) {
@@ -261,13 +261,13 @@ function serveOptions({
     auditLog: options.auditLog,
     auditPolicy: options.auditPolicyFile,
     resolvers: hostResolvers()(),
-    moreAuthorities: moreAuthoritiesPath(process.env),
+    moreAuthorities: extraCaPath(process.env),
     machineDns: hostDns(),
     isOfSudo: sudoCaller() !== undefined,
     access: { host: options.hostAccess, linkLocal: options.linkLocalAccess },
     registryAccess: options.registryAccess,
     socksPort: options.socksPort,
-    http: httpWishes(options, directory),
+    http: requestedHttpPorts(options, directory),
     layout: options.layout,
   };
 }
@@ -303,9 +303,9 @@ async function serveHere(
   const running = await serve(options, logger);
   await onReady(running.ready);
   const code = await untilStopped(
-    stoppable(running, { ...options, logger: isJson ? logger : undefined }),
+    withStopReport(running, { ...options, logger: isJson ? logger : undefined }),
   );
-  await takeContextsOut(dataDirectory(options.dataDir));
-  hideFromCaller(dataDirectory(options.dataDir));
+  await uninstallContexts(dataDirectory(options.dataDir));
+  unshareFromSudoCaller(dataDirectory(options.dataDir));
   return code;
 }

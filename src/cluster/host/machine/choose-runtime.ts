@@ -11,7 +11,7 @@ import { readMachineFacts } from './machine-facts.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import type { RuntimeChoice } from '../lifecycle/serve-options.ts';
 
-export interface RuntimeWish {
+export interface RuntimeRequest {
   readonly nodes: number;
   readonly runtime: 'auto' | 'sandbox' | 'process';
   readonly output: 'text' | 'json';
@@ -19,7 +19,7 @@ export interface RuntimeWish {
 }
 
 export async function chooseRuntime(
-  { nodes, runtime, output, logLevel }: RuntimeWish,
+  { nodes, runtime, output, logLevel }: RuntimeRequest,
   directory: DataDirectory,
   logger: Logger,
 ): Promise<RuntimeChoice> {

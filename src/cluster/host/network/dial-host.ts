@@ -5,7 +5,7 @@ import { Server, Socket } from 'node:net';
 import { isHostName } from '../../net/dns/machine-names.ts';
 import type { ImageChannel, ImageReply } from '../../node/image/image-messages.ts';
 import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
-import type { Outside } from '../lifecycle/serve-options.ts';
+import type { HostNetworkAccess } from '../lifecycle/serve-options.ts';
 
 export interface DialRequest {
   readonly id: number;
@@ -58,7 +58,7 @@ interface Waiting {
  */
 export function createOutsideDialer({
   isClusterAddress,
-}: AddressPlan): Pick<Outside, 'dial' | 'listen'> {
+}: AddressPlan): Pick<HostNetworkAccess, 'dial' | 'listen'> {
   const waiting = new Map<number, Waiting>();
   let lastId = 0;
 

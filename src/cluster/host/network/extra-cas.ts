@@ -2,19 +2,19 @@
 // three times as long as the rest of its startup, so the server starts without them.
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { MoreAuthorities } from '../../apiserver/identity/trust.ts';
+import type { ExtraCaSource } from '../../apiserver/identity/trust.ts';
 
 /** The variable that names the file. */
-export const MORE_AUTHORITIES = 'NODE_EXTRA_CA_CERTS';
+export const EXTRA_CA_VARIABLE = 'NODE_EXTRA_CA_CERTS';
 
 /** Absolute path of the file. */
-export function moreAuthoritiesPath(env: NodeJS.ProcessEnv): string | undefined {
-  const path = env[MORE_AUTHORITIES] ?? '';
+export function extraCaPath(env: NodeJS.ProcessEnv): string | undefined {
+  const path = env[EXTRA_CA_VARIABLE] ?? '';
   return path === '' ? undefined : resolve(path);
 }
 
 /** An unreadable file is ignored, as Node.js does. */
-export function moreAuthorities(path: string | undefined): MoreAuthorities | undefined {
+export function extraCaSource(path: string | undefined): ExtraCaSource | undefined {
   if (path === undefined) return undefined;
   return () => {
     try {

@@ -15,7 +15,7 @@ import type {
   ImagesMessage,
   StartRequest,
 } from './dial-host.ts';
-import { MORE_AUTHORITIES } from './extra-cas.ts';
+import { EXTRA_CA_VARIABLE } from './extra-cas.ts';
 import { NETWORK_PROCESS_FLAG } from './network-files.ts';
 import { programPath } from '../program-path.ts';
 
@@ -39,7 +39,7 @@ function startNetworkProcess(): void {
   const [program = '', directory = ''] = process.argv.slice(2);
   const argv = [...process.execArgv, NETWORK_PROCESS_FLAG, program, directory];
   const log = openSync(join(directory, 'network.log'), 'w');
-  const env = { ...process.env, [MORE_AUTHORITIES]: undefined };
+  const env = { ...process.env, [EXTRA_CA_VARIABLE]: undefined };
   const child = spawn(process.execPath, argv, {
     detached: true,
     env,

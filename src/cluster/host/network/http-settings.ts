@@ -5,7 +5,7 @@ import type { HttpSettings } from '../../embedded/http-routing.ts';
 import { machineSockets } from '../../net/services/listener-sockets.ts';
 import { DNS_SERVICE_ADDRESS } from '../../node/runtime/cluster-network.ts';
 import type { MachinePorts } from '../directory/server-record.ts';
-import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
+import type { HostNetworkAccess, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export type HttpPorts = Omit<MachinePorts, 'registryPort'>;
 
@@ -18,7 +18,7 @@ export interface MachineHttp {
 
 export function createMachineHttp(
   options: ServeOptions,
-  outside: Outside | undefined,
+  outside: HostNetworkAccess | undefined,
 ): MachineHttp {
   const arePodsPlain = options.runtime.name !== 'sandbox';
   let ports: HttpPorts = {};

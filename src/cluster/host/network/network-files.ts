@@ -34,7 +34,7 @@ export function recordNetworkProcess(runtimeDir: string): void {
   writeFileSync(join(runtimeDir, `${IDENTITY}${process.pid}`), `${boot} ${stat}`);
 }
 
-export function recordRetirement(runtimeDir: string): void {
+export function markNetworkProcessRetired(runtimeDir: string): void {
   const pathOf = (kind: string) => join(runtimeDir, `${kind}${process.pid}`);
   renameSync(pathOf(IDENTITY), pathOf(RETIRED));
 }

@@ -20,7 +20,7 @@ import {
   createNetworkProcessClient,
   type NetworkProcessClientOptions,
 } from './network-process-client.ts';
-import { isCurrentProgram, programMark } from '../program-path.ts';
+import { isCurrentProgram, programBuildHash } from '../program-path.ts';
 
 /** Changes nothing in the machine's network. */
 const runner: CommandRunner = {
@@ -82,7 +82,7 @@ test('the network process reports changed DNS settings of the machine to the ser
 });
 
 test("a program's mark matches only that program of the current build", () => {
-  const mark = programMark('network-process');
+  const mark = programBuildHash('network-process');
   expect(isCurrentProgram('network-process', mark)).toBe(true);
   expect(isCurrentProgram('image-program', mark)).toBe(false);
 });

@@ -20,7 +20,7 @@ import type { AddressPlan } from '../../node/runtime/cluster-network.ts';
 import type { CommandRunner } from '../../node/runtime/command-runner.ts';
 import {
   createEgressNamespace,
-  leadOut,
+  routeToEgress,
   EGRESS_PENDING,
 } from '../../node/runtime/sandbox/egress-namespace.ts';
 import type { Traffic } from '../../net/services/plan/traffic.ts';
@@ -199,7 +199,7 @@ class Link implements NetworkProcessClient {
     const { policy, domain, runner, isCurrent, socksPort } = this.#options;
     if (!isCurrent(build)) {
       // A process of another build is retired. It keeps serving its open connections.
-      await leadOut(runner, { packets: true, names: false });
+      await routeToEgress(runner, { packets: true, names: false });
       return writeLine(socket, { kind: 'retire' });
     }
     await this.#makeNamespace();
@@ -263,6 +263,6 @@ class Link implements NetworkProcessClient {
 
   /** Routes DNS queries to the server until a new network process runs. */
   async #fallBack(): Promise<void> {
-    await leadOut(this.#options.runner, { packets: false, names: false });
+    await routeToEgress(this.#options.runner, { packets: false, names: false });
   }
 }

@@ -11,10 +11,10 @@ import {
   controlPath,
   forgetNetworkProcess,
   recordNetworkProcess,
-  recordRetirement,
+  markNetworkProcessRetired,
 } from './network-files.ts';
 import { machineDns, openNetworkService, type NetworkService } from './network-service.ts';
-import { programMark } from '../program-path.ts';
+import { programBuildHash } from '../program-path.ts';
 
 /** The interval between checks that the cluster still exists. */
 const POLL_MS = 10_000;
@@ -23,7 +23,7 @@ const RESOLV_CONF_POLL_MS = 2000;
 /** How long to wait for the server that started this process, which normally connects at once. */
 const FIRST_ORDER_MS = 30_000;
 
-const BUILD = programMark('network-process');
+const BUILD = programBuildHash('network-process');
 const [runtimeDir = ''] = process.argv.slice(2);
 const path = controlPath(runtimeDir);
 let service: Promise<NetworkService> | undefined;
@@ -81,7 +81,7 @@ async function obey(server: Socket, message: ServerMessage): Promise<void> {
 async function retire(server: Socket): Promise<void> {
   if (isRetired) return;
   isRetired = true;
-  recordRetirement(runtimeDir);
+  markNetworkProcessRetired(runtimeDir);
   const ended = (await service)?.retire();
   control.close();
   rmSync(path, { force: true });

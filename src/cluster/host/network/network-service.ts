@@ -34,7 +34,11 @@ import {
   type NamespaceSocketsOptions,
 } from '../../node/runtime/sandbox/namespace-sockets.ts';
 import { podDialers } from '../../node/runtime/sandbox/pod-dialer.ts';
-import { leadOut, EGRESS_NAMESPACE, WIRE } from '../../node/runtime/sandbox/egress-namespace.ts';
+import {
+  routeToEgress,
+  EGRESS_NAMESPACE,
+  VXLAN_SETTINGS,
+} from '../../node/runtime/sandbox/egress-namespace.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
 export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
@@ -83,7 +87,7 @@ export async function openNetworkService(
   const dialers = podDialers(inCluster);
   const [dnsSocket, wireSocket] = await Promise.all([
     sockets.bind(DNS_SERVICE_ADDRESS, DNS_PORT),
-    sockets.bind(EGRESS_ADDRESS, WIRE.port),
+    sockets.bind(EGRESS_ADDRESS, VXLAN_SETTINGS.port),
   ]);
   let zone = zoneOf(orders);
   const resolving = resolvingBy(() => zone, orders.domain);
@@ -95,7 +99,7 @@ export async function openNetworkService(
     policy: orders.policy,
     hostAddress: EGRESS_ADDRESS,
     clusterNetworks: plan.clusterNetworks,
-    wire: { ...WIRE, address: plan.gateway },
+    wire: { ...VXLAN_SETTINGS, address: plan.gateway },
     wireSocket,
     ownAddresses: machineAddresses,
     listen: (port) => sockets.listen(port),
@@ -122,7 +126,7 @@ export async function openNetworkService(
       egress.allow(next.policy);
       egress.services.serve(next.traffic);
       socks.listen(next.socksPort);
-      await leadOut(runner, { packets: true, names: true });
+      await routeToEgress(runner, { packets: true, names: true });
       return machineDns();
     },
     redirect: (owner, traffic) => egress.services.redirect(owner, traffic),

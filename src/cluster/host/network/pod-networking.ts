@@ -21,7 +21,7 @@ import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkProcessClient } from './network-process-client.ts';
 import { watchNetworkRequests } from './network-request.ts';
 import { isCurrentProgram } from '../program-path.ts';
-import type { Outside, ServeOptions } from '../lifecycle/serve-options.ts';
+import type { HostNetworkAccess, ServeOptions } from '../lifecycle/serve-options.ts';
 
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
@@ -39,7 +39,7 @@ const POLICY_MARKER = '/run/ordinal/policies';
 
 export function createPodNetworking(
   options: ServeOptions,
-  outside: Outside,
+  outside: HostNetworkAccess,
   logger: Logger,
 ): PodNetworking {
   const machine = machineDnsOf(options);

@@ -19,7 +19,7 @@ export async function preferredPort(
 }
 
 /** Replaces 0 with a currently free loopback port, for callers that need a fixed number. */
-export function certainPort(port: number): Promise<number> {
+export function resolveZeroPort(port: number): Promise<number> {
   if (port !== 0) return Promise.resolve(port);
   const server = createServer();
   return new Promise((resolve, reject) => {

@@ -13,8 +13,8 @@ import { enterClusterNetwork } from '../../node/runtime/sandbox/cluster-namespac
 import { dataDirectory } from '../directory/data-directory.ts';
 import { requestNetwork } from './network-request.ts';
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
-import { assertNotOfRoot } from '../lifecycle/root-cluster.ts';
-import { placeArguments } from '../lifecycle/cluster-location.ts';
+import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
+import { clusterLocationArguments } from '../lifecycle/cluster-location.ts';
 
 export interface RunOptions {
   readonly dataDir: string;
@@ -55,14 +55,14 @@ exec "$@"`;
  */
 export async function run({ dataDir, namespace, argv }: RunOptions): Promise<never> {
   const directory = dataDirectory(dataDir);
-  assertNotOfRoot(directory, 'run');
+  assertNotRootCluster(directory, 'run');
   const { runtime } = directory;
   const enter = enterClusterNetwork(runtime);
   if (!enter && existsSync(dnsFile(runtime)))
     return await runBesideProcesses({ runtime, namespace, argv });
   if (!enter) {
     throw new OrdinalError('ORD_NO_NETWORK', 'no running cluster has a pod network to join', {
-      action: `start one with ${ordinalCommand('up', '--detach', ...placeArguments(dataDir))}`,
+      action: `start one with ${ordinalCommand('up', '--detach', ...clusterLocationArguments(dataDir))}`,
     });
   }
   const files = writeFiles(namespace);

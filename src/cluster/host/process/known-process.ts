@@ -12,24 +12,24 @@ import {
 import type { Identities } from '../../storage/directory-lock.ts';
 import { fileId, hasOpenFiles } from '../../storage/open-files.ts';
 import {
-  askWitness,
-  ownWitness,
-  recordUse,
+  queryLiveness,
+  ownLivenessAddress,
+  recordDirectoryUse,
   type StopSignal,
   type LivenessReply,
-  type WitnessAddress,
+  type LivenessAddress,
 } from './witness.ts';
 
 export const IS_LINUX = process.platform === 'linux';
 
 export interface KnownProcess extends ProcessIdentity {
   /** Set on systems without /proc; `bootId` then names the machine, and `startTicks` is 0. */
-  readonly witness?: WitnessAddress;
+  readonly witness?: LivenessAddress;
 }
 
 export function thisProcess(): KnownProcess {
   if (IS_LINUX) return ownIdentity();
-  return { bootId: machineName(), pid: process.pid, startTicks: 0, witness: ownWitness() };
+  return { bootId: machineName(), pid: process.pid, startTicks: 0, witness: ownLivenessAddress() };
 }
 
 /** The `bootId` of processes on this machine. */
@@ -43,9 +43,9 @@ export function isRunning(known: KnownProcess | undefined): boolean {
 }
 
 /** Lets `usesDirectory` in other processes find this one. */
-export function declareUse(directory: string): void {
+export function announceDirectoryUse(directory: string): void {
   const id = IS_LINUX ? undefined : fileId(directory);
-  if (id !== undefined) recordUse(id);
+  if (id !== undefined) recordDirectoryUse(id);
 }
 
 /**
@@ -60,7 +60,7 @@ export function usesDirectory(known: KnownProcess, directory: string): boolean |
 
 /** Sends a signal to a process. The caller must just have checked that the process is running. */
 export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL'): void {
-  if (known.witness && signal !== 'SIGKILL') askWitness(known.witness, signal);
+  if (known.witness && signal !== 'SIGKILL') queryLiveness(known.witness, signal);
   else sendSignal(known.pid, signal);
 }
 
@@ -68,19 +68,19 @@ export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL
 export const lockIdentities: Identities | undefined = IS_LINUX
   ? undefined
   : {
-      own: () => `${ownWitness().port}/${ownWitness().token}`,
+      own: () => `${ownLivenessAddress().port}/${ownLivenessAddress().token}`,
       isAlive(pid, identity) {
         const [port, token = ''] = identity.split('/');
         return ask(pid, { port: Number(port), token }).state !== 'gone';
       },
     };
 
-function ask(pid: number, witness: WitnessAddress): LivenessReply {
+function ask(pid: number, witness: LivenessAddress): LivenessReply {
   // Checks the PID first, because Windows takes seconds to refuse a connection.
   try {
     process.kill(pid, 0);
   } catch (error) {
     if (systemErrorCode(error) !== 'EPERM') return { state: 'gone' };
   }
-  return askWitness(witness);
+  return queryLiveness(witness);
 }

@@ -7,7 +7,7 @@ import { crypto, workerThreads } from '../../../core/base/late-builtins.ts';
 /**
  * The liveness endpoint of a process. Only users who can read its data directory know the token.
  */
-export interface WitnessAddress {
+export interface LivenessAddress {
   readonly port: number;
   readonly token: string;
 }
@@ -77,13 +77,13 @@ orders.on('message', (order) => {
 type Order =
   | { readonly listen: true }
   | { readonly use: string }
-  | { readonly ask: WitnessAddress & { readonly signal?: StopSignal | undefined } };
+  | { readonly ask: LivenessAddress & { readonly signal?: StopSignal | undefined } };
 
 let thread: { readonly token: string; call(order: Order): unknown } | undefined;
-let address: WitnessAddress | undefined;
+let address: LivenessAddress | undefined;
 
 /** Starts this process's liveness endpoint if necessary. Throws OrdinalError `ORD_LISTEN`. */
-export function ownWitness(): WitnessAddress {
+export function ownLivenessAddress(): LivenessAddress {
   if (address) return address;
   thread ??= startThread();
   const port = thread.call({ listen: true }) as number;
@@ -92,12 +92,15 @@ export function ownWitness(): WitnessAddress {
 }
 
 /** Adds a directory's file ID to this process's responses. */
-export function recordUse(place: string): void {
+export function recordDirectoryUse(place: string): void {
   (thread ??= startThread()).call({ use: place });
 }
 
 /** Queries a process, which handles `signal` as if the operating system had delivered it. */
-export function askWitness({ port, token }: WitnessAddress, signal?: StopSignal): LivenessReply {
+export function queryLiveness(
+  { port, token }: LivenessAddress,
+  signal?: StopSignal,
+): LivenessReply {
   if (!Number.isInteger(port) || port < 1 || port > 65_535) return { state: 'gone' };
   return (thread ??= startThread()).call({ ask: { port, token, signal } }) as LivenessReply;
 }

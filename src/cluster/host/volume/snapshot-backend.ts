@@ -7,7 +7,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { SnapshotBackend } from '../../controllers/volumesnapshot/snapshot-backend.ts';
-import { provideDirectory, whenEmpty } from '../../node/volume/volume-directory.ts';
+import { provideDirectory, emptyVolumeSettings } from '../../node/volume/volume-directory.ts';
 import { removeCopy, type CopyVolumes } from '../../node/volume/volume-copies.ts';
 import { diskFile } from '../../node/volume/volume-disks.ts';
 
@@ -54,7 +54,7 @@ export function createSnapshotBackend({
 export async function provideVolume(volume: PersistentVolume): Promise<void> {
   const path = volume.spec?.local?.path;
   if (path === undefined || hasOwnDisk(volume)) return;
-  await provideDirectory(path, whenEmpty(volume));
+  await provideDirectory(path, emptyVolumeSettings(volume));
 }
 
 const NO_SNAPSHOTS =

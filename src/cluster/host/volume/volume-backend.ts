@@ -9,7 +9,7 @@ import { hasOwnDisk, isBlock } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import {
   GrowthRefusedError,
-  type MadeVolume,
+  type ProvisionedVolume,
   type VolumeBackend,
   type VolumeOrigin,
 } from '../../controllers/persistentvolume/volume-backend.ts';
@@ -109,7 +109,7 @@ async function createRaw(
   path: string,
   bytes: number,
   disks: VolumeDisks | undefined,
-): Promise<MadeVolume> {
+): Promise<ProvisionedVolume> {
   if (!disks) throw new Error(NO_BLOCK_VOLUMES);
   await disks.createRaw(path, bytes);
   return {};
@@ -122,7 +122,7 @@ const NO_BLOCK_VOLUMES =
 async function createFrom(
   origin: VolumeOrigin,
   made: { volume: PersistentVolume; bytes: number; options: VolumeBackendOptions },
-): Promise<MadeVolume> {
+): Promise<ProvisionedVolume> {
   const { volume, bytes, options } = made;
   const { directory, disks, copy, sizeNote } = options;
   if (!copy) throw new Error('cloning a volume requires sandboxed pods');

@@ -26,7 +26,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
-import { mergeExports, type Merged, type Source } from './plan/merge-exports.ts';
+import { mergeExports, type MergedExport, type Source } from './plan/merge-exports.ts';
 import { exportConditions, planExport } from './plan/plan-export.ts';
 import {
   derivedName,
@@ -137,7 +137,7 @@ class Importer {
     await client.resource(serviceExports).patch(name, patch).catch(ignoring(isNotFound));
   }
 
-  async #import(key: string, merged: Merged | undefined, sources: readonly Source[]) {
+  async #import(key: string, merged: MergedExport | undefined, sources: readonly Source[]) {
     const place = splitKey(key);
     const service = this.#all(services).get({ ...place, name: derivedName(place.name) });
     const owner = merged && (await this.#apply(serviceImports, planImport(place, merged, service)));

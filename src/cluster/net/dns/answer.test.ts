@@ -1,7 +1,7 @@
 import { encode } from 'dns-packet';
 import { expect, it } from 'vitest';
 import { present } from '../../../core/base/pure/assert.ts';
-import { answerFrom, readQuery } from './answer.ts';
+import { answerFromZone, readQuery } from './answer.ts';
 import { addressRecord } from './plan/record.ts';
 import { Zone } from './zone.ts';
 
@@ -15,7 +15,7 @@ function ask(zone: Zone, name: string, type: 'A' | 'SRV' = 'A') {
     readQuery(encode({ type: 'query', id: 7, questions: [question] })),
     'query',
   );
-  return present(answerFrom(zone, query), 'answer');
+  return present(answerFromZone(zone, query), 'answer');
 }
 
 it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.corp.test'])(
@@ -30,7 +30,7 @@ it('external names are not answered, even if they look like ours', () => {
   const zone = new Zone('cluster.local');
   const question = { type: 'A' as const, name: 'mycluster.local.corp.test' };
   const query = present(readQuery(encode({ type: 'query', questions: [question] })), 'query');
-  expect(answerFrom(zone, query)).toBeUndefined();
+  expect(answerFromZone(zone, query)).toBeUndefined();
 });
 
 it('SS-913, SS-1016: positive and negative answers both have a TTL of one second', () => {

@@ -57,7 +57,7 @@ export function readQuery(message: Buffer): Query | undefined {
 }
 
 /** The answer from the zone; undefined when the name is not ours. */
-export function answerFrom(zone: Zone, query: Query): Packet | undefined {
+export function answerFromZone(zone: Zone, query: Query): Packet | undefined {
   if (!zone.contains(query.name)) {
     return isExtended(zone, query.name) ? response(query, 'NXDOMAIN', {}) : undefined;
   }

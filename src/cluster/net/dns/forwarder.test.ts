@@ -14,7 +14,7 @@ import { createForwarder, type Forwarder, type Resolver } from './forwarder.ts';
 import { hostsRecords } from './machine-names.ts';
 import { withHostsFile } from './machine-resolver.ts';
 import type { DnsRecord } from './plan/record.ts';
-import { answerTo } from './resolve.ts';
+import { resolveQuery } from './resolve.ts';
 import { createDnsServer } from './server.ts';
 import { readMessages, withLength } from './tcp-messages.ts';
 import { Zone } from './zone.ts';
@@ -239,7 +239,7 @@ test.each([
     });
     const options = { zone: new Zone('cluster.local'), forwarder, clock };
     let answer: Buffer | undefined;
-    void answerTo(options, readQuery(message) as Query, { message, transport: 'udp' }).then(
+    void resolveQuery(options, readQuery(message) as Query, { message, transport: 'udp' }).then(
       (bytes) => (answer = bytes),
     );
     for (let step = 0; step < 100 && answer === undefined; step++) {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { listenOnBoth } from './listen-on-both.ts';
+import { listenOnTcpAndUdp } from './listen-on-both.ts';
 
 /** The first `taken` ports that are asked for are in use by UDP. */
 function machine(taken: number) {
@@ -21,7 +21,7 @@ function machine(taken: number) {
 
 test('port 0 gives a port that is free for both TCP and UDP', async () => {
   const openers = machine(2);
-  const { tcp, udp, port } = await listenOnBoth(0, openers);
+  const { tcp, udp, port } = await listenOnTcpAndUdp(0, openers);
   expect(udp).toEqual({ port });
   expect(openers.open()).toEqual([false, false, true]);
   tcp.close();
@@ -32,6 +32,6 @@ test.each([
   [0, 20],
 ])('port %i is given up after %i tries, and nothing stays open', async (port, tries) => {
   const openers = machine(Infinity);
-  await expect(listenOnBoth(port, openers)).rejects.toThrow('in use');
+  await expect(listenOnTcpAndUdp(port, openers)).rejects.toThrow('in use');
   expect(openers.open()).toEqual(Array.from({ length: tries }, () => false));
 });

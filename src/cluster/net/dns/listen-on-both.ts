@@ -5,7 +5,7 @@ import type { AddressInfo, Server } from 'node:net';
 /** Enough attempts even if half of all UDP ports are in use. */
 const TRIES_MAX = 20;
 
-export interface Openers {
+export interface SocketOpeners {
   listen(port: number): Promise<Server>;
   bind(port: number): Promise<UdpSocket>;
 }
@@ -14,9 +14,9 @@ export interface Openers {
  * Listens on `wanted` with both TCP and UDP; 0 picks a port that is free for both. On failure,
  * closes everything and rethrows the error from `openers`.
  */
-export async function listenOnBoth(
+export async function listenOnTcpAndUdp(
   wanted: number,
-  openers: Openers,
+  openers: SocketOpeners,
 ): Promise<{ tcp: Server; udp: UdpSocket; port: number }> {
   for (let tries = 1; ; tries++) {
     const tcp = await openers.listen(wanted);

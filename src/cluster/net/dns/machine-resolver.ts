@@ -1,6 +1,6 @@
 // Resolves external names for pods: the machine's hosts file first, then its resolvers, as the
 // machine itself looks them up (nsswitch.conf(5): files, dns).
-import { answerBytesMax, answerFrom, readQuery } from './answer.ts';
+import { answerBytesMax, answerFromZone, readQuery } from './answer.ts';
 import { encodeAnswer } from './encode-answer.ts';
 import type { Forwarder } from './forwarder.ts';
 import type { Zone } from './zone.ts';
@@ -13,7 +13,7 @@ export function withHostsFile(forwarder: Forwarder, hosts: () => Zone): Forwarde
   return {
     async forward(message, transport) {
       const query = readQuery(message);
-      const known = query && answerFrom(hosts(), query);
+      const known = query && answerFromZone(hosts(), query);
       if (!known) return await forwarder.forward(message, transport);
       return encodeAnswer(known, answerBytesMax(query, transport));
     },

@@ -4,7 +4,7 @@ import { decode, encode, type Answer, type Packet } from 'dns-packet';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import {
   answerBytesMax,
-  answerFrom,
+  answerFromZone,
   emptyResponse,
   errorResponse,
   readQuery,
@@ -39,7 +39,7 @@ export interface Question {
 }
 
 /** Always resolves with an encoded response, even after an error. */
-export async function answerTo(
+export async function resolveQuery(
   options: ResolveOptions,
   query: Query,
   question: Question,
@@ -61,7 +61,7 @@ async function resolve(
   query: Query,
   { message, transport }: Question,
 ): Promise<Packet | Buffer> {
-  const own = answerFrom(options.zone, query);
+  const own = answerFromZone(options.zone, query);
   if (own) return await followed(options, query, { packet: own, transport });
   if (!options.forwarder) return errorResponse(query, 'REFUSED');
   const answer = options.forwarder.forward(message, transport);
@@ -125,7 +125,7 @@ async function askFor(
   });
   const next = readQuery(message);
   if (!next) return {};
-  const own = answerFrom(options.zone, next);
+  const own = answerFromZone(options.zone, next);
   if (own) return own;
   const answer = await resolve(options, next, { message, transport });
   return Buffer.isBuffer(answer) ? decode(answer) : answer;

@@ -5,8 +5,8 @@ import { OrdinalError, errorMessage, systemErrorCode } from '../../../core/base/
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { readQuery } from './answer.ts';
-import { listenOnBoth } from './listen-on-both.ts';
-import { answerTo, type ResolveOptions } from './resolve.ts';
+import { listenOnTcpAndUdp } from './listen-on-both.ts';
+import { resolveQuery, type ResolveOptions } from './resolve.ts';
 import { readMessages, withLength } from './tcp-messages.ts';
 
 /**
@@ -41,7 +41,7 @@ export function createDnsServer(options: DnsServerOptions): DnsServer {
     ports,
     async start() {
       for (const listener of options.listeners) {
-        const opened = await listenOnBoth('port' in listener ? listener.port : INHERITED, {
+        const opened = await listenOnTcpAndUdp('port' in listener ? listener.port : INHERITED, {
           listen: () => listenTcp(createTcpServer(options, connections), listener),
           bind: (port) => bindUdp(options, 'port' in listener ? { ...listener, port } : listener),
         });
@@ -110,7 +110,7 @@ export function answerDatagrams(socket: UdpSocket, options: ResolveOptions): voi
   socket.on('message', (message, remote) => {
     const query = readQuery(message);
     if (!query) return;
-    void answerTo(options, query, { message, transport: 'udp' }).then((answer) => {
+    void resolveQuery(options, query, { message, transport: 'udp' }).then((answer) => {
       try {
         socket.send(answer, remote.port, remote.address, () => {}); // the client may be gone
       } catch {
@@ -137,7 +137,7 @@ export function answerConnection(connection: Socket, options: ResolveOptions): v
   readMessages(connection, (message) => {
     const query = readQuery(message);
     if (!query) return void connection.destroy();
-    void answerTo(options, query, { message, transport: 'tcp' }).then((answer) => {
+    void resolveQuery(options, query, { message, transport: 'tcp' }).then((answer) => {
       if (!connection.destroyed) connection.write(withLength(answer));
     });
   });

@@ -7,7 +7,7 @@ import type { Random } from '../../../core/base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { LinkedEgress } from './linked-egress.ts';
 import { createListeners } from './egress-listeners.ts';
-import { isFirst } from './packet.ts';
+import { isSyn } from './packet.ts';
 import {
   decideAccess,
   type AccessPolicy,
@@ -22,7 +22,7 @@ import {
 } from '../services/service-proxy.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
-import { openWire, type WireAddresses } from './packet-socket.ts';
+import { openVxlanSocket, type VxlanAddresses } from './packet-socket.ts';
 
 export interface EgressOptions extends Pick<
   ServiceProxyOptions,
@@ -33,7 +33,7 @@ export interface EgressOptions extends Pick<
   readonly policy: AccessPolicy;
   readonly hostAddress: string;
   readonly clusterNetworks: readonly string[];
-  readonly wire: WireAddresses;
+  readonly wire: VxlanAddresses;
   /** The bound UDP socket at this end of the VXLAN tunnel. */
   readonly wireSocket: UdpSocket;
   /** Addresses of the machine's interfaces now. */
@@ -80,9 +80,9 @@ export function openEgress(options: EgressOptions): Egress {
   const snapshot = (): AccessSnapshot => ({ ...options, policy, ownAddresses: ownAddresses() });
   const decide = (destination: Destination): AccessDecision =>
     decideAccess(destination, snapshot());
-  const wire = openWire(options.wireSocket, options.wire, (packet) => {
+  const wire = openVxlanSocket(options.wireSocket, options.wire, (packet) => {
     if (packet.protocol === 'tcp') {
-      if (isFirst(packet)) tcp.onFirst(packet);
+      if (isSyn(packet)) tcp.onFirst(packet);
     } else if (isLinked(packet.destination)) linked.onDatagram(packet);
     else if (!services.takes(packet)) udp.onDatagram(packet);
   });

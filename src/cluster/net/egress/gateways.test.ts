@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { datagram, ENDS, firstPacket, read } from './testing/packet-builder.ts';
-import { datagramOf, isFirst, UNREACHABLE } from './packet.ts';
+import { datagramOf, isSyn, UNREACHABLE } from './packet.ts';
 import type { AccessDecision, Decision } from './plan/access.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
@@ -95,9 +95,9 @@ describe('TCP', () => {
     const first = read(firstPacket({ destinationPort: port }));
     gateway.onFirst(first);
     gateway.onFirst(first); // asked again before there was an answer
-    expect(isFirst(read(await wire.next()))).toBe(true);
+    expect(isSyn(read(await wire.next()))).toBe(true);
     gateway.onFirst(first); // what we gave back was lost
-    expect(isFirst(read(await wire.next()))).toBe(true);
+    expect(isSyn(read(await wire.next()))).toBe(true);
     const { pod, socket } = await accepted(ENDS.source, port);
     gateway.accept(socket);
     pod.write('hello');

@@ -4,7 +4,7 @@ import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { readMessages, withLength } from '../dns/tcp-messages.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { VxlanSocket } from './packet-socket.ts';
-import { askForFlow, failure, type Flow } from '../transport/flow.ts';
+import { requestFlow, failure, type Flow } from '../transport/flow.ts';
 
 export interface LinkedEgressOptions {
   readonly clock: Clock;
@@ -45,7 +45,7 @@ export class LinkedEgress {
     });
     upstream.allowHalfOpen = true;
     upstream.setNoDelay(true).on('error', () => {});
-    await askForFlow(upstream, flow);
+    await requestFlow(upstream, flow);
     return upstream;
   }
 

@@ -4,7 +4,7 @@ import type { Socket } from 'node:dgram';
 import { Fragments } from './fragments.ts';
 import { readPacket, type Packet } from './packet.ts';
 
-export interface WireAddresses {
+export interface VxlanAddresses {
   /** The address on which the VXLAN device listens. */
   readonly address: string;
   readonly port: number;
@@ -32,9 +32,9 @@ const IPV4 = 0x0800;
 const BUFFER_BYTES = 4 * 1024 * 1024;
 
 /** Reads from `socket`, which is bound, until closed. */
-export function openWire(
+export function openVxlanSocket(
   socket: Socket,
-  { address, port, network, mac }: WireAddresses,
+  { address, port, network, mac }: VxlanAddresses,
   onPacket: (packet: Packet) => void,
 ): VxlanSocket {
   const fragments = new Fragments();

@@ -9,7 +9,14 @@ import {
   isTcpSummed,
   read,
 } from './testing/packet-builder.ts';
-import { datagramOf, finishChecksum, isFirst, readPacket, refusal, unreachable } from './packet.ts';
+import {
+  datagramOf,
+  finishChecksum,
+  isSyn,
+  readPacket,
+  resetPacket,
+  unreachable,
+} from './packet.ts';
 
 describe('packets', () => {
   test('a datagram is read as it was written', () => {
@@ -21,8 +28,8 @@ describe('packets', () => {
 
   test('a refusal answers the first packet of a connection', () => {
     const packet = read(firstPacket());
-    expect(isFirst(packet)).toBe(true);
-    const answer = refusal(packet);
+    expect(isSyn(packet)).toBe(true);
+    const answer = resetPacket(packet);
     expect(read(answer)).toMatchObject({
       source: ENDS.destination,
       sourcePort: ENDS.destinationPort,
@@ -32,7 +39,7 @@ describe('packets', () => {
     expect(answer.readUInt32BE(28)).toBe(0); // one more than the largest there is
     expect(answer[33]).toBe(0x14);
     expect([isSummed(answer.subarray(0, 20)), isTcpSummed(answer)]).toEqual([true, true]);
-    expect(isFirst(read(answer))).toBe(false);
+    expect(isSyn(read(answer))).toBe(false);
   });
 
   test('"unreachable" quotes what was sent, so that the sender knows which', () => {
@@ -65,8 +72,8 @@ describe('packets', () => {
       if (!packet) continue;
       packets++;
       expect(datagramOf(packet).length).toBeLessThanOrEqual(whole.length);
-      if (isFirst(packet)) finishChecksum(packet);
-      if (isFirst(packet)) refusal(packet);
+      if (isSyn(packet)) finishChecksum(packet);
+      if (isSyn(packet)) resetPacket(packet);
       unreachable(packet, 'host');
     }
     expect(packets).toBeGreaterThan(1000);

@@ -13,7 +13,7 @@ export interface Packet {
   readonly offset: number;
 }
 
-export interface Ends {
+export interface PacketEndpoints {
   readonly source: string;
   readonly sourcePort: number;
   readonly destination: string;
@@ -53,7 +53,7 @@ export function readPacket(bytes: Buffer): Packet | undefined {
 }
 
 /** Whether the packet is a SYN that opens a connection. */
-export function isFirst({ protocol, bytes, offset }: Packet): boolean {
+export function isSyn({ protocol, bytes, offset }: Packet): boolean {
   return protocol === 'tcp' && ((bytes[offset + 13] ?? 0) & (SYN | ACK | RST)) === SYN;
 }
 
@@ -75,7 +75,7 @@ export function finishChecksum({ bytes, offset }: Packet): void {
  * Builds the IP and UDP headers. The optional UDP checksum is omitted, because the packet stays on
  * this host.
  */
-export function udpHeader(ends: Ends, dataBytes: number): Buffer {
+export function udpHeader(ends: PacketEndpoints, dataBytes: number): Buffer {
   const header = ipHeader(ends, 'udp', UDP_HEADER_BYTES + dataBytes);
   header.writeUInt16BE(ends.sourcePort, IP_HEADER_BYTES);
   header.writeUInt16BE(ends.destinationPort, IP_HEADER_BYTES + 2);
@@ -84,7 +84,7 @@ export function udpHeader(ends: Ends, dataBytes: number): Buffer {
 }
 
 /** Builds the RST that answers a SYN with "Connection refused". */
-export function refusal(packet: Packet): Buffer {
+export function resetPacket(packet: Packet): Buffer {
   const answer = ipHeader(reversed(packet), 'tcp', TCP_HEADER_BYTES);
   answer.writeUInt16BE(packet.destinationPort, IP_HEADER_BYTES);
   answer.writeUInt16BE(packet.sourcePort, IP_HEADER_BYTES + 2);
@@ -122,7 +122,7 @@ export function unreachable(packet: Packet, reason: keyof typeof UNREACHABLE): B
   return answer;
 }
 
-function reversed(packet: Packet): Ends {
+function reversed(packet: Packet): PacketEndpoints {
   return {
     source: packet.destination,
     sourcePort: packet.destinationPort,
@@ -132,7 +132,11 @@ function reversed(packet: Packet): Ends {
 }
 
 /** Allocates a zeroed packet with its IP header. For UDP it has no space for the payload. */
-function ipHeader(ends: Ends, protocol: keyof typeof PROTOCOL, payloadBytes: number): Buffer {
+function ipHeader(
+  ends: PacketEndpoints,
+  protocol: keyof typeof PROTOCOL,
+  payloadBytes: number,
+): Buffer {
   const room = protocol === 'udp' ? UDP_HEADER_BYTES : payloadBytes;
   const packet = Buffer.alloc(IP_HEADER_BYTES + room);
   packet[0] = 0x45;

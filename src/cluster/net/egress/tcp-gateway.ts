@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { finishChecksum, refusal, unreachable, type Packet } from './packet.ts';
+import { finishChecksum, resetPacket, unreachable, type Packet } from './packet.ts';
 import type { Decision, Destination } from './plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import type { VxlanSocket } from './packet-socket.ts';
@@ -163,7 +163,7 @@ class Connections implements TcpGateway {
 }
 
 function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Buffer {
-  if (because === 'nobody') return refusal(packet);
+  if (because === 'nobody') return resetPacket(packet);
   return unreachable(packet, because === 'closed' ? 'prohibited' : 'network');
 }
 
@@ -176,5 +176,5 @@ function answerTo(packet: Packet, code: string | undefined): Buffer | undefined 
   if (code === 'ENETUNREACH') return unreachable(packet, 'network');
   if (code === 'EHOSTUNREACH' || code === 'EHOSTDOWN') return unreachable(packet, 'host');
   if (code === 'EACCES' || code === 'EPERM') return unreachable(packet, 'prohibited');
-  return refusal(packet);
+  return resetPacket(packet);
 }

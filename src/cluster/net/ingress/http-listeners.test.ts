@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { HttpListeners, type AskedPorts } from './http-listeners.ts';
+import { HttpListeners, type RequestedPorts } from './http-listeners.ts';
 
 const ANY = 40_000;
 
-function machine(asked: AskedPorts, taken: readonly number[] = []) {
+function machine(asked: RequestedPorts, taken: readonly number[] = []) {
   const [open, claimed] = [new Set<number>(), new Set<number>()];
   const front = {
     async open({ port: wanted }: { port: number }) {

@@ -28,18 +28,18 @@ export interface HttpProxy {
  * The ports that the user specified for each scheme. The first free one is used, without a
  * fallback.
  */
-export type AskedPorts = Readonly<Partial<Record<Scheme, readonly number[] | undefined>>>;
+export type RequestedPorts = Readonly<Partial<Record<Scheme, readonly number[] | undefined>>>;
 
 export interface PortListenersOptions {
   readonly front: HttpProxy;
-  readonly asked: AskedPorts;
+  readonly asked: RequestedPorts;
   readonly portMappings: readonly PortMapping[];
 }
 
 export class HttpListeners {
   readonly #mappings: readonly PortMapping[];
   readonly #front: HttpProxy;
-  readonly #asked: AskedPorts;
+  readonly #asked: RequestedPorts;
   /** Names the object that has reserved a port, if any. */
   readonly #claimOn: (port: number) => string | undefined;
   readonly #shared = new Map<Scheme, HttpListener>();

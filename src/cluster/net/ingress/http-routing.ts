@@ -24,8 +24,8 @@ import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
 import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
 import { createFactReader, type FactReader } from './read-facts.ts';
-import { StatusWriter, type Served } from './status-writer.ts';
-import { WorkShare } from './work-share.ts';
+import { StatusWriter, type ServedRoutes } from './status-writer.ts';
+import { PassThrottle } from './work-share.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
   /** For a cluster in a container, the ports that are in use on the host. */
@@ -63,8 +63,8 @@ export function createHttpRouting(
     options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
   const listeners = new HttpListeners(options, claimOn);
   const { watches, plan } = createPlanner(context, facts, options);
-  const share = new WorkShare(clock);
-  let served: Served | undefined;
+  const share = new PassThrottle(clock);
+  let served: ServedRoutes | undefined;
 
   const serve = async () => {
     if (share.waitMs > 0) return { requeueAfterMs: share.waitMs };
@@ -143,7 +143,7 @@ function createPlanner(
     grpcRoutes: follow(grpcRoutes, servesGateways),
     grants: follow(referenceGrants, servesGateways),
   };
-  const plan = (): Served => {
+  const plan = (): ServedRoutes => {
     const facts = reader.read(lists.grants);
     const [all, known] = [oldestFirst(lists.ingresses()), lists.ingressClasses()];
     const classes = lists

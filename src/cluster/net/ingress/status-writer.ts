@@ -23,11 +23,11 @@ import {
   gatewayStatus,
   ingressStatus,
   parentStatuses,
-  servedAt,
-  type Opened,
+  hostUrlsText,
+  type ListenerState,
 } from './plan/plan-status.ts';
 
-export interface Served {
+export interface ServedRoutes {
   readonly ingresses: readonly IngressPlan[];
   /** Ingresses of other classes. */
   readonly foreign: readonly Ingress[];
@@ -55,7 +55,7 @@ export class StatusWriter {
   }
 
   /** Attempts all writes, then throws the first error. */
-  async write(served: Served, opened: Opened): Promise<void> {
+  async write(served: ServedRoutes, opened: ListenerState): Promise<void> {
     const [toldBefore, writtenBefore] = [this.#told, this.#written];
     [this.#told, this.#written] = [new Map(), new Map()];
     const left = served.foreign.filter(
@@ -71,7 +71,7 @@ export class StatusWriter {
         const { ingress, site, problems } = plan;
         const status = ingressStatus(plan, opened);
         const hosts = site.rules.map(({ hostname }) => hostname);
-        const where = { reason: SERVING, message: `at ${servedAt(hosts, opened.ports)}` };
+        const where = { reason: SERVING, message: `at ${hostUrlsText(hosts, opened.ports)}` };
         this.#tell(ingress, [where, ...problems], toldBefore);
         this.#written.set(uidOf(ingress), status);
         return this.#put(ingresses, ingress, status);

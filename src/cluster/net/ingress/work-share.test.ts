@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { WorkShare } from './work-share.ts';
+import { PassThrottle } from './work-share.ts';
 
 test('the pause grows with the work, up to a second', () => {
   const clock = new ManualClock();
-  const share = new WorkShare(clock);
+  const share = new PassThrottle(clock);
   expect(share.waitMs).toBe(0);
   share.count(() => clock.advance(2));
   expect(share.waitMs).toBe(38);

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { installCaller } from '../../node/runtime/caller-file.ts';
+import { installSyscallRunner } from '../../node/runtime/caller-file.ts';
 import {
   commandRunner,
   missingTools,
@@ -139,7 +139,7 @@ describe.skipIf(isSkipped)('in the kernel (needs namespaces and nft)', () => {
     const config = { hostname: 'pod', namespace: 'x', name: `pod-${number}` };
     const record = { id: `pod${number}`, ip: `10.244.0.${number}`, config } as PodRecord;
     const own = join(dir, `pod-${number}`);
-    await createPodNamespaces({ runner, caller: installCaller(own), dir: own }, record);
+    await createPodNamespaces({ runner, caller: installSyscallRunner(own), dir: own }, record);
     const enter = ['nsenter', `--net=${podNamespaces(record).net}`];
     const child = runner.spawn([...enter, process.execPath, '-e', program], ['pipe', 'pipe', 2]);
     onTestFinished(() => void child.kill('SIGKILL'));

@@ -13,7 +13,7 @@ import { watchObjects } from '../../../core/client/watches.ts';
 import { planPolicies, type PolicyPlan } from './plan/plan-policies.ts';
 import {
   DNS_NAMESPACE,
-  dnsParty,
+  dnsConnectionEnd,
   hasOwnNetwork,
   NOT_ENFORCED_ANNOTATION,
 } from './plan/policy-meaning.ts';
@@ -53,7 +53,11 @@ export function createPolicyFeeder(
     const policies = policyInformer.lister.list();
     if (policies.length === 0) return undefined;
     const members = policyMembers(podInformer.lister.list(), given, labelsOf);
-    return planPolicies({ policies, members, dns: dnsParty(dnsAddress, labelsOf(DNS_NAMESPACE)) });
+    return planPolicies({
+      policies,
+      members,
+      dns: dnsConnectionEnd(dnsAddress, labelsOf(DNS_NAMESPACE)),
+    });
   };
   let isStarted = false;
   let hasPolicies = false;

@@ -6,7 +6,7 @@ import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
 import { isSame } from './service-table.ts';
 import type { VxlanSocket } from '../egress/packet-socket.ts';
 
-export interface Asked {
+export interface IncomingDatagram {
   /** Identifies the client and the address that it sent to. */
   readonly key: string;
   readonly data: Buffer;
@@ -28,7 +28,7 @@ interface Flow {
   readonly key: string;
   readonly port: number;
   target: Target;
-  answer: Asked['answer'];
+  answer: IncomingDatagram['answer'];
   lastMs: number;
 }
 
@@ -49,7 +49,7 @@ export class ClusterDatagrams {
   }
 
   /** Returns false if there is no endpoint. */
-  send(asked: Asked): boolean {
+  send(asked: IncomingDatagram): boolean {
     const flow = this.#flowOf(asked);
     if (!flow) return false;
     const { wire, clock, address: source } = this.#options;
@@ -78,7 +78,7 @@ export class ClusterDatagrams {
     this.#byPort.clear();
   }
 
-  #flowOf({ key, targets, choose, answer }: Asked): Flow | undefined {
+  #flowOf({ key, targets, choose, answer }: IncomingDatagram): Flow | undefined {
     const known = this.#byKey.get(key);
     if (known && targets.some((target) => isSame(target, known.target))) return known;
     const target = choose();

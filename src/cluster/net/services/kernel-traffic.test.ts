@@ -12,7 +12,7 @@ import {
   enterClusterNamespace,
   removeClusterNamespace,
 } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { installCaller } from '../../node/runtime/caller-file.ts';
+import { installSyscallRunner } from '../../node/runtime/caller-file.ts';
 import { createPodNamespaces, podNamespaces } from '../../node/runtime/sandbox/pod-network.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { PodRecord } from '../../node/runtime/records.ts';
@@ -96,7 +96,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
     /** A pod with the last number of its address, and a server in it. */
     const startPod = async (number: number) => {
       const own = join(dir, `pod-${number}`);
-      const tools = { runner, caller: installCaller(own), dir: own };
+      const tools = { runner, caller: installSyscallRunner(own), dir: own };
       await createPodNamespaces(tools, podRecord(number));
       const argv = [...enter(number), process.execPath, '--eval', SERVER, `pod-${number}`];
       const server = runner.spawn(argv, ['ignore', 'pipe', 'inherit']);

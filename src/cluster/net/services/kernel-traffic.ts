@@ -4,7 +4,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { BRIDGE_NAME } from '../../node/runtime/cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
-import { forgetFlows } from '../../node/runtime/sandbox/forget-flows.ts';
+import { deleteConntrackFlows } from '../../node/runtime/sandbox/forget-flows.ts';
 import { nftRules, type NftRules } from './plan/nft-rules.ts';
 import type { Traffic } from './plan/traffic.ts';
 
@@ -56,7 +56,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
     }
     const gone = [...marks].filter((mark) => !rules.marks.has(mark));
     if (gone.length === 0) return;
-    await forgetFlows(runner, dir, gone).catch((error: unknown) => {
+    await deleteConntrackFlows(runner, dir, gone).catch((error: unknown) => {
       logger.warn('UDP traffic may still be sent to deleted pods', {
         error: errorMessage(error),
       });

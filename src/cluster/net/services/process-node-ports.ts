@@ -9,7 +9,7 @@ import { processTraffic } from './plan/process-traffic.ts';
 import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
 import type { PortReport, TrafficFollower } from './traffic-feeder.ts';
 
-export const PLAIN_POLICIES: PolicyEnforcer = {
+export const NO_POLICY_ENFORCER: PolicyEnforcer = {
   obstacle: () => 'pods run as plain processes in the host network',
 };
 

@@ -9,7 +9,7 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { InformerFactory } from '../../../core/client/informer.ts';
 import { mapPorts, type PortMapping } from './plan/map-ports.ts';
 import { planHostPorts } from './plan/plan-host-ports.ts';
-import { planService, type NodePlace } from './plan/plan-service.ts';
+import { planService, type NodeNetwork } from './plan/plan-service.ts';
 import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
 
 /** By owner: `Service default/web`, `Pod default/web-0`. */
@@ -83,7 +83,7 @@ function feedServices(
   const sliceInformer = informers.informer(endpointSlices);
   const nodeInformer = informers.informer(nodes);
   sliceInformer.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);
-  let places: readonly NodePlace[] = [];
+  let places: readonly NodeNetwork[] = [];
   const refresh = (key: string) => {
     const service = serviceInformer.lister.get(splitKey(key));
     const slices = sliceInformer.lister.byIndex(BY_SERVICE, key);
@@ -122,12 +122,12 @@ function feedServices(
 }
 
 /** A node has the first address of its /24. */
-function placeOf(node: Node): NodePlace[] {
+function placeOf(node: Node): NodeNetwork[] {
   const { address } = node.status?.addresses?.find(({ type }) => type === 'InternalIP') ?? {};
   if (address === undefined || !/^\d+(\.\d+){3}$/.test(address)) return [];
   return [{ name: nameOf(node), address, network: address.replace(/\d+$/, '0/24') }];
 }
 
-function byName(one: NodePlace, other: NodePlace): number {
+function byName(one: NodeNetwork, other: NodeNetwork): number {
   return one.name < other.name ? -1 : 1;
 }

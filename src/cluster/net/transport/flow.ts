@@ -33,7 +33,7 @@ export const failure = (code: string, message: string): Error =>
  * Resolves when the flow is open. Otherwise ends the stream, and throws an error with a Node.js
  * error code.
  */
-export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
+export async function requestFlow(stream: Duplex, flow: Flow): Promise<void> {
   const octets = (address: string) => address.split('.').map(Number);
   const protocol = flow.protocol === 'tcp' ? TCP : UDP;
   const port = [flow.port >> 8, flow.port & 255];
@@ -44,8 +44,8 @@ export async function askForFlow(stream: Duplex, flow: Flow): Promise<void> {
   throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is unreachable`);
 }
 
-/** The server side of `askForFlow`. `open` returns the stream to relay to, or throws. */
-export async function answerFlow(
+/** The server side of `requestFlow`. `open` returns the stream to relay to, or throws. */
+export async function acceptFlow(
   stream: Duplex,
   open: (flow: Flow) => Promise<Duplex>,
 ): Promise<void> {
@@ -104,7 +104,7 @@ function follow(from: Duplex, to: Duplex): void {
 const breakers = new WeakMap<Duplex, () => void>();
 
 /** Registers how to abort a stream that must not simply be destroyed. */
-export function breakBy(stream: Duplex, breakOff: () => void): void {
+export function registerAbort(stream: Duplex, breakOff: () => void): void {
   let isBroken = false;
   breakers.set(stream, () => {
     if (!isBroken) breakOff();

@@ -4,7 +4,7 @@ import type { ClientHttp2Session, ClientHttp2Stream, Http2Session } from 'node:h
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
-import { breakBy } from './flow.ts';
+import { registerAbort } from './flow.ts';
 
 const BREAK = '/break';
 const MEBIBYTE = 2 ** 20;
@@ -45,7 +45,7 @@ export function openStream(
   const stream = session.request(headers);
   // To abort a stream, asks the server to reset it. An HTTP/2 server disconnects a client that
   // resets many streams, and pods may abort any number of connections.
-  breakBy(stream, () => {
+  registerAbort(stream, () => {
     if (session.closed || session.destroyed) return;
     const asked = session.request({ ':path': BREAK, stream: stream.id }, { endStream: true });
     // A container of an earlier release does not know this request and answers with data. The

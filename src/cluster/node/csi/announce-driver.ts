@@ -10,7 +10,7 @@ import type { NodeInfo } from './csi-messages.ts';
 
 const NODE_IDS = 'csi.volume.kubernetes.io/nodeid';
 
-export interface NodeOfDrivers {
+export interface CsiNodeTarget {
   readonly client: Client;
   readonly nodeName: string;
 }
@@ -20,7 +20,7 @@ export interface NodeOfDrivers {
  * contradicts the node's labels.
  */
 export async function announceDriver(
-  place: NodeOfDrivers,
+  place: CsiNodeTarget,
   name: string,
   { nodeId = '', maxVolumesPerNode = 0, accessibleTopology }: NodeInfo,
 ): Promise<void> {
@@ -45,7 +45,7 @@ export async function announceDriver(
 }
 
 /** Removes a driver that has gone from the CSINode and the Node. Throws StatusError. */
-export async function withdrawDriver(place: NodeOfDrivers, name: string): Promise<void> {
+export async function withdrawDriver(place: CsiNodeTarget, name: string): Promise<void> {
   await removeFromCsiNode(place, name);
   const node = await place.client.resource(nodes).get({ name: place.nodeName });
   const { [name]: _gone, ...ids } = nodeIds(node);
@@ -57,7 +57,7 @@ function nodeIds({ metadata }: Node): Record<string, string> {
 }
 
 async function changeNode(
-  { client, nodeName: name }: NodeOfDrivers,
+  { client, nodeName: name }: CsiNodeTarget,
   { ids, labels }: { ids: Record<string, string>; labels: Readonly<Record<string, string>> },
 ): Promise<void> {
   const text = Object.keys(ids).length === 0 ? null : JSON.stringify(ids);
@@ -66,12 +66,12 @@ async function changeNode(
 }
 
 /** Patches the CSINode's drivers. A strategic merge patch matches list entries by name. */
-function patchDrivers({ client, nodeName: name }: NodeOfDrivers, drivers: object[]) {
+function patchDrivers({ client, nodeName: name }: CsiNodeTarget, drivers: object[]) {
   const body = { spec: { drivers } };
   return client.resource(csiNodes).patch({ name }, { type: 'strategic', body });
 }
 
-async function removeFromCsiNode(place: NodeOfDrivers, name: string): Promise<void> {
+async function removeFromCsiNode(place: CsiNodeTarget, name: string): Promise<void> {
   try {
     await patchDrivers(place, [{ $patch: 'delete', name }]);
   } catch (error) {
@@ -80,7 +80,7 @@ async function removeFromCsiNode(place: NodeOfDrivers, name: string): Promise<vo
 }
 
 async function addToCsiNode(
-  place: NodeOfDrivers,
+  place: CsiNodeTarget,
   node: Node,
   driver: CSINodeDriver,
 ): Promise<void> {
@@ -98,7 +98,7 @@ async function addToCsiNode(
 }
 
 async function createCsiNode(
-  place: NodeOfDrivers,
+  place: CsiNodeTarget,
   node: Node,
   driver: CSINodeDriver,
 ): Promise<void> {

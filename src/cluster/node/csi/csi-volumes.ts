@@ -12,11 +12,16 @@ import {
 } from '../../../core/api/storage/csi-volume.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { KUBELET_DIRECTORY, pathOnMachine, PLUGINS } from '../kubelet-directory.ts';
-import { grownClaim, isOwnable, lifecycleRefusal, type CsiVolume } from '../plan/csi-volume.ts';
+import {
+  grownClaim,
+  appliesFsGroup,
+  lifecycleRefusal,
+  type CsiVolume,
+} from '../plan/csi-volume.ts';
 import { podDirectories } from '../pod-directories.ts';
 import type { PodEvents } from '../pod-events.ts';
 import type { ObjectReader } from '../volume/object-reader.ts';
-import { Turns } from '../volume/turns.ts';
+import { KeyedQueue } from '../volume/turns.ts';
 import { VolumeError } from '../volume/volume-error.ts';
 import { CAPABILITY, NODE_UNPUBLISH_VOLUME, NODE_UNSTAGE_VOLUME } from './csi-messages.ts';
 import { expandVolume, publishVolume, stageVolume, type CallSources } from './driver-calls.ts';
@@ -52,7 +57,7 @@ const DEVICES = `${PLUGINS}/kubernetes.io/csi/volumeDevices`;
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   readonly #records: VolumeRecords;
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
@@ -99,7 +104,7 @@ export class CsiVolumes {
       await publishVolume(this.#options, publication);
     });
     const driverGives = driver.capabilities.has(CAPABILITY.VOLUME_MOUNT_GROUP);
-    return { ...published, ownable: !isSettled && !driverGives && isOwnable(volume, about) };
+    return { ...published, ownable: !isSettled && !driverGives && appliesFsGroup(volume, about) };
   }
 
   /** Expands the file system, after the driver's controller has expanded the volume. */

@@ -8,8 +8,8 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import { pathOnMachine, PLUGIN_REGISTRY, PLUGINS } from '../kubelet-directory.ts';
-import { latestInTurn } from '../runtime/latest-in-turn.ts';
-import { announceDriver, withdrawDriver, type NodeOfDrivers } from './announce-driver.ts';
+import { applyLatestOnly } from '../runtime/latest-in-turn.ts';
+import { announceDriver, withdrawDriver, type CsiNodeTarget } from './announce-driver.ts';
 import {
   GET_INFO,
   NODE_GET_CAPABILITIES,
@@ -24,7 +24,7 @@ export interface CsiDriver {
   readonly capabilities: ReadonlySet<number>;
 }
 
-export interface PluginRegistryOptions extends NodeOfDrivers {
+export interface PluginRegistryOptions extends CsiNodeTarget {
   /** The kubelet's directory, which pods see as /var/lib/kubelet. */
   readonly directory: string;
   readonly clock: Clock;
@@ -55,7 +55,7 @@ export class PluginRegistry implements Runnable {
   readonly #drivers = new Map<string, CsiDriver>();
   /** By path. */
   readonly #plugins = new Map<string, Plugin>();
-  readonly #look = latestInTurn(() => (this.#looking = this.#lookAround()));
+  readonly #look = applyLatestOnly(() => (this.#looking = this.#lookAround()));
   #looking = Promise.resolve();
   #watcher: FSWatcher | undefined;
   #timer: Timer | undefined;

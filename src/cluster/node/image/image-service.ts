@@ -42,10 +42,10 @@ export interface ImageService {
   /** Records that a container has started from an image of this name. */
   noteRun(image: string): void;
   /** If the disk is nearly full, removes unused images, the least recently used first. */
-  makeRoom(): Promise<RoomMade>;
+  makeRoom(): Promise<FreedImageSpace>;
 }
 
-export interface RoomMade {
+export interface FreedImageSpace {
   /** 0 if there was enough free space. */
   readonly wantedBytes: number;
   readonly freedBytes: number;

@@ -49,7 +49,7 @@ export interface MachineImages {
 }
 
 /** The user whose logins, proxies and certificates are used. */
-export interface MachineUser {
+export interface RegistryUser {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly home: string;
   readonly uid: number;
@@ -57,7 +57,7 @@ export interface MachineUser {
 
 export async function openMachineImages(
   options: MachineImagesOptions,
-  user: MachineUser,
+  user: RegistryUser,
 ): Promise<MachineImages> {
   const { directory, ids, prefix, registriesFile, userAgent } = options;
   const store = await openImageStore({ directory, ids, prefix });

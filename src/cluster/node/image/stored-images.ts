@@ -13,7 +13,7 @@ import {
   type ImageService,
   type NodeImage,
   type PullRequest,
-  type RoomMade,
+  type FreedImageSpace,
 } from './image-service.ts';
 import type { MachineImagesOptions } from './machine-images.ts';
 import { formatReference, parseImageReference } from './reference.ts';
@@ -75,8 +75,8 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     throw new ImageFailure('failing', `${image} was removed immediately after it was pulled`);
   };
 
-  let makingRoom: Promise<RoomMade> | undefined;
-  const makeRoom = async (): Promise<RoomMade> => {
+  let makingRoom: Promise<FreedImageSpace> | undefined;
+  const makeRoom = async (): Promise<FreedImageSpace> => {
     const enough = { wantedBytes: 0, freedBytes: 0, names: [], kept: [] };
     if (!existsSync(directory)) return enough;
     registerCluster(directory, runtimeDirectory, clock.now());

@@ -43,7 +43,9 @@ export function chooseRoot(facts: RootFacts): RootChoice {
   if (pull !== undefined) return afterFailure(facts, pull);
   if (policy === 'Never' && !isPresent) {
     const nowhere: RootChoice = { from: 'nowhere', reason: 'ErrImageNeverPull' };
-    return standIn(facts, 'it is not present, and the pull policy forbids pulling it') ?? nowhere;
+    return (
+      fallBackToHost(facts, 'it is not present, and the pull policy forbids pulling it') ?? nowhere
+    );
   }
   return isPresent && policy !== 'Always' ? { from: 'image' } : { from: 'registry' };
 }
@@ -57,11 +59,11 @@ function afterFailure(
   if (pull === 'unreachable' && facts.isPresent) return { from: 'image' };
   if (pull === 'failing' || facts.isPresent) return FAILED;
   const because = pull === 'missing' ? 'the image does not exist' : 'no registry can be reached';
-  return standIn(facts, because) ?? FAILED;
+  return fallBackToHost(facts, because) ?? FAILED;
 }
 
 /** Falls back to host programs, if the container has a `command`. */
-export function standIn(
+export function fallBackToHost(
   { container, hasRun, lacksProgram }: Pick<RootFacts, 'container' | 'hasRun' | 'lacksProgram'>,
   because: string,
 ): RootChoice | undefined {

@@ -32,7 +32,7 @@ export function mayWrite({ uid, gid, mode }: Access, user: ContainerUser): boole
  * The event message for an unwritable hostPath. Only root in the cluster has the permissions of the
  * user who started the server.
  */
-export const closedFolder = (path: string, { uid }: ContainerUser): string =>
+export const unwritableFolderMessage = (path: string, { uid }: ContainerUser): string =>
   `user ${uid} cannot write to ${path}: it belongs to the user who started the server, ` +
   'who is mapped to root in containers. With `runAsUser: 0`, the container can write ' +
   'there with the permissions of that user.';

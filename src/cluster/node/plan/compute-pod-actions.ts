@@ -3,14 +3,18 @@
 import type { Container } from '../../../core/api/generated/types.ts';
 import { ActionList } from './action-list.ts';
 import { deadlineOf } from './grant-pod.ts';
-import { planEnding } from './plan-ending.ts';
+import { planTermination } from './plan-ending.ts';
 import { planInit } from './plan-init.ts';
 import { planRunning } from './plan-running.ts';
 import { NO_ACTIONS, earliest } from './pod-actions.ts';
 import type { PodActions } from './pod-actions.ts';
 import { newestContainer, steadyTime, type ContainerView } from './pod-snapshot.ts';
 import type { PodSnapshot, SandboxView } from './pod-snapshot.ts';
-import { shouldRestart, supersededRunning, withSuperseded } from './restart-rules.ts';
+import {
+  shouldRestart,
+  supersededRunningContainers,
+  withSupersededAttempts,
+} from './restart-rules.ts';
 
 /** True for a pod that must not run (any more), whatever its containers do. */
 function mustEnd({ pod, gone, verdict }: PodSnapshot): boolean {
@@ -43,9 +47,9 @@ function planSandbox(snapshot: PodSnapshot): PodActions {
   }
   const started = snapshot.containers.length > 0;
   const hasOwnPolicy = spec?.containers.some(({ restartPolicy }) => restartPolicy !== undefined);
-  if (started && spec?.restartPolicy === 'Never' && !hasOwnPolicy) return planEnding(snapshot);
+  if (started && spec?.restartPolicy === 'Never' && !hasOwnPolicy) return planTermination(snapshot);
   const left = (spec?.containers ?? []).filter((container) => !isFinished(snapshot, container));
-  return left.length === 0 ? planEnding(snapshot) : { ...NO_ACTIONS, createSandbox: true };
+  return left.length === 0 ? planTermination(snapshot) : { ...NO_ACTIONS, createSandbox: true };
 }
 
 /** Plans the regular containers. Returns false if none runs or will run again. */
@@ -72,8 +76,8 @@ function planContainers(actions: ActionList, snapshot: PodSnapshot, sandbox: San
 
 /** The next actions for the pod; see PodActions. Throws nothing, changes nothing. */
 export function computePodActions(seen: PodSnapshot): PodActions {
-  const snapshot = withSuperseded(seen);
-  if (mustEnd(snapshot)) return planEnding(snapshot);
+  const snapshot = withSupersededAttempts(seen);
+  if (mustEnd(snapshot)) return planTermination(snapshot);
   const sandbox = snapshot.sandboxes.find(({ ready }) => ready);
   const actions = sandbox === undefined ? planSandbox(snapshot) : planPod(snapshot, sandbox);
   if (actions.ending) return actions;
@@ -86,16 +90,16 @@ export function computePodActions(seen: PodSnapshot): PodActions {
 
 function planPod(snapshot: PodSnapshot, sandbox: SandboxView): PodActions {
   const actions = new ActionList(snapshot);
-  const superseded = supersededRunning(snapshot);
+  const superseded = supersededRunningContainers(snapshot);
   for (const view of superseded) actions.stop(view, 'All containers of the pod are restarted', 0);
   if (superseded.length > 0) return actions.actions();
   const progress = planInit(actions, snapshot, sandbox.id);
-  if (progress === 'failed') return planEnding(snapshot);
+  if (progress === 'failed') return planTermination(snapshot);
   for (const container of snapshot.pod.spec?.ephemeralContainers ?? []) {
     if (newestContainer(snapshot, container.name) === undefined) actions.start(container);
   }
   if (progress === 'busy') return actions.actions();
-  return planContainers(actions, snapshot, sandbox) ? actions.actions() : planEnding(snapshot);
+  return planContainers(actions, snapshot, sandbox) ? actions.actions() : planTermination(snapshot);
 }
 
 /**

@@ -18,7 +18,7 @@ const INITIALIZING = 'PodInitializing';
 const CREATING = 'ContainerCreating';
 
 /** True for the waiting reasons of a normal start. */
-export const isToBeMade = (reason = '') => reason === CREATING || reason === INITIALIZING;
+export const isNormalStartReason = (reason = '') => reason === CREATING || reason === INITIALIZING;
 
 /** The imageID of a container that runs host programs. */
 const HOST_IMAGE_ID = 'host';

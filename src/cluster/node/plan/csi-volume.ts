@@ -109,7 +109,7 @@ export function podAttributes(
 }
 
 /** True if the pod's fsGroup applies to the volume. */
-export function isOwnable(volume: CsiVolume, driver: CSIDriver | undefined): boolean {
+export function appliesFsGroup(volume: CsiVolume, driver: CSIDriver | undefined): boolean {
   const policy = driver?.spec?.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
   if (volume.readOnly || volume.isBlock || policy === 'None') return false;
   if (policy === 'File') return true;

@@ -3,14 +3,19 @@
 // change.
 import type { Container, Pod, PodStatus } from '../../../core/api/generated/types.ts';
 import { computePodActions } from './compute-pod-actions.ts';
-import { grantPod, type Grant, type GrantView, type PodEvent } from './grant-pod.ts';
+import {
+  updatePodAdmission,
+  type PodAdmission,
+  type PodAdmissionInput,
+  type PodEvent,
+} from './grant-pod.ts';
 import { earliest, type PodActions } from './pod-actions.ts';
 import { allContainers, steadyTime, type PodSnapshot } from './pod-snapshot.ts';
 import { podStatus } from './pod-status.ts';
 import { withAllocation } from './resize.ts';
 
-export interface PodView extends GrantView {
-  readonly grant: Grant;
+export interface PodView extends PodAdmissionInput {
+  readonly grant: PodAdmission;
   readonly snapshot: Omit<PodSnapshot, 'verdict' | 'resizePending'>;
   readonly runtimeName: string;
   readonly hostIP: string;
@@ -23,7 +28,7 @@ export interface ProbedContainer {
 }
 
 export interface PodDecision {
-  readonly grant: Grant;
+  readonly grant: PodAdmission;
   /** The pod, with the resources that the node has granted it. */
   readonly pod: Pod;
   readonly told: readonly PodEvent[];
@@ -41,7 +46,7 @@ export interface PodDecision {
 const RESIZE_RETRY_MS = 10_000;
 
 export function decidePod(view: PodView): PodDecision {
-  const { grant, told } = grantPod(view.grant, view);
+  const { grant, told } = updatePodAdmission(view.grant, view);
   const { verdict, resizePending } = grant;
   const pod = withAllocation(view.pod, grant.allocation);
   const snapshot: PodSnapshot = { ...view.snapshot, pod, verdict, resizePending };

@@ -4,7 +4,7 @@ import { parseTime } from '../../../core/base/pure/time.ts';
 import type { PodVerdict } from './pod-snapshot.ts';
 import { allocationOf, withAllocation, type Allocation } from './resize.ts';
 
-export interface Grant {
+export interface PodAdmission {
   /** True once admission has run, whatever its result. */
   readonly admitted: boolean;
   /** Why the node has failed the whole pod, if it has. */
@@ -15,7 +15,7 @@ export interface Grant {
   readonly resizePending: PodVerdict | undefined;
 }
 
-export interface GrantView {
+export interface PodAdmissionInput {
   /** The pod as stored in the API. */
   readonly pod: Pod;
   /** Its last reported status. */
@@ -41,8 +41,8 @@ export interface PodEvent {
   readonly message: string;
 }
 
-export interface Granting {
-  readonly grant: Grant;
+export interface PodAdmissionUpdate {
+  readonly grant: PodAdmission;
   readonly told: readonly PodEvent[];
 }
 
@@ -55,14 +55,17 @@ export function deadlineOf(pod: Pod): number | undefined {
 }
 
 /** Computes the pod's next grant, and the events that report what changed. */
-export function grantPod(before: Grant, view: GrantView): Granting {
+export function updatePodAdmission(
+  before: PodAdmission,
+  view: PodAdmissionInput,
+): PodAdmissionUpdate {
   const judged = judge(before, view);
   const resized = allocate(judged.grant, view);
   return { grant: resized.grant, told: [...judged.told, ...resized.told] };
 }
 
 /** Fails pods that are not admitted or have exceeded their deadline. */
-function judge(before: Grant, view: GrantView): Granting {
+function judge(before: PodAdmission, view: PodAdmissionInput): PodAdmissionUpdate {
   const { pod, status, gone, finished, nowMs } = view;
   const { phase } = pod.status ?? {};
   const isOver = phase === 'Failed' || phase === 'Succeeded' || gone;
@@ -80,7 +83,10 @@ function judge(before: Grant, view: GrantView): Granting {
 }
 
 /** Grants the resources that the pod asks for now, unless they do not fit. */
-function allocate(before: Grant, { pod, admitResize }: GrantView): Granting {
+function allocate(
+  before: PodAdmission,
+  { pod, admitResize }: PodAdmissionInput,
+): PodAdmissionUpdate {
   const isResized = withAllocation(pod, before.allocation) !== pod;
   const resizePending = isResized ? admitResize(pod) : undefined;
   if (!resizePending) {

@@ -3,10 +3,10 @@
 import type { NodeCondition } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { isShort, type Room } from './node-pressure.ts';
+import { isUnderPressure, type FreeSpace } from './node-pressure.ts';
 
 /** The runtime's abilities that are reported as node conditions. */
-export interface AbilitiesView {
+export interface RuntimeAbilityFlags {
   readonly podAddress: boolean;
   readonly hostname: boolean;
   readonly mounts: boolean;
@@ -36,9 +36,9 @@ const USUAL: readonly Plain[] = [
   },
 ];
 
-function memoryPressure(memory: Room, previous?: NodeCondition): Plain {
+function memoryPressure(memory: FreeSpace, previous?: NodeCondition): Plain {
   const type = 'MemoryPressure';
-  if (!isShort(memory, previous?.status === 'True')) {
+  if (!isUnderPressure(memory, previous?.status === 'True')) {
     const message = 'kubelet has sufficient memory available';
     return { type, status: 'False', reason: 'KubeletHasSufficientMemory', message };
   }
@@ -46,9 +46,9 @@ function memoryPressure(memory: Room, previous?: NodeCondition): Plain {
   return { type, status: 'True', reason: 'KubeletHasInsufficientMemory', message };
 }
 
-function diskPressure(disk: Room, previous?: NodeCondition): Plain {
+function diskPressure(disk: FreeSpace, previous?: NodeCondition): Plain {
   const type = 'DiskPressure';
-  if (!isShort(disk, previous?.status === 'True')) {
+  if (!isUnderPressure(disk, previous?.status === 'True')) {
     const message = 'kubelet has no disk pressure';
     return { type, status: 'False', reason: 'KubeletHasNoDiskPressure', message };
   }
@@ -68,7 +68,7 @@ const ABILITY_TYPES = {
   terminal: 'TerminalAvailable',
 } as const;
 
-function abilityConditions(runtimeName: string, abilities: AbilitiesView): Plain[] {
+function abilityConditions(runtimeName: string, abilities: RuntimeAbilityFlags): Plain[] {
   const notes = abilities.notes.join(' ');
   const sandboxed = runtimeName === 'sandbox';
   const sandbox: Plain = {
@@ -91,9 +91,9 @@ function abilityConditions(runtimeName: string, abilities: AbilitiesView): Plain
 
 export interface NodeConditionsInput {
   readonly runtimeName: string;
-  readonly abilities: AbilitiesView;
-  readonly memory: Room;
-  readonly disk: Room;
+  readonly abilities: RuntimeAbilityFlags;
+  readonly memory: FreeSpace;
+  readonly disk: FreeSpace;
   readonly previous: readonly NodeCondition[];
   readonly nowMs: number;
 }

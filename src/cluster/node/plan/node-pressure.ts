@@ -1,7 +1,7 @@
 // When the machine is short of memory or disk.
 
 /** The size and free space of memory, or of the file system that holds pods and the store. */
-export interface Room {
+export interface FreeSpace {
   readonly totalBytes: number;
   readonly freeBytes: number;
 }
@@ -16,11 +16,13 @@ const LEAST_PART = 1 / 20;
 const RELIEF_FACTOR = 1.5;
 
 /** The threshold of free space below which there is pressure. */
-export const leastBytes = ({ totalBytes }: Room) => Math.min(LEAST_BYTES, totalBytes * LEAST_PART);
+export const pressureThresholdBytes = ({ totalBytes }: FreeSpace) =>
+  Math.min(LEAST_BYTES, totalBytes * LEAST_PART);
 
 /** The bytes to free to end the pressure. */
-export const missingBytes = (room: Room) => leastBytes(room) * RELIEF_FACTOR - room.freeBytes;
+export const missingBytes = (room: FreeSpace) =>
+  pressureThresholdBytes(room) * RELIEF_FACTOR - room.freeBytes;
 
-export function isShort(room: Room, wasShort = false): boolean {
-  return wasShort ? missingBytes(room) > 0 : room.freeBytes < leastBytes(room);
+export function isUnderPressure(room: FreeSpace, wasShort = false): boolean {
+  return wasShort ? missingBytes(room) > 0 : room.freeBytes < pressureThresholdBytes(room);
 }

@@ -31,7 +31,7 @@ function nextToStop(snapshot: PodSnapshot, running: readonly ContainerView[]): C
 }
 
 /** The actions of a pod that must not run any more; `ended` once nothing of it runs. */
-export function planEnding(snapshot: PodSnapshot): PodActions {
+export function planTermination(snapshot: PodSnapshot): PodActions {
   const running = snapshot.containers.filter((container) => container.state !== 'exited');
   const grace = snapshot.gone ? 0 : snapshot.verdict?.graceSeconds;
   if (running.length > 0) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { planEviction, type PodUse, type ScarceResource } from './plan-eviction.ts';
+import { planEviction, type PodResourceUsage, type ScarceResource } from './plan-eviction.ts';
 
 const MIB = 2 ** 20;
 
@@ -9,7 +9,7 @@ function use(
   name: string,
   usedMiB: number,
   { requests, priority, scratchMiB = 0 }: UseParts = {},
-): PodUse<string> {
+): PodResourceUsage<string> {
   const container = { name: 'main', ...(requests && { resources: { requests } }) };
   const pod: Pod = {
     apiVersion: 'v1',
@@ -27,8 +27,11 @@ interface UseParts {
   readonly scratchMiB?: number;
 }
 
-const plan = (freeMiB: number, uses: PodUse<string>[], resource: ScarceResource = 'memory') =>
-  planEviction(resource, { freeBytes: freeMiB * MIB, totalBytes: 8000 * MIB }, uses);
+const plan = (
+  freeMiB: number,
+  uses: PodResourceUsage<string>[],
+  resource: ScarceResource = 'memory',
+) => planEviction(resource, { freeBytes: freeMiB * MIB, totalBytes: 8000 * MIB }, uses);
 
 test('evicts no pod while the node is above the threshold', () => {
   expect(plan(101, [use('greedy', 5000)])).toBeUndefined();

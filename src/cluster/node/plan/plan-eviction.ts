@@ -6,14 +6,19 @@ import {
   parseQuantity,
   quantityToNumber,
 } from '../../../core/api/meta/quantity.ts';
-import { isShort, leastBytes, missingBytes, type Room } from './node-pressure.ts';
+import {
+  isUnderPressure,
+  pressureThresholdBytes,
+  missingBytes,
+  type FreeSpace,
+} from './node-pressure.ts';
 import type { PodVerdict } from './pod-snapshot.ts';
 import { evicted } from './storage-limits.ts';
 
 export type ScarceResource = 'memory' | 'ephemeral-storage';
 
 /** What a pod uses of the resource, in bytes. */
-export interface PodUse<T> {
+export interface PodResourceUsage<T> {
   readonly owner: T;
   readonly pod: Pod;
   /** By name. */
@@ -26,7 +31,7 @@ export interface PodUse<T> {
 const CRITICAL = 2_000_000_000;
 
 interface Candidate<T> {
-  readonly use: PodUse<T>;
+  readonly use: PodResourceUsage<T>;
   readonly usedBytes: number;
   readonly excessBytes: number;
   readonly priority: number;
@@ -35,22 +40,22 @@ interface Candidate<T> {
 /** Returns undefined if no pod has to be evicted. */
 export function planEviction<T>(
   resource: ScarceResource,
-  room: Room,
-  uses: readonly PodUse<T>[],
+  room: FreeSpace,
+  uses: readonly PodResourceUsage<T>[],
 ): { readonly owner: T; readonly verdict: PodVerdict } | undefined {
-  if (!isShort(room)) return undefined;
+  if (!isUnderPressure(room)) return undefined;
   const [first] = uses
     .map((use) => candidate(resource, use))
     .filter(({ priority, excessBytes }) => priority < CRITICAL && excessBytes > 0)
     .filter(({ usedBytes }) => usedBytes >= missingBytes(room))
     .toSorted((a, b) => a.priority - b.priority || b.excessBytes - a.excessBytes);
   if (!first) return undefined;
-  const sizes = `Threshold quantity: ${text(leastBytes(room))}, available: ${text(room.freeBytes)}. `;
+  const sizes = `Threshold quantity: ${text(pressureThresholdBytes(room))}, available: ${text(room.freeBytes)}. `;
   const message = `The node was low on resource: ${resource}. ${sizes}${excesses(resource, first.use)}`;
   return { owner: first.use.owner, verdict: evicted(message) };
 }
 
-function candidate<T>(resource: ScarceResource, use: PodUse<T>): Candidate<T> {
+function candidate<T>(resource: ScarceResource, use: PodResourceUsage<T>): Candidate<T> {
   const { spec } = use.pod;
   const sum = (list: Iterable<number>) => [...list].reduce((total, one) => total + one, 0);
   const requested = sum((spec?.containers ?? []).map(({ name }) => requestOf(use, name, resource)));
@@ -59,12 +64,16 @@ function candidate<T>(resource: ScarceResource, use: PodUse<T>): Candidate<T> {
   return { use, usedBytes, excessBytes: usedBytes - requested, priority };
 }
 
-function requestOf<T>({ pod }: PodUse<T>, name: string, resource: ScarceResource): number {
+function requestOf<T>(
+  { pod }: PodResourceUsage<T>,
+  name: string,
+  resource: ScarceResource,
+): number {
   const container = pod.spec?.containers?.find((one) => one.name === name);
   return quantityToNumber(parseQuantity(container?.resources?.requests?.[resource] ?? '0'));
 }
 
-function excesses<T>(resource: ScarceResource, use: PodUse<T>): string {
+function excesses<T>(resource: ScarceResource, use: PodResourceUsage<T>): string {
   return [...use.containers]
     .filter(([name, bytes]) => bytes > requestOf(use, name, resource))
     .map(([name, bytes]) => {

@@ -4,7 +4,7 @@ import { goDurationText } from '../../../core/api/meta/go-duration.ts';
 import { newestContainer, podText, steadyTime } from './pod-snapshot.ts';
 import type { PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerStart, ContainerWait } from './pod-actions.ts';
-import { restartGate } from './restart-backoff.ts';
+import { decideRestart } from './restart-backoff.ts';
 
 /** The message of a container that waits in CrashLoopBackOff. */
 function backOffMessage(pod: Pod, name: string, delayMs: number): string {
@@ -44,7 +44,7 @@ export function decideStart(snapshot: PodSnapshot, container: Container): StartD
   const attempt = last.attempt + 1;
   const backoff = snapshot.backoffs.get(container.name);
   const finishedAtMs = last.endedMs ?? last.finishedAtMs ?? nowMs;
-  const gate = restartGate(backoff, { finishedAtMs, nowMs }, snapshot.maxRestartDelayMs);
+  const gate = decideRestart(backoff, { finishedAtMs, nowMs }, snapshot.maxRestartDelayMs);
   if (gate.open) return { kind: 'start', start: { container, attempt, backoff: gate.next } };
   const message = backOffMessage(snapshot.pod, container.name, gate.delayMs);
   const wait = { container, containerId: last.id, message, untilMs: gate.untilMs };

@@ -10,7 +10,7 @@ import type { PodPhase } from './pod-phase.ts';
 import { newestContainer } from './pod-snapshot.ts';
 import type { PodSnapshot } from './pod-snapshot.ts';
 import { resizeOf } from './resize.ts';
-import { supersededRunning, withSuperseded } from './restart-rules.ts';
+import { supersededRunningContainers, withSupersededAttempts } from './restart-rules.ts';
 
 export type { StatusInput } from './container-statuses.ts';
 
@@ -65,7 +65,7 @@ function isResizing(snapshot: PodSnapshot): boolean {
 
 /** The new status; fields that others own (`qosClass`, foreign conditions …) are kept. */
 export function podStatus(seen: StatusInput): PodStatus {
-  const input = { ...seen, snapshot: withSuperseded(seen.snapshot) };
+  const input = { ...seen, snapshot: withSupersededAttempts(seen.snapshot) };
   const { snapshot, previous } = input;
   const { pod, nowMs } = snapshot;
   const init = containerStatuses(input, 'init');
@@ -93,7 +93,7 @@ export function podStatus(seen: StatusInput): PodStatus {
     generation,
     resizePending: snapshot.resizePending,
     resizing: isResizing(snapshot),
-    restartsAll: supersededRunning(snapshot).length > 0,
+    restartsAll: supersededRunningContainers(snapshot).length > 0,
     eviction: snapshot.verdict?.reason === EVICTED ? snapshot.verdict.message : undefined,
     nowMs,
   });

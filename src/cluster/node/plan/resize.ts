@@ -35,7 +35,7 @@ export function allocationOf({ spec }: Pod): Allocation {
 }
 
 /** Recovers the allocation from the pod's status after a kubelet restart. */
-export function shownAllocation(pod: Pod): Allocation {
+export function allocationFromStatus(pod: Pod): Allocation {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const shown = [...initContainerStatuses, ...containerStatuses].flatMap(({ name, resources }) =>
     resources === undefined ? [] : [[name, resources] as const],

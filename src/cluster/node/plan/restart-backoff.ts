@@ -18,7 +18,7 @@ export function restartDelays(maxMs: number = RESTART_BACKOFF.maxMs) {
   return { initialMs: Math.min(RESTART_BACKOFF.initialMs, maxMs), maxMs };
 }
 
-export type RestartGate =
+export type RestartDecision =
   | { readonly open: true; readonly next: RestartBackoff }
   | { readonly open: false; readonly untilMs: number; readonly delayMs: number };
 
@@ -26,11 +26,11 @@ export type RestartGate =
  * Decides whether a container that exited at `finishedAtMs` may restart now. If so, the caller must
  * store `next` as its new backoff.
  */
-export function restartGate(
+export function decideRestart(
   backoff: RestartBackoff | undefined,
   { finishedAtMs, nowMs }: { finishedAtMs: number; nowMs: number },
   maxDelayMs?: number,
-): RestartGate {
+): RestartDecision {
   const { initialMs, maxMs } = restartDelays(maxDelayMs);
   const { forgetMs } = RESTART_BACKOFF;
   if (backoff === undefined || nowMs - backoff.updatedAtMs > forgetMs) {

@@ -50,7 +50,7 @@ const startOf = (view: ContainerView | undefined) =>
   view?.startedAtMs ?? view?.finishedAtMs ?? Infinity;
 
 /** Marks the attempts that a restart of all containers replaces. */
-export function withSuperseded(snapshot: PodSnapshot): PodSnapshot {
+export function withSupersededAttempts(snapshot: PodSnapshot): PodSnapshot {
   const restartMs = lastRestartOfAll(snapshot);
   if (restartMs === undefined) return snapshot;
   const { initContainers = [], containers: main = [] } = snapshot.pod.spec ?? {};
@@ -71,5 +71,5 @@ export function withSuperseded(snapshot: PodSnapshot): PodSnapshot {
 }
 
 /** The containers that must stop before the pod starts again from its first init container. */
-export const supersededRunning = ({ containers }: PodSnapshot): ContainerView[] =>
+export const supersededRunningContainers = ({ containers }: PodSnapshot): ContainerView[] =>
   containers.filter(({ isSuperseded, state }) => isSuperseded && state !== 'exited');

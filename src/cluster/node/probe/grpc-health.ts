@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { integer, message, text } from '../grpc/message-codec.ts';
 import { callUnary, GRPC, GrpcError } from '../grpc/unary-call.ts';
-import { from, type RequestTools } from './http-request.ts';
+import { sourceAddressOption, type RequestTools } from './http-request.ts';
 import { failed, SUCCEEDED } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
 
@@ -24,7 +24,12 @@ export async function grpcHealth(
     const { status = 0 } = await callUnary(
       CHECK,
       { service },
-      { address, connection: connect({ host, port, ...from(localAddress) }), clock, timeoutMs },
+      {
+        address,
+        connection: connect({ host, port, ...sourceAddressOption(localAddress) }),
+        clock,
+        timeoutMs,
+      },
     );
     if (status === SERVING) return SUCCEEDED;
     const name = STATUS_NAMES[status] ?? String(status);

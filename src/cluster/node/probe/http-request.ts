@@ -66,7 +66,7 @@ async function readBody(message: IncomingMessage): Promise<string> {
 }
 
 /** The socket option for the source address. */
-export function from(localAddress: string | undefined): { localAddress?: string } {
+export function sourceAddressOption(localAddress: string | undefined): { localAddress?: string } {
   return localAddress === undefined ? {} : { localAddress };
 }
 
@@ -77,7 +77,7 @@ async function open(
   const secure = target.url.startsWith('https:');
   const { request } = secure ? await import('node:https') : await import('node:http');
   const { headers, localAddress } = target;
-  const shared = { headers, signal, ...from(localAddress) };
+  const shared = { headers, signal, ...sourceAddressOption(localAddress) };
   const options = { ...shared, rejectUnauthorized: false, agent: false };
   return new Promise((resolve, reject) => {
     const outgoing = request(target.url, options as object, resolve);

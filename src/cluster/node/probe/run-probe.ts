@@ -5,7 +5,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
 import type { ContainerRuntime } from '../runtime/runtime.ts';
 import { grpcHealth } from './grpc-health.ts';
-import { from, httpGet, httpTarget } from './http-request.ts';
+import { sourceAddressOption, httpGet, httpTarget } from './http-request.ts';
 import type { HttpTarget } from './http-request.ts';
 import { OUTPUT_BYTES_MAX, SUCCEEDED, failed } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
@@ -91,7 +91,7 @@ function tcpProbe(
 ): Promise<ProbeOutcome> {
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
   return new Promise((resolve) => {
-    const socket = connect({ host, port, ...from(agentAddress?.()) });
+    const socket = connect({ host, port, ...sourceAddressOption(agentAddress?.()) });
     const finish = (outcome: ProbeOutcome) => {
       timer.cancel();
       socket.destroy();

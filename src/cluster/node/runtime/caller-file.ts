@@ -1,17 +1,17 @@
 // Puts the program of calls/machine-code.ts where it can be executed.
 import { accessSync, constants, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { callerProgram } from './calls/machine-code.ts';
+import { syscallRunnerProgram } from './calls/machine-code.ts';
 
 /**
  * Installs the program in `dir` and returns its path. A different version is replaced by a rename,
  * because a running executable cannot be written. An identical file is not rewritten, so that pods
  * can still terminate when the disk is full.
  */
-export function installCaller(dir: string): string {
+export function installSyscallRunner(dir: string): string {
   mkdirSync(dir, { recursive: true, mode: 0o711 });
   const path = join(dir, 'caller');
-  const program = callerProgram();
+  const program = syscallRunnerProgram();
   if (canExecute(path) && readFileSync(path).equals(program)) return path;
   writeFileSync(`${path}.new`, program, { mode: 0o755 });
   renameSync(`${path}.new`, path);

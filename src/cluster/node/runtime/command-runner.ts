@@ -6,7 +6,7 @@ import { accessSync, constants, realpathSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import type { ErrorCode } from '../../../core/base/error-codes.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
-import { leakingDescriptors, openNothing } from './leaking-descriptors.ts';
+import { leakingDescriptors, openDevNull } from './leaking-descriptors.ts';
 
 export interface CommandResult {
   /** 128 + n after signal n. */
@@ -100,7 +100,7 @@ let leaks: { readonly numbers: readonly number[]; readonly nothing: number } | u
  * any.
  */
 function withoutLeaks(stdio: Stdio): Stdio {
-  leaks ??= { nothing: openNothing(), numbers: leakingDescriptors() };
+  leaks ??= { nothing: openDevNull(), numbers: leakingDescriptors() };
   const { numbers, nothing } = leaks;
   const length = Math.max(stdio.length, ...numbers.map((fd) => fd + 1));
   return Array.from({ length }, (_, fd) => {

@@ -1,5 +1,5 @@
 // A container's environment: the variables of the pod spec plus the runtime's defaults.
-import { ownNode } from './own-node.ts';
+import { ownNodeJsFolder } from './own-node.ts';
 import type { ContainerConfig } from './runtime.ts';
 
 /** Where programs are looked for when the container sets no PATH. */
@@ -25,13 +25,13 @@ export function environmentOf(
 }
 
 function usualPath({ layers }: ContainerConfig): string {
-  const node = layers === undefined ? nodeOfMachine() : undefined;
+  const node = layers === undefined ? hostNodeJsFolder() : undefined;
   return node === undefined ? DEFAULT_PATH : `${DEFAULT_PATH}:${node}/bin`;
 }
 
 /** The host's Node.js installation, if it is not on the default PATH. */
-export function nodeOfMachine(): string | undefined {
-  return ownNode(DEFAULT_PATH);
+export function hostNodeJsFolder(): string | undefined {
+  return ownNodeJsFolder(DEFAULT_PATH);
 }
 
 /** The PATH that the container's programs have. */

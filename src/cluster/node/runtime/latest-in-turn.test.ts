@@ -1,11 +1,11 @@
 // The last value wins, however long each takes.
 import { expect, test } from 'vitest';
-import { latestInTurn } from './latest-in-turn.ts';
+import { applyLatestOnly } from './latest-in-turn.ts';
 
 test('values are applied one after the other; what was overtaken is skipped', async () => {
   const log: string[] = [];
   const ends: (() => void)[] = [];
-  const set = latestInTurn((value: number) => {
+  const set = applyLatestOnly((value: number) => {
     log.push(`begin ${value}`);
     return new Promise<void>((resolve) => ends.push(resolve)).then(
       () => void log.push(`end ${value}`),

@@ -5,7 +5,7 @@
  * Returns a function that applies values one at a time, so that the last value is in effect at the
  * end. A waiting value is skipped if a newer value arrives. `apply` must never reject.
  */
-export function latestInTurn<Value>(
+export function applyLatestOnly<Value>(
   apply: (value: Value) => Promise<void>,
 ): (value: Value) => void {
   let waiting: { readonly value: Value } | undefined;

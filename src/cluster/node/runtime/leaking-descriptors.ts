@@ -24,6 +24,6 @@ function isInherited(fd: number): boolean {
 }
 
 /** Opens /dev/null, which replaces leaking descriptors in a child. */
-export function openNothing(): number {
+export function openDevNull(): number {
   return openSync('/dev/null', 'r');
 }

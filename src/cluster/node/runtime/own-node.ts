@@ -22,7 +22,7 @@ export function nodeInstallation(
 let known: { readonly path: string | undefined } | undefined;
 
 /** This process's Node.js installation, unless `usualPath` has one. */
-export function ownNode(usualPath: string): string | undefined {
+export function ownNodeJsFolder(usualPath: string): string | undefined {
   const surroundings = { folders: usualPath.split(':'), home: homedir() };
   known ??= { path: nodeInstallation(process.execPath, surroundings) };
   return known.path;

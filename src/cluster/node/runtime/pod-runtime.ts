@@ -24,7 +24,7 @@ import {
   type TerminalSize,
 } from './exec-session.ts';
 import { findExecutable } from './find-executable.ts';
-import { latestInTurn } from './latest-in-turn.ts';
+import { applyLatestOnly } from './latest-in-turn.ts';
 import { descendantPids, processStat, residentBytes } from './process-identity.ts';
 import {
   containerDirectory,
@@ -431,7 +431,7 @@ export class PodRuntime implements ContainerRuntime {
    * immediately afterwards.
    */
   #resizer(container: Container, tty: boolean): (pid: number, size: TerminalSize) => void {
-    const resize = latestInTurn(([pid, size]: readonly [number, TerminalSize]) =>
+    const resize = applyLatestOnly(([pid, size]: readonly [number, TerminalSize]) =>
       this.#resize(container, pid, size).catch((error: unknown) => {
         this.#options.logger.debug('cannot resize the terminal', { error: errorMessage(error) });
       }),

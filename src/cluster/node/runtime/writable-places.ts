@@ -7,7 +7,7 @@ import type { Layer } from './root-view.ts';
 import type { ContainerMount } from './runtime.ts';
 
 /** A mount in the container. It hides whatever earlier places have at its path. */
-export interface Place {
+export interface WritableMount {
   /** In the container. */
   readonly at: string;
   /** The path on the host. Absent if the place is read-only or does not belong to the container. */
@@ -20,7 +20,7 @@ export interface Place {
 const fileIn = (containerDirectory: string) => join(containerDirectory, 'places.json');
 
 /** `ownFiles` are those that the runtime has put into the container, such as /etc/hosts. */
-export function recordPlaces(
+export function recordWritableMounts(
   containerDirectory: string,
   root: {
     layers: readonly Layer[];
@@ -38,6 +38,8 @@ export function recordPlaces(
 }
 
 /** Undefined for a plain process, and for a container that an earlier release has started. */
-export function readPlaces(containerDirectory: string): readonly Place[] | undefined {
-  return readRecord<Place[]>(fileIn(containerDirectory));
+export function readWritableMounts(
+  containerDirectory: string,
+): readonly WritableMount[] | undefined {
+  return readRecord<WritableMount[]>(fileIn(containerDirectory));
 }

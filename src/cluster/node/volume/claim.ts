@@ -19,7 +19,7 @@ import { prepareHostPath } from './host-path.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { diskFile, type VolumeDisks } from './volume-disks.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
-import { provideDirectory, whenEmpty } from './volume-directory.ts';
+import { provideDirectory, emptyVolumeSettings } from './volume-directory.ts';
 import { VolumeError } from './volume-error.ts';
 import type { VolumeUsers } from './volume-users.ts';
 
@@ -125,7 +125,7 @@ async function provideVolume(
 ): Promise<ClaimedDirectory> {
   const { disks, csi } = sources;
   const { claim, volume, link, readOnly, running } = use;
-  const empty = whenEmpty(volume);
+  const empty = emptyVolumeSettings(volume);
   const { local, hostPath } = volume.spec ?? {};
   await requireAccess(volume, sources, { podUid: uidOf(pod), link });
   if (local !== undefined && isBlock(volume)) {

@@ -76,7 +76,7 @@ export interface DiskHolder {
 }
 
 /** The pods that hold the volume's disk, including those whose revocation was interrupted. */
-export async function holdersOf(
+export async function diskHoldersOf(
   directories: PodDirectories,
   volume: PersistentVolume,
 ): Promise<DiskHolder[]> {

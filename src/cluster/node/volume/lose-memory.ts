@@ -6,7 +6,10 @@ import { uidOf } from '../../../core/api/meta/object.ts';
 import { unmountBelow } from './tmpfs.ts';
 
 /** Call it when no container runs. The kubelet creates the volumes again when it starts. */
-export async function loseMemory(podsDirectory: string, pods: readonly Pod[]): Promise<void> {
+export async function dropMemoryVolumes(
+  podsDirectory: string,
+  pods: readonly Pod[],
+): Promise<void> {
   for (const pod of pods) {
     for (const { name, emptyDir } of pod.spec?.volumes ?? []) {
       if (emptyDir?.medium !== 'Memory') continue;

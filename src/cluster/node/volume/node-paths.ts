@@ -15,7 +15,7 @@ const OWN_LOGS = ['pods', 'containers'];
  */
 const PLACES_OF_AGENTS = ['/var/lib', LOG_DIRECTORY];
 
-export interface NodePlace {
+export interface ResolvedHostPath {
   readonly hostPath: string;
   /** Host paths to mount inside it, by entry name. */
   readonly entries?: ReadonlyMap<string, string>;
@@ -25,10 +25,10 @@ export interface NodePlace {
  * `directory` is the kubelet's, or undefined if the runtime cannot mount. Throws like
  * `prepareHostPath`.
  */
-export async function placeOnNode(
+export async function resolveHostPath(
   { path: asked, type }: HostPathVolumeSource,
   directory: string | undefined,
-): Promise<NodePlace> {
+): Promise<ResolvedHostPath> {
   const at = async (hostPath: string) => {
     await prepareHostPath(hostPath, type);
     return { hostPath };

@@ -1,7 +1,7 @@
 // Shuts down the file system of a volume without flushing it, as a power loss does.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installCaller } from '../runtime/caller-file.ts';
+import { installSyscallRunner } from '../runtime/caller-file.ts';
 import { CallList } from '../runtime/calls/call-list.ts';
 
 /** EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN have the same number, and the same flags. */
@@ -27,7 +27,7 @@ exit 1`;
 
 /** Writes the program for the call into `directory`, and returns its argv. */
 export function installShutDown(directory: string): string[] {
-  const caller = installCaller(directory);
+  const caller = installSyscallRunner(directory);
   const list = new CallList({ errors: STDERR });
   const flags = list.bytes(Buffer.from(Uint32Array.of(NO_LOG_FLUSH).buffer));
   list.call('ioctl', [DIRECTORY, SHUTDOWN, flags], { failure: 'cannot shut down the file system' });

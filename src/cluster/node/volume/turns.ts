@@ -1,6 +1,6 @@
 // Serializes work by key.
 
-export class Turns {
+export class KeyedQueue {
   /** The last queued work for each key. */
   readonly #last = new Map<string, Promise<unknown>>();
 

@@ -12,7 +12,7 @@ export interface EmptyVolume {
   readonly worldWritable?: boolean;
 }
 
-export const whenEmpty = (volume: PersistentVolume): EmptyVolume => ({
+export const emptyVolumeSettings = (volume: PersistentVolume): EmptyVolume => ({
   lostAndFound: isCloudDisk(volume),
   worldWritable: isWorldWritable(volume),
 });

@@ -15,7 +15,7 @@ import {
 } from './disk-format.ts';
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
 import { installShutDown, shutDownCommand } from './shut-down.ts';
-import { Turns } from './turns.ts';
+import { KeyedQueue } from './turns.ts';
 import type { EmptyVolume } from './volume-directory.ts';
 
 /**
@@ -105,7 +105,7 @@ class Disks implements VolumeDisks {
   readonly #users = new Map<string, Set<string>>();
   /** Volumes that the kernel does not let us grow while they are mounted. */
   readonly #refused = new Set<string>();
-  readonly #turns = new Turns();
+  readonly #turns = new KeyedQueue();
   #shutDown: readonly string[] | undefined;
 
   constructor(options: VolumeDisksOptions) {

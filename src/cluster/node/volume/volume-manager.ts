@@ -18,7 +18,7 @@ import type { CloudDisks } from './cloud-disks.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
-import { placeOnNode } from './node-paths.ts';
+import { resolveHostPath } from './node-paths.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { applyOwners, applyOwnership } from './ownership.ts';
 import type { Ownership } from './ownership.ts';
@@ -219,7 +219,7 @@ async function mountDirectory(context: Context, volume: Volume): Promise<Mounted
   if (hostPath !== undefined) {
     const mounted = mountedPath(hostPath.path, context.options.mounts);
     if (mounted) return await prepareHostPath(mounted.hostPath, hostPath.type).then(() => mounted);
-    const place = await placeOnNode(hostPath, context.options.directory);
+    const place = await resolveHostPath(hostPath, context.options.directory);
     return { ...place, readOnly: false };
   }
   const inline = inlineVolume(context.pod, volume);

@@ -5,7 +5,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { saveCheckpoint } from '../../../cluster/checkpoint/save.ts';
-import { startTiedCluster } from '../../../cluster/host/lifecycle/tied-cluster.ts';
+import { startTemporaryCluster } from '../../../cluster/host/lifecycle/tied-cluster.ts';
 import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
 import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { provideStorageClasses, useCloudDisks } from './cloud-storage.ts';
@@ -58,7 +58,7 @@ export function throwAwayClusters(options: ThrowAwayOptions): ClusterSource {
 }
 
 async function startCluster(options: readonly string[]): Promise<CheckedCluster> {
-  const tied = await startTiedCluster(options, silentLogger);
+  const tied = await startTemporaryCluster(options, silentLogger);
   const { client, connection, folder } = tied;
   const dataDir = join(folder, 'data');
   const kubeconfigPath = join(dataDir, 'kubeconfig');

@@ -2,24 +2,24 @@
 import type { NetworkPolicy } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
-  judge,
+  judgeConnection,
   ownAddresses,
   type Connection,
   type Direction,
-  type Party,
+  type ConnectionEnd,
 } from '../../../cluster/net/policy/plan/policy-meaning.ts';
 import { whyNotEnforced } from './explain-policies.ts';
 import { listed } from './reason.ts';
 
 export interface ConnectionFacts {
-  readonly from: Party;
+  readonly from: ConnectionEnd;
   /** A single destination, or the endpoints of a Service. */
-  readonly servers: readonly { readonly party: Party; readonly port: number }[];
+  readonly servers: readonly { readonly party: ConnectionEnd; readonly port: number }[];
   readonly protocol: string;
   /** The policies in the source and destination namespaces. */
   readonly policies: readonly NetworkPolicy[];
   /** The DNS server that the client queries, if the destination is a name. */
-  readonly dns?: Party | undefined;
+  readonly dns?: ConnectionEnd | undefined;
 }
 
 interface EndReport {
@@ -63,7 +63,8 @@ export function explainConnection(facts: ConnectionFacts): ConnectionReport {
     return { server, port, isAllowed: egress.isAllowed && ingress.isAllowed, egress, ingress };
   });
   const mayAsk =
-    !dns || judge(policies, 'Egress', { from, to: dns, protocol: 'UDP', port: 53 }).isAllowed;
+    !dns ||
+    judgeConnection(policies, 'Egress', { from, to: dns, protocol: 'UDP', port: 53 }).isAllowed;
   const notEnforced = whyNotEnforced(policies);
   const notes = [...(mayAsk ? [] : [NO_NAMES]), ...(notEnforced ? [notEnforced] : [])];
   return { verdict: verdictOf(servers), isEnforced: !notEnforced, servers, notes };
@@ -80,7 +81,7 @@ function endReport(
   direction: Direction,
   connection: Connection,
 ): EndReport {
-  const { isAllowed, policies: deciding } = judge(all, direction, connection);
+  const { isAllowed, policies: deciding } = judgeConnection(all, direction, connection);
   const policies = deciding.map(keyOf);
   const { from, to } = connection;
   const [own, other] = direction === 'Egress' ? [from, to] : [to, from];

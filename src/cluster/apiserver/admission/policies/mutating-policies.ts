@@ -11,17 +11,22 @@ import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts
 import { applyIfTestsPass } from '../../../../core/api/meta/patch/json-patch.ts';
 import { forbidden, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { mutatingPolicies, mutatingPolicyBindings } from '../../../../core/api/other-resources.ts';
-import { typingOf } from '../../handlers/field-tracking.ts';
+import { typeManagementOf } from '../../handlers/field-tracking.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { evaluateIn, ExpressionError, jsonOfCel, whenExpressionsLoad } from '../expressions.ts';
+import {
+  evaluateInScope,
+  ExpressionError,
+  jsonOfCel,
+  whenExpressionsLoad,
+} from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { isExempt } from '../match-request.ts';
 import { replaceWith } from '../replace-object.ts';
-import { whenDone } from '../when-done.ts';
-import { meetingsOf, meetsPolicy, scopeOfMeeting } from './policy-bindings.ts';
-import type { Meeting } from './policy-bindings.ts';
+import { thenOrNow } from '../when-done.ts';
+import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
+import type { PolicyMatch } from './policy-bindings.ts';
 
-type MutatingMeeting = Meeting<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
+type MutatingMeeting = PolicyMatch<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
 
 const kinds = { policies: mutatingPolicies, bindings: mutatingPolicyBindings };
 const UNPROCESSABLE = 422;
@@ -36,11 +41,11 @@ export function mutateByPolicies(
 ): boolean | Promise<boolean> {
   const isObject = request.operation === 'create' || request.operation === 'update';
   if (isExempt(request) || !isObject || request.kind) return false;
-  const meetings = meetingsOf(request, kinds).filter(
+  const meetings = policyMatchesOf(request, kinds).filter(
     ({ policy }) => !again || policy.spec?.reinvocationPolicy === 'IfNeeded',
   );
   if (meetings.length === 0) return false;
-  return whenDone(whenExpressionsLoad(), () => mutateAll(request, meetings));
+  return thenOrNow(whenExpressionsLoad(), () => mutateAll(request, meetings));
 }
 
 async function mutateAll(
@@ -64,10 +69,10 @@ async function mutateAll(
 async function mutateBy(request: AdmissionRequest, meeting: MutatingMeeting): Promise<void> {
   const { policy, matched, fault } = meeting;
   if (fault !== undefined) throw new ExpressionError(fault);
-  if (!meetsPolicy(meeting, await scopeOfMeeting(request, meeting))) return;
+  if (!meetsPolicyConditions(meeting, await scopeOfPolicyMatch(request, meeting))) return;
   for (const mutation of policy.spec?.mutations ?? []) {
     // Rebuild the scope for each mutation, so that it sees the result of the previous mutation.
-    const scope = await scopeOfMeeting(request, meeting);
+    const scope = await scopeOfPolicyMatch(request, meeting);
     const current = await matched.form.to(request.object);
     const wanted = mutated(scope, mutation, { current, resource: matched.form.resource });
     if (wanted !== undefined) await replaceWith(request, wanted, matched.form);
@@ -86,12 +91,12 @@ function mutated(
 ): Json | undefined {
   const document = current as unknown as Json;
   if (patchType === 'JSONPatch') {
-    const patch = jsonOfCel(evaluateIn(scope, jsonPatch?.expression ?? ''));
+    const patch = jsonOfCel(evaluateInScope(scope, jsonPatch?.expression ?? ''));
     return patched(document, patch);
   }
   const expression = applyConfiguration?.expression ?? '';
-  const configuration = jsonOfCel(evaluateIn(scope, expression));
-  return mergeTyped(typingOf(resource).schema, document, configuration);
+  const configuration = jsonOfCel(evaluateInScope(scope, expression));
+  return mergeTyped(typeManagementOf(resource).schema, document, configuration);
 }
 
 /** Applies a JSON patch. Returns undefined, which skips the mutation, if a `test` fails. */

@@ -16,8 +16,8 @@ import { ExpressionError, scopeOf, withVariables } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { conditionsHold } from '../match-conditions.ts';
 import { convertMatched, matchRequest } from '../match-request.ts';
-import type { Matched } from '../match-request.ts';
-import { whenDone } from '../when-done.ts';
+import type { MatchedRequest } from '../match-request.ts';
+import { thenOrNow } from '../when-done.ts';
 import {
   convertParams,
   paramsOf,
@@ -49,11 +49,11 @@ export interface PolicyBinding extends KubernetesObject {
 }
 
 /** A policy, binding and parameter object that match a request. */
-export interface Meeting<P extends Policy, B extends PolicyBinding> {
+export interface PolicyMatch<P extends Policy, B extends PolicyBinding> {
   readonly policy: P;
   /** Undefined if the policy itself is misconfigured. */
   readonly binding: B | undefined;
-  readonly matched: Matched;
+  readonly matched: MatchedRequest;
   readonly params: KubernetesObject | undefined;
   /** The error message, if the policy or its binding is misconfigured. */
   readonly fault?: string;
@@ -65,10 +65,10 @@ export interface PolicyKinds<P extends Policy, B extends PolicyBinding> {
 }
 
 /** All matches, ordered by policy and binding name. It returns quickly if there are no bindings. */
-export function meetingsOf<P extends Policy, B extends PolicyBinding>(
+export function policyMatchesOf<P extends Policy, B extends PolicyBinding>(
   request: AdmissionRequest,
   { policies, bindings }: PolicyKinds<P, B>,
-): Meeting<P, B>[] {
+): PolicyMatch<P, B>[] {
   const { store } = request.context;
   if (store.count(collectionPrefix(bindings, '')) === 0) return [];
   const allBindings = listObjects<B>(store, bindings, '');
@@ -81,8 +81,8 @@ export function meetingsOf<P extends Policy, B extends PolicyBinding>(
 
 function meetingsOfPolicy<P extends Policy, B extends PolicyBinding>(
   request: AdmissionRequest,
-  { policy, bindings, matched }: { policy: P; bindings: B[]; matched: Matched },
-): Meeting<P, B>[] {
+  { policy, bindings, matched }: { policy: P; bindings: B[]; matched: MatchedRequest },
+): PolicyMatch<P, B>[] {
   const { paramKind } = policy.spec ?? {};
   try {
     if (paramKind) resourceOfKind(request, paramKind);
@@ -90,7 +90,7 @@ function meetingsOfPolicy<P extends Policy, B extends PolicyBinding>(
     const fault = `failed to configure policy: ${faultOf(error)}`;
     return [{ policy, binding: undefined, matched, params: undefined, fault }];
   }
-  return bindings.flatMap((binding): Meeting<P, B>[] => {
+  return bindings.flatMap((binding): PolicyMatch<P, B>[] => {
     const { matchResources, paramRef } = binding.spec ?? {};
     if (matchResources && !matchRequest(matchResources, request)) return [];
     const meeting = { policy, binding, matched };
@@ -113,13 +113,13 @@ function faultOf(error: unknown): string {
  * The CEL variables for the policy's expressions. Returns a promise only if it calls a conversion
  * webhook. Throws ExpressionError if the conversion fails, so that the failure policy applies.
  */
-export function scopeOfMeeting(
+export function scopeOfPolicyMatch(
   request: AdmissionRequest,
-  { policy, matched, params }: Meeting<Policy, PolicyBinding>,
+  { policy, matched, params }: PolicyMatch<Policy, PolicyBinding>,
 ): ExpressionScope | Promise<ExpressionScope> {
   const { paramKind, variables = [] } = policy.spec ?? {};
-  const scope = whenDone(convertMatched(request, matched), (converted) =>
-    whenDone(params && paramKind && convertParams(request, paramKind, params), (shown) =>
+  const scope = thenOrNow(convertMatched(request, matched), (converted) =>
+    thenOrNow(params && paramKind && convertParams(request, paramKind, params), (shown) =>
       withVariables(scopeOf(request, converted), shown, variables),
     ),
   );
@@ -131,6 +131,9 @@ export function scopeOfMeeting(
 }
 
 /** False when the conditions of the policy are not met. Throws ExpressionError. */
-export function meetsPolicy({ policy }: Meeting<Policy, PolicyBinding>, scope: ExpressionScope) {
+export function meetsPolicyConditions(
+  { policy }: PolicyMatch<Policy, PolicyBinding>,
+  scope: ExpressionScope,
+) {
   return conditionsHold(scope, policy.spec ?? {});
 }

@@ -11,18 +11,18 @@ import {
 } from '../../../../core/api/other-resources.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import {
-  evaluateIn,
+  evaluateInScope,
   ExpressionError,
   OutOfBudgetError,
   whenExpressionsLoad,
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { isExempt, matchRequest } from '../match-request.ts';
-import { allDone, whenDone } from '../when-done.ts';
-import { meetingsOf, meetsPolicy, scopeOfMeeting } from './policy-bindings.ts';
-import type { Meeting } from './policy-bindings.ts';
+import { allOrNow, thenOrNow } from '../when-done.ts';
+import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
+import type { PolicyMatch } from './policy-bindings.ts';
 
-type ValidatingMeeting = Meeting<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
+type ValidatingMeeting = PolicyMatch<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
 
 const kinds = { policies: validatingPolicies, bindings: validatingPolicyBindings };
 const MESSAGE_BYTES_MAX = 5 * 1024;
@@ -47,11 +47,11 @@ interface Violation {
  */
 export function validateByPolicies(request: AdmissionRequest): void | Promise<void> {
   if (isExempt(request)) return undefined;
-  const meetings = [...builtInMeetings(request), ...meetingsOf(request, kinds)];
+  const meetings = [...builtInMeetings(request), ...policyMatchesOf(request, kinds)];
   if (meetings.length === 0) return undefined;
-  return whenDone(whenExpressionsLoad(), () => {
+  return thenOrNow(whenExpressionsLoad(), () => {
     const found = meetings.map((meeting) => violationsOf(request, meeting));
-    return whenDone(allDone(found), (violations) => decide(request, meetings, violations));
+    return thenOrNow(allOrNow(found), (violations) => decide(request, meetings, violations));
   });
 }
 
@@ -81,7 +81,7 @@ function violationsOf(
   meeting: ValidatingMeeting,
 ): Violation[] | Promise<Violation[]> {
   if (meeting.fault !== undefined) return failureOf(meeting, meeting.fault);
-  const scope = scopeOfMeeting(request, meeting);
+  const scope = scopeOfPolicyMatch(request, meeting);
   if (!(scope instanceof Promise)) return violationsIn(request, meeting, scope);
   return scope.then(
     (converted) => violationsIn(request, meeting, converted),
@@ -101,11 +101,11 @@ function violationsIn(
   const { policy } = meeting;
   const failure = (message: string, index = 0) => failureOf(meeting, message, index);
   try {
-    if (!meetsPolicy(meeting, scope)) return [];
+    if (!meetsPolicyConditions(meeting, scope)) return [];
     const validations = policy.spec?.validations ?? [];
     const found = validations.flatMap((validation, index): Violation[] => {
       try {
-        if (evaluateIn(scope, validation.expression) === true) return [];
+        if (evaluateInScope(scope, validation.expression) === true) return [];
         const { reason = 'Invalid' } = validation;
         return [{ message: messageOf(scope, validation), reason, index }];
       } catch (error) {
@@ -135,7 +135,7 @@ function messageOf(scope: ExpressionScope, validation: Validation): string {
 /** The empty string when the expression gives no usable text. */
 function evaluatedMessage(scope: ExpressionScope, expression: string): string {
   try {
-    const value = evaluateIn(scope, expression);
+    const value = evaluateInScope(scope, expression);
     const text = typeof value === 'string' ? value.trim() : '';
     return text.includes('\n') || Buffer.byteLength(text) > MESSAGE_BYTES_MAX ? '' : text;
   } catch (error) {
@@ -153,7 +153,7 @@ function annotate(
   const faults: string[] = [];
   for (const { key, valueExpression } of policy.spec?.auditAnnotations ?? []) {
     try {
-      const value = evaluateIn(scope, valueExpression);
+      const value = evaluateInScope(scope, valueExpression);
       const text = typeof value === 'string' ? value.trim() : '';
       if (text === '') continue;
       request.audit(`${policy.metadata.name ?? ''}/${key}`, text.slice(0, ANNOTATION_MAX));

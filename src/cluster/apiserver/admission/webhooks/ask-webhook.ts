@@ -11,7 +11,7 @@ const DEFAULT_TIMEOUT_SECONDS = 10;
 const WITHOUT_SIDE_EFFECTS: readonly string[] = ['None', 'NoneOnDryRun'];
 const BAD_REQUEST = 400;
 
-export interface Asking {
+export interface WebhookCallContext {
   readonly mutating: boolean;
   /** 0 for the first call and 1 for a reinvocation. The number appears in audit annotations. */
   readonly round: number;
@@ -24,7 +24,7 @@ export interface Asking {
 export async function askWebhook(
   request: AdmissionRequest,
   invocation: Invocation,
-  asking: Asking,
+  asking: WebhookCallContext,
 ): Promise<Answer | undefined> {
   const { hook } = invocation;
   const { name } = hook;
@@ -50,7 +50,7 @@ export async function askWebhook(
 async function answerOrFailure(
   request: AdmissionRequest,
   invocation: Invocation,
-  { mutating }: Asking,
+  { mutating }: WebhookCallContext,
 ): Promise<Answer | Error> {
   const { clientConfig, admissionReviewVersions, timeoutSeconds } = invocation.hook;
   const apiVersion = reviewVersionOf(admissionReviewVersions ?? []);
@@ -79,7 +79,7 @@ async function answerOrFailure(
 function ignoreFailure(
   request: AdmissionRequest,
   { hook, index }: Invocation,
-  { asking, failure }: { asking: Asking; failure: Error },
+  { asking, failure }: { asking: WebhookCallContext; failure: Error },
 ): void {
   const phase = asking.mutating ? 'mutation' : 'validating';
   const key = `failed-open.${phase}.webhook.admission.k8s.io/round_${asking.round}_index_${index}`;

@@ -11,7 +11,7 @@ import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { meetsConditions } from '../match-conditions.ts';
 import { convertMatched, matchRequest } from '../match-request.ts';
-import type { Converted, Matched } from '../match-request.ts';
+import type { ConvertedRequest, MatchedRequest } from '../match-request.ts';
 
 /** A webhook of either kind; validating ones have no reinvocation policy. */
 export interface ConfiguredHook {
@@ -23,7 +23,7 @@ export interface ConfiguredHook {
 }
 
 /** A call to be made. */
-export interface Invocation extends ConfiguredHook, Converted {}
+export interface Invocation extends ConfiguredHook, ConvertedRequest {}
 
 /** All webhooks of a kind, in the order in which they are called. */
 export function hooksOf(store: Store, kind: 'mutating' | 'validating'): ConfiguredHook[] {
@@ -42,7 +42,7 @@ export function hooksOf(store: Store, kind: 'mutating' | 'validating'): Configur
 export function matchHook(
   { hook }: ConfiguredHook,
   request: AdmissionRequest,
-): Matched | undefined {
+): MatchedRequest | undefined {
   const match = { ...hook, resourceRules: hook.rules };
   return hook.rules?.length ? matchRequest(match, request) : undefined;
 }
@@ -64,6 +64,6 @@ export async function invocationOf(
 }
 
 /** True when webhooks of the kind have conditions, which need CEL to be loaded. */
-export function haveConditions(hooks: readonly ConfiguredHook[]): boolean {
+export function haveMatchConditions(hooks: readonly ConfiguredHook[]): boolean {
   return hooks.some(({ hook }) => (hook.matchConditions ?? []).length > 0);
 }

@@ -9,9 +9,9 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExempt } from '../match-request.ts';
 import { replaceWith } from '../replace-object.ts';
-import { whenDone } from '../when-done.ts';
+import { thenOrNow } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { haveConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
+import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
 import type { ConfiguredHook, Invocation } from './invocation.ts';
 
 /** Tracks, by index, the webhooks to reinvoke. */
@@ -34,8 +34,8 @@ export function mutateByWebhooks(
   if (isExempt(request)) return undefined;
   const hooks = hooksOf(request.context.store, 'mutating');
   if (!hooks.some((hook) => matchHook(hook, request))) return undefined;
-  const loading = haveConditions(hooks) ? whenExpressionsLoad() : undefined;
-  return whenDone(loading, () => runRounds(request, hooks, again));
+  const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
+  return thenOrNow(loading, () => runRounds(request, hooks, again));
 }
 
 async function runRounds(

@@ -5,7 +5,7 @@ import { isJsonObject, stringItems, stringOrEmpty } from '../../../../core/api/m
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import type { Converted, Matched } from '../match-request.ts';
+import type { ConvertedRequest, MatchedRequest } from '../match-request.ts';
 
 const API_VERSION = 'admission.k8s.io/v1';
 const BETA_VERSION = 'admission.k8s.io/v1beta1';
@@ -36,7 +36,7 @@ export interface ReviewHeader {
 /** The review that is sent to a webhook. */
 export function reviewOf(
   request: AdmissionRequest,
-  matched: Converted,
+  matched: ConvertedRequest,
   { apiVersion, uid }: ReviewHeader,
 ): JsonObject {
   const shown = (value: KubernetesObject | undefined) => (value ?? null) as JsonObject | null;
@@ -53,7 +53,10 @@ export function reviewOf(
 }
 
 /** The review's request without its objects, which is also the CEL variable `request`. */
-export function matchedRequest(request: AdmissionRequest, { form, subject }: Matched): JsonObject {
+export function matchedRequest(
+  request: AdmissionRequest,
+  { form, subject }: MatchedRequest,
+): JsonObject {
   const { target, dryRun } = request;
   const { resource } = target;
   const { user } = target.request;

@@ -2,9 +2,9 @@
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExempt } from '../match-request.ts';
-import { whenDone } from '../when-done.ts';
+import { thenOrNow } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
-import { haveConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
+import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
 import type { ConfiguredHook } from './invocation.ts';
 
 /** Throws the first rejection in webhook order. Returns a promise if a webhook is called. */
@@ -14,8 +14,8 @@ export function validateByWebhooks(request: AdmissionRequest): void | Promise<vo
     matchHook(hook, request),
   );
   if (hooks.length === 0) return undefined;
-  const loading = haveConditions(hooks) ? whenExpressionsLoad() : undefined;
-  return whenDone(loading, () => validateBy(request, hooks));
+  const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
+  return thenOrNow(loading, () => validateBy(request, hooks));
 }
 
 async function validateBy(

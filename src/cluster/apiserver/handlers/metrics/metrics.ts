@@ -21,10 +21,10 @@ import { groupVersion, type ResourceDefinition } from '../../../../core/api/reso
 import { nodes, pods } from '../../../../core/api/resources.ts';
 import { present } from '../../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { unstored, type ApiRequest, type ApiResponse } from '../../api-request.ts';
+import { asSynthesizedObject, type ApiRequest, type ApiResponse } from '../../api-request.ts';
 import type { NodeUsage, Usage } from '../../../../core/base/node-connection.ts';
 import { collectionPrefix } from '../../registry/object-keys.ts';
-import { viewOf } from '../../registry/stored-view.ts';
+import { storedObjectOf } from '../../registry/stored-view.ts';
 import { methodNotAllowed, resourceNotServed, type RequestInfo } from '../../request-info.ts';
 import type { HandlerContext } from '../handler-context.ts';
 import { parseListOptions } from '../list-options.ts';
@@ -43,7 +43,7 @@ export async function handleMetrics(
   const found = isNodes
     ? await metricsOfNodes(context, selected<Node>(context, { request, info, source: nodes }))
     : await metricsOfPods(context, selected<Pod>(context, { request, info, source: pods }));
-  const items = found.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)).map(unstored);
+  const items = found.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)).map(asSynthesizedObject);
   if (info.verb === 'list') {
     return { kind: 'list', resource, metadata: { resourceVersion: '' }, items };
   }
@@ -69,7 +69,9 @@ function selected<T extends KubernetesObject>(
   const rules = present(rulesFor(source), `rules of ${source.resource}`);
   const { selects } = parseSelection({ request, info, resource: source, rules }, options);
   const { entries } = store.list(collectionPrefix(source, info.namespace));
-  return entries.map((entry) => viewOf<T>(entry).object).filter((object) => selects(object));
+  return entries
+    .map((entry) => storedObjectOf<T>(entry).object)
+    .filter((object) => selects(object));
 }
 
 /** Undefined if the node has no reachable kubelet. */

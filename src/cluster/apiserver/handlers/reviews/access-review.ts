@@ -17,13 +17,13 @@ import { ignoredSelectors } from '../../../../core/api/authorization/ignored-sel
 import type { UserInfo } from '../../api-request.ts';
 import type { Attributes } from '../../authorization/attributes.ts';
 import type { Handler, HandlerContext } from '../handler-context.ts';
-import { answer, refuseInvalid } from './review.ts';
+import { replyToReview, refuseInvalid } from './review.ts';
 
 type Wanted = Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'nonResourceAttributes'>;
 
 /** Reports whether the caller may perform an action. */
 export const handleSelfSubjectAccessReview: Handler = (context, target) =>
-  answer<SelfSubjectAccessReview>(context, target, (review) => {
+  replyToReview<SelfSubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateSelfAccessReview(review));
     const status = judge(context, target.request.user, review.spec);
     return { ...review, status };
@@ -31,7 +31,7 @@ export const handleSelfSubjectAccessReview: Handler = (context, target) =>
 
 /** Reports whether the user named in the review may perform an action. */
 export const handleSubjectAccessReview: Handler = (context, target) =>
-  answer<SubjectAccessReview>(context, target, (review) => {
+  replyToReview<SubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateAccessReview(review));
     return { ...review, status: judge(context, userOf(review.spec), review.spec) };
   });
@@ -40,7 +40,7 @@ export const handleSubjectAccessReview: Handler = (context, target) =>
  * Reports whether the user named in the review may perform an action in the request's namespace.
  */
 export const handleLocalSubjectAccessReview: Handler = (context, target) =>
-  answer<LocalSubjectAccessReview>(context, target, (review) => {
+  replyToReview<LocalSubjectAccessReview>(context, target, (review) => {
     refuseInvalid(target, validateLocalAccessReview(review));
     return { ...review, status: judge(context, userOf(review.spec), review.spec) };
   });

@@ -5,11 +5,11 @@ import { badRequest } from '../../../../core/api/meta/status-error.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import type { UserInfo } from '../../api-request.ts';
 import type { Handler } from '../handler-context.ts';
-import { answer } from './review.ts';
+import { replyToReview } from './review.ts';
 
 /** Returns the caller's identity. */
 export const handleSelfSubjectReview: Handler = (context, target) =>
-  answer<SelfSubjectReview>(context, target, ({ apiVersion, kind }) => ({
+  replyToReview<SelfSubjectReview>(context, target, ({ apiVersion, kind }) => ({
     apiVersion,
     kind,
     metadata: { creationTimestamp: formatTime(context.clock.now()) },
@@ -18,7 +18,7 @@ export const handleSelfSubjectReview: Handler = (context, target) =>
 
 /** Authenticates a token. Throws 400 without one. */
 export const handleTokenReview: Handler = (context, target) =>
-  answer<TokenReview>(context, target, (review) => {
+  replyToReview<TokenReview>(context, target, (review) => {
     const { token, audiences = [] } = review.spec;
     if (isBlank(token)) throw badRequest('token is required for TokenReview in authentication');
     const result = context.reviewToken(token, audiences.length === 0 ? undefined : audiences);

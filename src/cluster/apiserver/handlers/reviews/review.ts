@@ -3,17 +3,17 @@ import type { Causes } from '../../../../core/api/core/field-rules.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { firstCauses } from '../../../../core/api/meta/field-errors.ts';
 import { invalid } from '../../../../core/api/meta/status-error.ts';
-import { unstored, type ObjectResponse } from '../../api-request.ts';
+import { asSynthesizedObject, type ObjectResponse } from '../../api-request.ts';
 import { methodNotAllowed } from '../../request-info.ts';
 import { decodeBody, matchNamespace } from '../body.ts';
 import { objectResponse } from '../get.ts';
 import { trackFields } from '../field-tracking.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { warned } from '../warned.ts';
+import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 
 /** Replies with the result of `respond`. */
-export async function answer<T extends KubernetesObject>(
+export async function replyToReview<T extends KubernetesObject>(
   context: HandlerContext,
   target: ResourceRequest,
   respond: (review: T) => T,
@@ -22,7 +22,7 @@ export async function answer<T extends KubernetesObject>(
   if (resource.namespaced && info.namespace === '') throw methodNotAllowed();
   const { fieldValidation } = parseWriteOptions(request.query, 'CreateOptions');
   const { object, warnings } = await decodeBody(request, resource, fieldValidation);
-  const reply = await warned(
+  const reply = await withWarningsOnError(
     () => warnings,
     async () => {
       matchNamespace(object, target);
@@ -30,7 +30,7 @@ export async function answer<T extends KubernetesObject>(
       return respond(object as T);
     },
   );
-  return objectResponse(target, unstored(reply), { code: 201, warnings });
+  return objectResponse(target, asSynthesizedObject(reply), { code: 201, warnings });
 }
 
 /** Throws 422 when there are causes; in such errors reviews have neither kind nor name. */

@@ -5,13 +5,13 @@ import type {
   SubjectRulesReviewStatus,
 } from '../../../../core/api/generated/types.ts';
 import { badRequest } from '../../../../core/api/meta/status-error.ts';
-import { aggregate } from '../../authorization/authorizer.ts';
+import { aggregateErrorText } from '../../authorization/authorizer.ts';
 import type { Handler } from '../handler-context.ts';
-import { answer } from './review.ts';
+import { replyToReview } from './review.ts';
 
 /** Returns the RBAC rules that apply to the caller (API-1106). Throws 400 without a namespace. */
 export const handleSelfSubjectRulesReview: Handler = (context, target) =>
-  answer<SelfSubjectRulesReview>(context, target, ({ apiVersion, kind, spec }) => {
+  replyToReview<SelfSubjectRulesReview>(context, target, ({ apiVersion, kind, spec }) => {
     const { namespace = '' } = spec;
     if (namespace === '') throw badRequest('no namespace on request');
     const { rules, errors } = context.authorizer.rulesFor(target.request.user, namespace);
@@ -19,7 +19,7 @@ export const handleSelfSubjectRulesReview: Handler = (context, target) =>
       resourceRules: rules.filter(({ resources }) => hasAny(resources)).map(resourceRule),
       nonResourceRules: rules.filter((rule) => hasAny(rule.nonResourceURLs)).map(pathRule),
       incomplete: false,
-      ...(errors.length === 0 ? {} : { evaluationError: aggregate(errors) }),
+      ...(errors.length === 0 ? {} : { evaluationError: aggregateErrorText(errors) }),
     };
     return { apiVersion, kind, metadata: {}, spec: {}, status };
   });

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { badRequest, conflict, statusError } from '../../../../core/api/meta/status-error.ts';
 import { bindings } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
-import { admitPart } from '../../admission/admit-part.ts';
+import { admitSubresource } from '../../admission/admit-part.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject } from '../../registry/object-store.ts';
 import { decodeBody, matchNamespace } from '../body.ts';
@@ -14,7 +14,7 @@ import { targetOf } from '../get.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { checkUid, checkVersion } from '../preconditions.ts';
-import { warned } from '../warned.ts';
+import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 import { createdStatus } from './status-reply.ts';
 
@@ -28,7 +28,7 @@ export async function handleBinding(
   const { dryRun, fieldValidation } = parseWriteOptions(target.request.query, 'CreateOptions');
   const { object, warnings } = await decodeBody(target.request, bindings, fieldValidation);
   const binding = object as Binding & KubernetesObject;
-  await warned(
+  await withWarningsOnError(
     () => warnings,
     () => bind(context, target, { binding, dryRun }),
   );
@@ -46,7 +46,7 @@ async function bind(
   }
   checkBinding(binding);
   const part = { operation: 'create', kind: bindings, object: binding, dryRun } as const;
-  const admitted = admitPart(context, target, part);
+  const admitted = admitSubresource(context, target, part);
   if (admitted) await admitted;
   const { now } = ruleContextAt(context);
   await changeObject(context.store, targetOf(target), {

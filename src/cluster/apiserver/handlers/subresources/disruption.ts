@@ -20,7 +20,7 @@ const SERVER = 'kube-apiserver';
 const REFUSED = "Cannot evict pod as it would violate the pod's disruption budget.";
 
 /** Decrements disruptionsAllowed and notes the pod. Throws 429 and 403. */
-export async function takeDisruption(
+export async function consumeDisruptionBudget(
   context: HandlerContext,
   { budget, pod, dryRun }: { budget: PodDisruptionBudget; pod: Pod; dryRun: boolean },
 ): Promise<void> {

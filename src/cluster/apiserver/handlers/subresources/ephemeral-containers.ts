@@ -8,23 +8,23 @@ import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { patchWith } from '../patch.ts';
-import { putWith } from '../update.ts';
+import { patchWithStrategy } from '../patch.ts';
+import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
-import { growGeneration, keepPod } from './keep-pod.ts';
+import { bumpGenerationIfChanged, resetPodToOld } from './keep-pod.ts';
 
 export function handleEphemeralUpdate(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return putWith(context, target, ephemeralStrategy(target));
+  return putWithStrategy(context, target, ephemeralStrategy(target));
 }
 
 export function handleEphemeralPatch(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return patchWith(context, target, ephemeralStrategy(target));
+  return patchWithStrategy(context, target, ephemeralStrategy(target));
 }
 
 /** Takes the ephemeral containers from the request and all else from the stored pod. */
@@ -33,11 +33,11 @@ function ephemeralStrategy({ rules }: ResourceRequest): UpdateStrategy {
     prepare(object, old, context) {
       const pod = object as Pod;
       const { ephemeralContainers } = pod.spec ?? {};
-      keepPod(pod, old as Pod);
+      resetPodToOld(pod, old as Pod);
       if (pod.spec && ephemeralContainers) pod.spec.ephemeralContainers = ephemeralContainers;
       else delete pod.spec?.ephemeralContainers;
       rules.applyDefaults(pod, context);
-      growGeneration(pod, old as Pod);
+      bumpGenerationIfChanged(pod, old as Pod);
     },
     validate(object, old) {
       const pod = object as Pod;

@@ -12,7 +12,7 @@ import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/obj
 import { badRequest, isConflict, statusError } from '../../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
-import { admitPart } from '../../admission/admit-part.ts';
+import { admitSubresource } from '../../admission/admit-part.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { changeObject, listObjects, requireObject } from '../../registry/object-store.ts';
 import { decodeBody, matchNamespace } from '../body.ts';
@@ -22,9 +22,9 @@ import type { DeleteOptions } from '../delete-options.ts';
 import { targetOf } from '../get.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { warned } from '../warned.ts';
+import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
-import { takeDisruption, tooManyRequests } from './disruption.ts';
+import { consumeDisruptionBudget, tooManyRequests } from './disruption.ts';
 import { createdStatus } from './status-reply.ts';
 
 const evictionResource = define('policy/v1', ['evictions', 'Eviction'], { verbs: [] });
@@ -38,7 +38,7 @@ export async function handleEviction(
   const resource = { ...evictionResource, version: versionOf(target.request.body) };
   const { object, warnings } = await decodeBody(target.request, resource, fieldValidation);
   const eviction = object as Eviction & KubernetesObject;
-  await warned(
+  await withWarningsOnError(
     () => warnings,
     () => evictAsAsked(context, target, { eviction, dryRun }),
   );
@@ -55,7 +55,7 @@ async function evictAsAsked(
     throw badRequest('name in URL does not match name in Eviction object');
   }
   const part = { operation: 'create', kind: evictionResource, object: eviction, dryRun } as const;
-  const admitted = admitPart(context, target, part);
+  const admitted = admitSubresource(context, target, part);
   if (admitted) await admitted;
   const asked = parseDeleteOptions((eviction.deleteOptions ?? {}) as JsonObject);
   const options = { ...asked, dryRun: asked.dryRun || dryRun };
@@ -96,7 +96,7 @@ async function evictWithin(
       throw isOurs && isConflict(error) ? tooManyRequests(budget) : error;
     }
   }
-  await takeDisruption(context, { budget, pod, dryRun: options.dryRun });
+  await consumeDisruptionBudget(context, { budget, pod, dryRun: options.dryRun });
   return evict(context, target, options);
 }
 

@@ -4,7 +4,7 @@ import type { Namespace } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { putWith } from '../update.ts';
+import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
 
 /** PUT: takes spec.finalizers from the body; everything else follows the rules of an update. */
@@ -12,7 +12,7 @@ export function handleFinalize(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return putWith(context, target, finalizeStrategy(target));
+  return putWithStrategy(context, target, finalizeStrategy(target));
 }
 
 function finalizeStrategy({ rules }: ResourceRequest): UpdateStrategy {

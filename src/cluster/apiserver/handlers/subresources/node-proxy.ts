@@ -18,7 +18,7 @@ import { nodeSummary } from '../../kubelet/node-summary.ts';
 import { listObjects, requireObject } from '../../registry/object-store.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { parseLogOptions } from './log.ts';
-import { pathBehind, splitProxyName } from './proxy.ts';
+import { splitProxyPath, splitProxyName } from './proxy.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 const PROMETHEUS = 'text/plain; version=0.0.4; charset=utf-8';
@@ -65,7 +65,7 @@ export async function handleNodeProxy(
     throw statusError('ServiceUnavailable', `node "${name}" offers no port but ${KUBELET_PORT}`);
   }
   const agent = context.dialNode(name);
-  const { path, query } = pathBehind(request);
+  const { path, query } = splitProxyPath(request);
   const question = { context, node, agent, query };
   const containerLogs = /^\/containerLogs\/([^/]+)\/([^/]+)\/([^/]+)$/.exec(path);
   if (containerLogs) return logs(question, containerLogs.slice(1).map(decodeURIComponent));

@@ -10,7 +10,7 @@ import { pods, services } from '../../../../core/api/resources.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { tls } from '../../../../core/base/late-builtins.ts';
 import type { ApiRequest, ApiResponse, StreamResponse } from '../../api-request.ts';
-import { headersFor, passedOn } from '../../wire/forwarded-headers.ts';
+import { headersFor, proxiedHeaders } from '../../wire/forwarded-headers.ts';
 import { requireObject } from '../../registry/object-store.ts';
 import { slicesOf } from '../../service-endpoint.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
@@ -97,7 +97,7 @@ async function forward(
   if (!Number.isInteger(port) || port < 1 || port > 65_535) {
     throw badRequest('the port of a proxy request is a number or the name of a port');
   }
-  const { path, prefix } = pathBehind(request);
+  const { path, prefix } = splitProxyPath(request);
   if (path === '' && ['GET', 'HEAD'].includes(request.method)) return toFolder(request);
   const { name = '', namespace = '' } = pod.metadata;
   const node = nodeOf(context, pod);
@@ -108,7 +108,7 @@ async function forward(
     if (scheme === 'https')
       connection = tls().connect({ socket: connection, rejectUnauthorized: false });
     const reply = await exchange(connection, request);
-    const { 'content-type': contentType = '', ...headers } = passedOn(reply.headers);
+    const { 'content-type': contentType = '', ...headers } = proxiedHeaders(reply.headers);
     if (headers.location !== undefined) {
       headers.location = behindProxy(headers.location, prefix, headersFor(request)['host']);
     }
@@ -150,7 +150,7 @@ function toFolder({ path, query }: ApiRequest): ApiResponse {
 
 function exchange(connection: Duplex, request: ApiRequest): Promise<IncomingMessage> {
   const { method, body } = request;
-  const { path, query } = pathBehind(request);
+  const { path, query } = splitProxyPath(request);
   const text = query.toString();
   const options = {
     method,
@@ -173,7 +173,7 @@ function exchange(connection: Duplex, request: ApiRequest): Promise<IncomingMess
 const PROXY_PATH = /^(\/api\/v1\/(?:namespaces\/[^/]+\/)?[^/]+\/[^/]+\/proxy)(\/.*)?$/;
 
 /** Splits the path after `/proxy`, and keeps its percent-encoding. */
-export function pathBehind({ path, query }: ApiRequest): {
+export function splitProxyPath({ path, query }: ApiRequest): {
   path: string;
   prefix: string;
   query: URLSearchParams;

@@ -1,7 +1,7 @@
 // Reasons to reject a resize (API-706).
 import { expect, test } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
-import { refusalOfAny, resizeCauses } from './resize-checks.ts';
+import { unresizablePodCause, resizeCauses } from './resize-checks.ts';
 
 const container = (fields: Partial<Container> = {}): Container => ({
   name: 'c',
@@ -37,8 +37,8 @@ test('API-706: a resize may not add, remove, rename or reorder containers', () =
 });
 
 test('API-706: static pods and pods of Windows are not resized', () => {
-  expect(refusalOfAny(podOf([container()]))).toBeUndefined();
-  expect(refusalOfAny(podOf([container()], { os: { name: 'windows' } }))).toMatchObject({
+  expect(unresizablePodCause(podOf([container()]))).toBeUndefined();
+  expect(unresizablePodCause(podOf([container()], { os: { name: 'windows' } }))).toMatchObject({
     message: 'Forbidden: windows pods cannot be resized',
   });
 });

@@ -15,7 +15,7 @@ const AMOUNTS = ['requests', 'limits'] as const;
 type Resources = ResourceRequirements | undefined;
 
 /** Returns an error if this pod can never be resized, whatever the requested change. */
-export function refusalOfAny({ metadata, spec }: Pod): StatusCause | undefined {
+export function unresizablePodCause({ metadata, spec }: Pod): StatusCause | undefined {
   if (isMirrorPod({ metadata })) {
     return forbidden('[]', 'static pods cannot be resized');
   }

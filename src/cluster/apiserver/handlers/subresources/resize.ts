@@ -4,24 +4,24 @@ import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import { validateMetadataAndSpec } from '../../../../core/api/core/pod/pod-validation.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { patchWith } from '../patch.ts';
-import { putWith } from '../update.ts';
+import { patchWithStrategy } from '../patch.ts';
+import { putWithStrategy } from '../update.ts';
 import type { UpdateStrategy } from '../update-object.ts';
-import { growGeneration, keepPod } from './keep-pod.ts';
-import { refusalOfAny, resizeCauses } from './resize-checks.ts';
+import { bumpGenerationIfChanged, resetPodToOld } from './keep-pod.ts';
+import { unresizablePodCause, resizeCauses } from './resize-checks.ts';
 
 export function handleResizeUpdate(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return putWith(context, target, resizeStrategy());
+  return putWithStrategy(context, target, resizeStrategy());
 }
 
 export function handleResizePatch(
   context: HandlerContext,
   target: ResourceRequest,
 ): Promise<ObjectResponse> {
-  return patchWith(context, target, resizeStrategy());
+  return patchWithStrategy(context, target, resizeStrategy());
 }
 
 /** Takes the containers' resources from the request and all else from the stored pod. */
@@ -30,11 +30,11 @@ function resizeStrategy(): UpdateStrategy {
     prepare(object, old) {
       const pod = object as Pod;
       keepButResources(pod, old as Pod);
-      growGeneration(pod, old as Pod);
+      bumpGenerationIfChanged(pod, old as Pod);
     },
     validate(object, old) {
       const [pod, before] = [object as Pod, old as Pod];
-      const refused = refusalOfAny(before);
+      const refused = unresizablePodCause(before);
       if (refused) return [refused];
       return [...validateMetadataAndSpec(pod), ...resizeCauses(pod, before)];
     },
@@ -51,7 +51,7 @@ function keepButResources(pod: Pod, old: Pod): void {
   const { resources } = spec;
   const containers = resized(spec.containers, old.spec.containers);
   const initContainers = resized(spec.initContainers, old.spec.initContainers);
-  keepPod(pod, old);
+  resetPodToOld(pod, old);
   const kept = { ...old.spec, containers };
   if (initContainers.length > 0) kept.initContainers = initContainers;
   delete kept.resources;

@@ -13,12 +13,12 @@ import { formatSelector, selectorFromObject } from '../../../../core/api/meta/la
 import type { JsonObject, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { internalError, invalid } from '../../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../../core/api/resource-definition.ts';
-import { unstored } from '../../api-request.ts';
+import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { APPLY_TYPE, readApply } from '../apply-patch.ts';
 import { decodeBody, matchName, matchNamespace } from '../body.ts';
 import { getCurrent, objectResponse } from '../get.ts';
-import { managerOf, setManagedFields, typingOf, workingCopy } from '../field-tracking.ts';
+import { managerOf, setManagedFields, typeManagementOf, workingCopy } from '../field-tracking.ts';
 import { ruleContextAt } from '../handler-context.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { readPatch, requirePatchType } from '../patch-body.ts';
@@ -37,7 +37,7 @@ interface Scalable extends KubernetesObject {
 export function handleGetScale(context: HandlerContext, target: ResourceRequest): ObjectResponse {
   const { object } = getCurrent<Scalable>(context, target);
   requireReplicas(target, object);
-  return objectResponse(target, unstored(scaleOf(target, object)));
+  return objectResponse(target, asSynthesizedObject(scaleOf(target, object)));
 }
 
 export async function handleUpdateScale(
@@ -100,7 +100,7 @@ async function applyScale(
 /** The field management settings for a Scale. */
 function scaleManagement(context: HandlerContext): FieldManagement {
   const { now } = ruleContextAt(context);
-  return { ...typingOf(scaleResource), filter: (set) => set, subresource: 'scale', now };
+  return { ...typeManagementOf(scaleResource), filter: (set) => set, subresource: 'scale', now };
 }
 
 /**
@@ -149,7 +149,7 @@ async function writeScale(
     want: (current) => scaled(target, current as Scalable, scale(current as Scalable)),
   });
   const reply = scaleOf(target, stored.object as Scalable);
-  return objectResponse(target, unstored(reply), { warnings: [...warnings, ...others] });
+  return objectResponse(target, asSynthesizedObject(reply), { warnings: [...warnings, ...others] });
 }
 
 /**

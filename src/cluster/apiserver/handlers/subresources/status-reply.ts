@@ -1,5 +1,5 @@
 // The reply of subresources that return only a success Status (API-330).
-import { unstored } from '../../api-request.ts';
+import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 
 /** A Success Status with the code of a create. */
@@ -10,7 +10,7 @@ export function createdStatus(warnings: readonly string[]): ObjectResponse {
     code: 201,
     resource: undefined,
     subresource: '',
-    stored: unstored(status),
+    stored: asSynthesizedObject(status),
     warnings,
   };
 }

@@ -20,15 +20,15 @@ import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import { nodes, pods, secrets } from '../../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { admitPart } from '../../admission/admit-part.ts';
-import { unstored } from '../../api-request.ts';
+import { admitSubresource } from '../../admission/admit-part.ts';
+import { asSynthesizedObject } from '../../api-request.ts';
 import type { ObjectResponse } from '../../api-request.ts';
 import { getObject, requireObject } from '../../registry/object-store.ts';
 import { decodeBody, matchNamespace } from '../body.ts';
 import { objectResponse, targetOf } from '../get.ts';
 import type { BoundObject, TokenRequestOptions } from '../../identity/service-account-tokens.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
-import { warned } from '../warned.ts';
+import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 
 const tokenResource = define('authentication.k8s.io/v1', ['tokenrequests', 'TokenRequest'], {
@@ -51,11 +51,11 @@ export async function handleToken(
   const { dryRun, fieldValidation } = parseWriteOptions(target.request.query, 'CreateOptions');
   const { object, warnings } = await decodeBody(target.request, tokenResource, fieldValidation);
   const wanted = object as TokenRequest & KubernetesObject;
-  const reply = await warned(
+  const reply = await withWarningsOnError(
     () => warnings,
     () => issueToken(context, target, { issuer, wanted, dryRun }),
   );
-  return objectResponse(target, unstored(reply), { code: 201, warnings });
+  return objectResponse(target, asSynthesizedObject(reply), { code: 201, warnings });
 }
 
 interface TokenCall {
@@ -75,7 +75,7 @@ async function issueToken(
   const { name = '', uid = '', namespace = '' } = account.metadata;
   checkUid(wanted.metadata.uid, { name, uid });
   const part = { operation: 'create', kind: tokenResource, object: wanted, dryRun } as const;
-  const admitted = admitPart(context, target, part);
+  const admitted = admitSubresource(context, target, part);
   if (admitted) await admitted;
   const { audiences = [], expirationSeconds = DEFAULT_SECONDS, boundObjectRef } = wanted.spec ?? {};
   checkSeconds(expirationSeconds);

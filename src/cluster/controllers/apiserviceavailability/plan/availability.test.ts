@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { APIService, EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
-import { answered, obstacle } from './availability.ts';
+import { conditionAfterProbe, unreachableCondition } from './availability.ts';
 
 const registration: APIService = {
   apiVersion: 'apiregistration.k8s.io/v1',
@@ -47,16 +47,19 @@ test.each([
   ],
 ])('the availability of an APIService with %s is %s', (reason, message, found, slices) => {
   const verdict = { type: 'Available', status: 'False', reason, message };
-  expect(obstacle(registration, { service: found, slices })).toEqual(verdict);
+  expect(unreachableCondition(registration, { service: found, slices })).toEqual(verdict);
 });
 
 test('nothing prevents the discovery check of a Service with endpoints, or an ExternalName', () => {
-  expect(obstacle(registration, { service, slices: [sliceOf(true)] })).toBeUndefined();
+  expect(unreachableCondition(registration, { service, slices: [sliceOf(true)] })).toBeUndefined();
   const outside = serviceOf({ type: 'ExternalName', externalName: 'example.com' });
-  expect(obstacle(registration, { service: outside, slices: [] })).toBeUndefined();
+  expect(unreachableCondition(registration, { service: outside, slices: [] })).toBeUndefined();
 });
 
 test('the result of the discovery check sets the condition Available', () => {
-  expect(answered(undefined)).toMatchObject({ status: 'True', reason: 'Passed' });
-  expect(answered('EOF')).toMatchObject({ reason: 'FailedDiscoveryCheck', message: 'EOF' });
+  expect(conditionAfterProbe(undefined)).toMatchObject({ status: 'True', reason: 'Passed' });
+  expect(conditionAfterProbe('EOF')).toMatchObject({
+    reason: 'FailedDiscoveryCheck',
+    message: 'EOF',
+  });
 });

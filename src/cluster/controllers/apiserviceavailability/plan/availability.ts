@@ -9,7 +9,7 @@ import type {
 
 export type Verdict = Pick<APIServiceCondition, 'type' | 'status' | 'reason' | 'message'>;
 
-export interface Surroundings {
+export interface ServiceBackends {
   /** The Service that the API service names. */
   readonly service: Service | undefined;
   /** The EndpointSlices of that Service. */
@@ -24,9 +24,9 @@ const unavailable = (reason: string, message: string): Verdict => ({
 });
 
 /** The condition if the Service cannot be reached at all; undefined if it should be probed. */
-export function obstacle(
+export function unreachableCondition(
   { spec }: APIService,
-  { service, slices }: Surroundings,
+  { service, slices }: ServiceBackends,
 ): Verdict | undefined {
   const { namespace = '', name = '', port = 443 } = spec?.service ?? {};
   const where = `service/${name} in ${JSON.stringify(namespace)}`;
@@ -44,7 +44,7 @@ export function obstacle(
 }
 
 /** The condition after a discovery probe, which failed if `failure` is set. */
-export function answered(failure: string | undefined): Verdict {
+export function conditionAfterProbe(failure: string | undefined): Verdict {
   if (failure !== undefined) return unavailable('FailedDiscoveryCheck', failure);
   return { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' };
 }

@@ -9,7 +9,7 @@ const WAITING_MS = 24 * HOUR_MS;
  * True an hour after a request was issued, denied or failed, after a day in any other state, or
  * when its certificate has expired (`expiresMs`).
  */
-export function isPast(
+export function isRequestExpired(
   { metadata, status }: CertificateSigningRequest,
   { nowMs, expiresMs }: { nowMs: number; expiresMs: number | undefined },
 ): boolean {

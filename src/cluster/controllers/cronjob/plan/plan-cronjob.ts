@@ -149,7 +149,7 @@ function jobFor(cronJob: CronJob, dueMs: number): Job {
   };
 }
 
-export function withStarted(status: CronJobStatus, job: Job, dueMs: number): CronJobStatus {
+export function withStartedJob(status: CronJobStatus, job: Job, dueMs: number): CronJobStatus {
   const { apiVersion, kind, metadata } = job;
   const { name, namespace, uid, resourceVersion } = metadata;
   const reference: ObjectReference = { apiVersion, kind, name, namespace, uid, resourceVersion };

@@ -85,7 +85,7 @@ export interface NodeFit {
   readonly mayStay: boolean;
 }
 
-export function fitOf({ spec }: DaemonSet, node: Node): NodeFit {
+export function nodeFitOf({ spec }: DaemonSet, node: Node): NodeFit {
   const podSpec = withTolerations({ containers: [], ...spec?.template.spec });
   const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata: {}, spec: podSpec };
   const isOther = (podSpec.nodeName ?? nameOf(node)) !== nameOf(node);

@@ -3,12 +3,12 @@ import type { DaemonSet, DaemonSetStatus } from '../../../../core/api/generated/
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import { availableInMs, isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isUpdated } from './daemon-pod.ts';
-import { serves, type DaemonView } from './daemon-view.ts';
+import { isDaemonAvailable, type DaemonView } from './daemon-view.ts';
 
 export function daemonStatus(view: DaemonView): DaemonSetStatus {
   const { set, places, desired } = view;
   const first = places.flatMap(({ runs, pods }) => (runs ? pods.slice(0, 1) : []));
-  const available = first.filter((pod) => serves(pod, view)).length;
+  const available = first.filter((pod) => isDaemonAvailable(pod, view)).length;
   const { collisionCount } = set.status ?? {};
   return {
     desiredNumberScheduled: desired,

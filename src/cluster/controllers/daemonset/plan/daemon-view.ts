@@ -3,9 +3,9 @@ import type { DaemonSet, Node, Pod } from '../../../../core/api/generated/types.
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { shareOf } from '../../../../core/api/meta/share.ts';
-import { fitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
+import { nodeFitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
 
-export interface DaemonQuestion {
+export interface DaemonSetInput {
   readonly set: DaemonSet;
   /** The hash of the current template's revision. */
   readonly hash: string;
@@ -16,20 +16,20 @@ export interface DaemonQuestion {
 }
 
 /** A node with its daemon pods. Terminated pods that are being deleted are left out. */
-export interface Place extends NodeFit {
+export interface DaemonNode extends NodeFit {
   readonly node: string;
   /** Scheduled pods come before unscheduled ones, and older ones first. */
   readonly pods: readonly Pod[];
 }
 
-export interface DaemonView extends DaemonQuestion {
-  readonly places: readonly Place[];
+export interface DaemonView extends DaemonSetInput {
+  readonly places: readonly DaemonNode[];
   /** Pods that are meant for a node that does not exist. */
   readonly strays: readonly Pod[];
   readonly desired: number;
 }
 
-export function viewDaemons(question: DaemonQuestion): DaemonView {
+export function daemonViewOf(question: DaemonSetInput): DaemonView {
   const byNode = new Map<string, Pod[]>();
   for (const pod of question.pods) {
     const node = nodeOf(pod);
@@ -39,7 +39,7 @@ export function viewDaemons(question: DaemonQuestion): DaemonView {
   const places = question.nodes
     .map((node) => ({
       node: nameOf(node),
-      ...fitOf(question.set, node),
+      ...nodeFitOf(question.set, node),
       pods: (byNode.get(nameOf(node)) ?? []).toSorted(byPlacement),
     }))
     .toSorted((left, right) => (left.node < right.node ? -1 : 1));
@@ -54,7 +54,7 @@ function byPlacement(left: Pod, right: Pod): number {
   return rank(left) < rank(right) ? -1 : 1;
 }
 
-export function serves(pod: Pod, { set, nowMs }: DaemonQuestion): boolean {
+export function isDaemonAvailable(pod: Pod, { set, nowMs }: DaemonSetInput): boolean {
   return isAvailable(pod, { minReadySeconds: set.spec?.minReadySeconds ?? 0, nowMs });
 }
 
@@ -72,8 +72,8 @@ export function unavailableOf(view: DaemonView): number {
 }
 
 /** A node's updated and outdated pod; undefined if it has more than one of either. */
-export function pairOf(
-  { pods }: Place,
+export function newAndOldPodOf(
+  { pods }: DaemonNode,
   view: DaemonView,
 ): { newPod: Pod | undefined; oldPod: Pod | undefined } | undefined {
   const living = pods.filter((pod) => !isTerminating(pod));

@@ -3,7 +3,7 @@ import type { DaemonSet, Node, Pod, Taint } from '../../../../core/api/generated
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { daemonPod, nodeOf } from './daemon-pod.ts';
 import { daemonStatus } from './daemon-status.ts';
-import { viewDaemons } from './daemon-view.ts';
+import { daemonViewOf } from './daemon-view.ts';
 import { planDaemons } from './plan-daemons.ts';
 
 const NOW_MS = Date.parse('2026-01-01T12:00:00Z');
@@ -50,7 +50,7 @@ function podOn(node: string, look: Look = {}): Pod {
 }
 
 function decide(set: DaemonSet, nodes: Node[], pods: Pod[], waitMs = 0) {
-  const view = viewDaemons({ set, hash: 'new', nodes, pods, nowMs: NOW_MS });
+  const view = daemonViewOf({ set, hash: 'new', nodes, pods, nowMs: NOW_MS });
   const plan = planDaemons(view, () => waitMs);
   return { ...plan, remove: plan.remove.map(nameOf), status: daemonStatus(view) };
 }

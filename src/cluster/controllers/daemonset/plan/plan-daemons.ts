@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, keyOf } from '../../../../core/api/meta/object.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { isUpdated } from './daemon-pod.ts';
-import { serves, surgeOf, type DaemonView, type Place } from './daemon-view.ts';
+import { isDaemonAvailable, surgeOf, type DaemonView, type DaemonNode } from './daemon-view.ts';
 import { planUpdate } from './plan-update.ts';
 
 /** The most pods that one sync creates or deletes. */
@@ -27,10 +27,10 @@ export interface DaemonPlan {
 }
 
 /** Milliseconds until the failed pod of a node may be replaced; 0: now. */
-export type FailureWait = (node: string) => number;
+export type FailedPodBackoff = (node: string) => number;
 
 /** Missing pods are created first. The rolling update proceeds only when none is missing. */
-export function planDaemons(view: DaemonView, waitOf: FailureWait): DaemonPlan {
+export function planDaemons(view: DaemonView, waitOf: FailedPodBackoff): DaemonPlan {
   const parts = view.places.map((place) => planPlace(place, view, waitOf));
   const waits = parts.flatMap(({ waitMs }) => waitMs ?? []);
   const plan = {
@@ -48,7 +48,7 @@ export function planDaemons(view: DaemonView, waitOf: FailureWait): DaemonPlan {
 
 const NOTHING: DaemonPlan = { create: [], remove: [], events: [], failed: [], waitMs: undefined };
 
-function planPlace(place: Place, view: DaemonView, waitOf: FailureWait): DaemonPlan {
+function planPlace(place: DaemonNode, view: DaemonView, waitOf: FailedPodBackoff): DaemonPlan {
   const { node, runs, mayStay, pods } = place;
   if (runs && pods.length === 0) return { ...NOTHING, create: [node] };
   const living = pods.filter((pod) => !isTerminating(pod));
@@ -90,5 +90,5 @@ function surplusWithSurge(running: readonly Pod[], view: DaemonView): Pod[] {
   const oldPod = running.find((pod) => !isUpdated(pod, view));
   const others = running.filter((pod) => pod !== newPod && pod !== oldPod);
   if (!newPod || !oldPod) return others;
-  return !isReady(oldPod) || serves(newPod, view) ? [...others, oldPod] : others;
+  return !isReady(oldPod) || isDaemonAvailable(newPod, view) ? [...others, oldPod] : others;
 }

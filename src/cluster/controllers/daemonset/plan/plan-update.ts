@@ -1,12 +1,12 @@
 // One step of a rolling update of daemons.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import {
-  pairOf,
-  serves,
+  newAndOldPodOf,
+  isDaemonAvailable,
   surgeOf,
   unavailableOf,
   type DaemonView,
-  type Place,
+  type DaemonNode,
 } from './daemon-view.ts';
 
 export interface UpdateStep {
@@ -18,7 +18,7 @@ export function planUpdate(view: DaemonView): UpdateStep {
   return surgeOf(view) > 0 ? replaceBeside(view) : replaceInPlace(view);
 }
 
-const hasPart = ({ runs, pods }: Place) => runs || pods.length > 0;
+const hasPart = ({ runs, pods }: DaemonNode) => runs || pods.length > 0;
 
 /** Without a surge, the old pod is deleted first. Unavailable old pods are always deleted. */
 function replaceInPlace(view: DaemonView): UpdateStep {
@@ -26,9 +26,9 @@ function replaceInPlace(view: DaemonView): UpdateStep {
   const idle: Pod[] = [];
   const serving: Pod[] = [];
   for (const place of view.places.filter(hasPart)) {
-    const pair = pairOf(place, view);
+    const pair = newAndOldPodOf(place, view);
     const pod = pair && (pair.newPod && pair.oldPod ? undefined : (pair.newPod ?? pair.oldPod));
-    const isServing = pod !== undefined && serves(pod, view);
+    const isServing = pod !== undefined && isDaemonAvailable(pod, view);
     if (!isServing) unavailable++;
     if (pod === undefined || pod !== pair?.oldPod) continue;
     (isServing ? serving : idle).push(pod);
@@ -49,18 +49,18 @@ function replaceBeside(view: DaemonView): UpdateStep {
   const urgent: string[] = [];
   const candidates: string[] = [];
   for (const place of view.places.filter(hasPart)) {
-    const pair = pairOf(place, view);
+    const pair = newAndOldPodOf(place, view);
     if (!pair) {
       surge++;
       continue;
     }
     const { newPod, oldPod } = pair;
     const first = oldPod ?? newPod;
-    const isServing = first !== undefined && serves(first, view);
+    const isServing = first !== undefined && isDaemonAvailable(first, view);
     if (isServing) available++;
     if (!oldPod) continue;
     if (newPod) {
-      if (serves(newPod, view)) remove.push(oldPod);
+      if (isDaemonAvailable(newPod, view)) remove.push(oldPod);
       else surge++;
     } else if (!place.runs) (isServing ? leaving : remove).push(oldPod);
     else (isServing ? candidates : urgent).push(place.node);

@@ -7,16 +7,16 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 export type Conditions = readonly DeploymentCondition[];
 
 /** A condition without its timestamps. */
-export interface Statement {
+export interface ConditionFields {
   readonly type: 'Available' | 'Progressing' | 'ReplicaFailure';
   readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: string;
   readonly message: string;
 }
 
-export function state(
+export function withCondition(
   conditions: Conditions,
-  statement: Statement,
+  statement: ConditionFields,
   { nowMs, again = false }: { nowMs: number; /** Refreshes an equal one too. */ again?: boolean },
 ): Conditions {
   const now = formatTime(nowMs);

@@ -7,29 +7,29 @@ import type {
 import { findCondition, removeCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
-import { state, type Conditions } from './deployment-conditions.ts';
+import { withCondition, type Conditions } from './deployment-conditions.ts';
 import { maxUnavailable, replicasOf } from './fenceposts.ts';
-import { allSets, availableOf, sizeOf, total, type Sets } from './replica-sets.ts';
+import { allSets, availableOf, sizeOf, total, type DeploymentReplicaSets } from './replica-sets.ts';
 
 /** The value of progressDeadlineSeconds that disables the deadline. */
 const NO_DEADLINE = 2 ** 31 - 1;
 
-export interface StatusQuestion {
+export interface DeploymentStatusInput {
   readonly deployment: Deployment;
-  readonly sets: Sets;
+  readonly sets: DeploymentReplicaSets;
   /** The Deployment's conditions, including the changes of this sync. */
   readonly conditions: Conditions;
   readonly nowMs: number;
 }
 
 /** The replica counts and the Available condition. */
-export function countedStatus(question: StatusQuestion): DeploymentStatus {
+export function countedStatus(question: DeploymentStatusInput): DeploymentStatus {
   const { deployment, sets, nowMs } = question;
   const all = allSets(sets);
   const available = total(all, availableOf);
   const serves = available >= replicasOf(deployment) - maxUnavailable(deployment);
   const { collisionCount } = deployment.status ?? {};
-  const conditions = state(
+  const conditions = withCondition(
     question.conditions,
     {
       type: 'Available',
@@ -57,7 +57,7 @@ function actualSize({ status }: ReplicaSet): number {
 }
 
 /** Adds the Progressing and ReplicaFailure conditions, for `kubectl rollout status`. */
-export function rolloutStatus(question: StatusQuestion): DeploymentStatus {
+export function rolloutStatus(question: DeploymentStatusInput): DeploymentStatus {
   const status = countedStatus(question);
   const progress = progressOf(question, status);
   return { ...status, conditions: [...withFailure(question.sets, progress, question.nowMs)] };
@@ -74,7 +74,7 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus = {}
   return isSeen && [updatedReplicas, replicas, availableReplicas].every((one) => one === wanted);
 }
 
-function progressOf(question: StatusQuestion, status: DeploymentStatus): Conditions {
+function progressOf(question: DeploymentStatusInput, status: DeploymentStatus): Conditions {
   const { deployment, sets, nowMs } = question;
   const conditions = status.conditions ?? [];
   if (!hasDeadline(deployment)) return removeCondition(conditions, 'Progressing');
@@ -88,19 +88,23 @@ function progressOf(question: StatusQuestion, status: DeploymentStatus): Conditi
   if (isComplete(deployment, status)) {
     const message = `${subject} has successfully progressed.`;
     const reason = 'NewReplicaSetAvailable';
-    return state(conditions, { type, status: 'True', reason, message }, { nowMs });
+    return withCondition(conditions, { type, status: 'True', reason, message }, { nowMs });
   }
   if (hasProgressed(deployment, status)) {
     const message = `${subject} is progressing.`;
     const reason = 'ReplicaSetUpdated';
     // Update the condition even if it is unchanged, because the progress deadline counts from its
     // lastUpdateTime.
-    return state(conditions, { type, status: 'True', reason, message }, { nowMs, again: true });
+    return withCondition(
+      conditions,
+      { type, status: 'True', reason, message },
+      { nowMs, again: true },
+    );
   }
   if ((deadlineInMs(deployment, conditions, nowMs) ?? 0) >= 0) return conditions;
   const message = `${subject} has timed out progressing.`;
   const reason = 'ProgressDeadlineExceeded';
-  return state(conditions, { type, status: 'False', reason, message }, { nowMs });
+  return withCondition(conditions, { type, status: 'False', reason, message }, { nowMs });
 }
 
 function hasProgressed({ status: before = {} }: Deployment, now: DeploymentStatus): boolean {
@@ -135,12 +139,16 @@ export function deadlineInMs(
  * Copies the ReplicaFailure condition from a ReplicaSet. The new ReplicaSet takes precedence,
  * because users are waiting for its pods.
  */
-function withFailure(sets: Sets, conditions: Conditions, nowMs: number): Conditions {
+function withFailure(
+  sets: DeploymentReplicaSets,
+  conditions: Conditions,
+  nowMs: number,
+): Conditions {
   const type = 'ReplicaFailure';
   const ordered = sets.newSet ? [sets.newSet, ...sets.oldSets] : sets.oldSets;
   const failures = ordered.flatMap(({ status }) => findCondition(status?.conditions, type) ?? []);
   const [failure] = failures;
   if (!failure) return removeCondition(conditions, type);
   const { reason = '', message = '' } = failure;
-  return state(conditions, { type, status: 'True', reason, message }, { nowMs });
+  return withCondition(conditions, { type, status: 'True', reason, message }, { nowMs });
 }

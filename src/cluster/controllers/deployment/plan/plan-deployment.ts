@@ -17,14 +17,14 @@ import {
   namespaceOf,
 } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { state, type Conditions } from './deployment-conditions.ts';
+import { withCondition, type Conditions } from './deployment-conditions.ts';
 import {
   countedStatus,
   deadlineInMs,
   hasDeadline,
   isComplete,
   rolloutStatus,
-  type StatusQuestion,
+  type DeploymentStatusInput,
 } from './deployment-status.ts';
 import { isRolling } from './fenceposts.ts';
 import {
@@ -36,12 +36,12 @@ import {
   sizeOf,
   total,
 } from './replica-sets.ts';
-import type { Sets } from './replica-sets.ts';
-import { nextSize, rollStep } from './roll-out.ts';
+import type { DeploymentReplicaSets } from './replica-sets.ts';
+import { nextSize, rollingUpdateStep } from './roll-out.ts';
 import { isScaled, resize, scaleSets } from './scale-sets.ts';
-import { asNewest, withSizes } from './set-annotations.ts';
+import { asNewestRevision, withReplicaAnnotations } from './set-annotations.ts';
 
-export interface DeploymentQuestion {
+export interface DeploymentInput {
   readonly deployment: Deployment;
   /** The ReplicaSets that the Deployment owns. */
   readonly replicaSets: readonly ReplicaSet[];
@@ -51,7 +51,7 @@ export interface DeploymentQuestion {
 
 export interface DeploymentPlan {
   /** The desired ReplicaSets. One without a UID must be created. */
-  readonly sets: Sets;
+  readonly sets: DeploymentReplicaSets;
   /** The old ReplicaSets beyond the revision history limit. */
   readonly remove: readonly ReplicaSet[];
   readonly status: DeploymentStatus;
@@ -59,7 +59,7 @@ export interface DeploymentPlan {
   readonly recheckMs: number | undefined;
 }
 
-export function planDeployment(question: DeploymentQuestion): DeploymentPlan {
+export function planDeployment(question: DeploymentInput): DeploymentPlan {
   const { deployment, replicaSets, nowMs } = question;
   const sets = asRevision(deployment, findSets(deployment, replicaSets));
   const conditions = notedConditions(deployment, sets, nowMs);
@@ -73,11 +73,11 @@ export function planDeployment(question: DeploymentQuestion): DeploymentPlan {
   return rollOut(question, { ...known, sets });
 }
 
-function settled(sets: Sets, status: DeploymentStatus): DeploymentPlan {
+function settled(sets: DeploymentReplicaSets, status: DeploymentStatus): DeploymentPlan {
   return { sets, remove: [], status, recheckMs: undefined };
 }
 
-function rollOut(question: DeploymentQuestion, found: StatusQuestion): DeploymentPlan {
+function rollOut(question: DeploymentInput, found: DeploymentStatusInput): DeploymentPlan {
   const { deployment, nowMs } = found;
   const step = isRolling(deployment) ? roll(found) : recreate(question, found);
   const status = rolloutStatus({ ...step, conditions: createdCondition(step) });
@@ -92,19 +92,19 @@ function rollOut(question: DeploymentQuestion, found: StatusQuestion): Deploymen
   };
 }
 
-interface Step extends StatusQuestion {
+interface Step extends DeploymentStatusInput {
   /** True if no ReplicaSet needs further scaling after this step. */
   readonly isLast: boolean;
 }
 
-function roll(found: StatusQuestion): Step {
+function roll(found: DeploymentStatusInput): Step {
   const full = withNewSet(found.deployment, found.sets);
-  const sets = rollStep(found.deployment, full);
+  const sets = rollingUpdateStep(found.deployment, full);
   return { ...found, sets, isLast: allSets(sets).every((set) => allSets(full).includes(set)) };
 }
 
 /** The old pods end before the first new one starts. */
-function recreate({ podsOf }: DeploymentQuestion, found: StatusQuestion): Step {
+function recreate({ podsOf }: DeploymentInput, found: DeploymentStatusInput): Step {
   const { deployment, sets } = found;
   const oldSets = sets.oldSets.map((set) => resize(set, 0, deployment));
   const isShrinking = oldSets.some((set, index) => set !== sets.oldSets[index]);
@@ -119,23 +119,26 @@ function recreate({ podsOf }: DeploymentQuestion, found: StatusQuestion): Step {
 }
 
 /** Adds the ReplicaSet of the current template, with its initial size. */
-function withNewSet(deployment: Deployment, sets: Sets): Sets & { readonly newSet: ReplicaSet } {
+function withNewSet(
+  deployment: Deployment,
+  sets: DeploymentReplicaSets,
+): DeploymentReplicaSets & { readonly newSet: ReplicaSet } {
   if (sets.newSet) return { ...sets, newSet: sets.newSet };
-  const built = withSizes(buildNewSet(deployment), deployment);
-  const newSet = asNewest(built, { deployment, revision: nextRevision(sets) });
+  const built = withReplicaAnnotations(buildNewSet(deployment), deployment);
+  const newSet = asNewestRevision(built, { deployment, revision: nextRevision(sets) });
   const size = nextSize(deployment, { ...sets, newSet });
   return { ...sets, newSet: resize(newSet, size, deployment) };
 }
 
-function nextRevision({ oldSets }: Sets): bigint {
+function nextRevision({ oldSets }: DeploymentReplicaSets): bigint {
   const revisions = oldSets.map((set) => revisionOf(set) ?? 0n);
   return revisions.reduce((last, own) => (own > last ? own : last), 0n) + 1n;
 }
 
 /** Gives the current ReplicaSet the highest revision and the Deployment's minReadySeconds. */
-function asRevision(deployment: Deployment, sets: Sets): Sets {
+function asRevision(deployment: Deployment, sets: DeploymentReplicaSets): DeploymentReplicaSets {
   if (!sets.newSet?.spec) return sets;
-  const newSet = asNewest(sets.newSet, { deployment, revision: nextRevision(sets) });
+  const newSet = asNewestRevision(sets.newSet, { deployment, revision: nextRevision(sets) });
   const minReadySeconds = deployment.spec?.minReadySeconds ?? 0;
   if (!newSet.spec || (newSet.spec.minReadySeconds ?? 0) === minReadySeconds) {
     return { ...sets, newSet };
@@ -144,7 +147,11 @@ function asRevision(deployment: Deployment, sets: Sets): Sets {
 }
 
 /** Updates Progressing for a pause, a resume, or a ReplicaSet that already has the template. */
-function notedConditions(deployment: Deployment, { newSet }: Sets, nowMs: number): Conditions {
+function notedConditions(
+  deployment: Deployment,
+  { newSet }: DeploymentReplicaSets,
+  nowMs: number,
+): Conditions {
   const conditions = deployment.status?.conditions ?? [];
   if (!hasDeadline(deployment)) return conditions;
   const type = 'Progressing';
@@ -155,30 +162,39 @@ function notedConditions(deployment: Deployment, { newSet }: Sets, nowMs: number
     const word = paused ? 'paused' : 'resumed';
     const why = paused ? 'DeploymentPaused' : 'DeploymentResumed';
     const message = `Deployment is ${word}`;
-    return state(conditions, { type, status: 'Unknown', reason: why, message }, { nowMs });
+    return withCondition(conditions, { type, status: 'Unknown', reason: why, message }, { nowMs });
   }
   if (reason !== undefined || !newSet) return conditions;
   const message = `Found new replica set "${nameOf(newSet)}"`;
   const why = 'FoundNewReplicaSet';
-  return state(conditions, { type, status: 'True', reason: why, message }, { nowMs });
+  return withCondition(conditions, { type, status: 'True', reason: why, message }, { nowMs });
 }
 
 /**
  * Sets Progressing when the new ReplicaSet is about to be created, which starts the progress
  * deadline.
  */
-function createdCondition({ deployment, sets, conditions, nowMs }: StatusQuestion): Conditions {
+function createdCondition({
+  deployment,
+  sets,
+  conditions,
+  nowMs,
+}: DeploymentStatusInput): Conditions {
   const { newSet } = sets;
   if (!newSet || newSet.metadata.uid !== undefined || !hasDeadline(deployment)) return conditions;
   const message = `Created new replica set "${nameOf(newSet)}"`;
   const reason = 'NewReplicaSetCreated';
-  return state(conditions, { type: 'Progressing', status: 'True', reason, message }, { nowMs });
+  return withCondition(
+    conditions,
+    { type: 'Progressing', status: 'True', reason, message },
+    { nowMs },
+  );
 }
 
 /**
  * The old ReplicaSets that exceed `revisionHistoryLimit` and have no pods, oldest revision first.
  */
-function outdated({ spec }: Deployment, { oldSets }: Sets): ReplicaSet[] {
+function outdated({ spec }: Deployment, { oldSets }: DeploymentReplicaSets): ReplicaSet[] {
   const living = oldSets.filter((set) => !isTerminating(set));
   const tooMany = Math.max(living.length - (spec?.revisionHistoryLimit ?? living.length), 0);
   const ordered = living.toSorted((left, right) => {

@@ -12,13 +12,13 @@ export const HASH_LABEL = 'pod-template-hash';
 export const REVISION = 'deployment.kubernetes.io/revision';
 
 /** The current or the planned ReplicaSets of a Deployment. */
-export interface Sets {
+export interface DeploymentReplicaSets {
   /** The ReplicaSet of the current template, if it exists. */
   readonly newSet: ReplicaSet | undefined;
   readonly oldSets: readonly ReplicaSet[];
 }
 
-export function allSets({ newSet, oldSets }: Sets): ReplicaSet[] {
+export function allSets({ newSet, oldSets }: DeploymentReplicaSets): ReplicaSet[] {
   return newSet ? [...oldSets, newSet] : [...oldSets];
 }
 
@@ -34,7 +34,7 @@ export function availableOf({ status }: ReplicaSet): number {
  * The pods that are certainly available. The status can be older than the spec, and even a current
  * one counts pods that are about to be deleted.
  */
-export function surelyAvailableOf(set: ReplicaSet): number {
+export function certainlyAvailableOf(set: ReplicaSet): number {
   return Math.min(availableOf(set), sizeOf(set));
 }
 
@@ -60,7 +60,10 @@ export function byCreation(left: ReplicaSet, right: ReplicaSet): number {
 }
 
 /** If several ReplicaSets have the current template, the oldest counts as the new one. */
-export function findSets(deployment: Deployment, sets: readonly ReplicaSet[]): Sets {
+export function findSets(
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+): DeploymentReplicaSets {
   const ordered = sets.toSorted(byCreation);
   const newSet = ordered.find((set) => isOfTemplate(set, deployment.spec?.template));
   return { newSet, oldSets: ordered.filter((set) => set !== newSet) };

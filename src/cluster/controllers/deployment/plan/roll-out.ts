@@ -7,13 +7,13 @@ import {
   allSets,
   byCreation,
   sizeOf,
-  surelyAvailableOf,
+  certainlyAvailableOf,
   total,
 } from './replica-sets.ts';
-import type { Sets } from './replica-sets.ts';
+import type { DeploymentReplicaSets } from './replica-sets.ts';
 import { resize } from './scale-sets.ts';
 
-type FullSets = Sets & { readonly newSet: ReplicaSet };
+type FullSets = DeploymentReplicaSets & { readonly newSet: ReplicaSet };
 
 /** The size of the new set that the surge allows now. */
 export function nextSize(deployment: Deployment, sets: FullSets): number {
@@ -25,7 +25,7 @@ export function nextSize(deployment: Deployment, sets: FullSets): number {
 }
 
 /** Scales the new set up if possible, and otherwise the old ones down as availability allows. */
-export function rollStep(deployment: Deployment, sets: FullSets): Sets {
+export function rollingUpdateStep(deployment: Deployment, sets: FullSets): DeploymentReplicaSets {
   const { newSet } = sets;
   const size = sizeOf(newSet);
   const replicas = replicasOf(deployment);
@@ -41,16 +41,16 @@ function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[
   if (!allSets(sets).every(isObserved)) return oldSets;
   const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
   // Unavailable new pods must not replace available old ones.
-  const unavailable = sizeOf(newSet) - surelyAvailableOf(newSet);
+  const unavailable = sizeOf(newSet) - certainlyAvailableOf(newSet);
   const spare = total(allSets(sets), sizeOf) - minAvailable - unavailable;
   if (activeSets(oldSets).length === 0 || spare <= 0) return oldSets;
   const healthy = shrink(oldSets, {
     deployment,
     by: spare,
     // Remove unavailable pods first, because they would only block the update.
-    most: (set) => sizeOf(set) - surelyAvailableOf(set),
+    most: (set) => sizeOf(set) - certainlyAvailableOf(set),
   });
-  const available = total([...oldSets, newSet], surelyAvailableOf);
+  const available = total([...oldSets, newSet], certainlyAvailableOf);
   return shrink(healthy, { deployment, by: available - minAvailable, most: sizeOf });
 }
 

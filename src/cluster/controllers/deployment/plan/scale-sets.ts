@@ -9,11 +9,16 @@ import {
   availableOf,
   byCreation,
   sizeOf,
-  surelyAvailableOf,
+  certainlyAvailableOf,
   total,
-  type Sets,
+  type DeploymentReplicaSets,
 } from './replica-sets.ts';
-import { DESIRED_REPLICAS, MAX_REPLICAS, sizeAnnotation, withSizes } from './set-annotations.ts';
+import {
+  DESIRED_REPLICAS,
+  MAX_REPLICAS,
+  sizeAnnotation,
+  withReplicaAnnotations,
+} from './set-annotations.ts';
 
 /** Returns the set unchanged if it already has that size. */
 export function resize(set: ReplicaSet, size: number, deployment: Deployment): ReplicaSet {
@@ -21,20 +26,23 @@ export function resize(set: ReplicaSet, size: number, deployment: Deployment): R
 }
 
 function resized(set: ReplicaSet, size: number, deployment: Deployment): ReplicaSet {
-  const marked = withSizes(set, deployment);
+  const marked = withReplicaAnnotations(set, deployment);
   if (sizeOf(set) === size || !marked.spec) return marked;
   return { ...marked, spec: { ...marked.spec, replicas: size } };
 }
 
 /** True if the Deployment's replicas differ from those that its ReplicaSets were sized for. */
-export function isScaled(deployment: Deployment, sets: Sets): boolean {
+export function isScaled(deployment: Deployment, sets: DeploymentReplicaSets): boolean {
   return activeSets(allSets(sets)).some((set) => {
     const desired = sizeAnnotation(set, DESIRED_REPLICAS);
     return desired !== undefined && desired !== replicasOf(deployment);
   });
 }
 
-export function scaleSets(deployment: Deployment, sets: Sets): Sets {
+export function scaleSets(
+  deployment: Deployment,
+  sets: DeploymentReplicaSets,
+): DeploymentReplicaSets {
   const only = activeOrLatest(sets);
   const replicas = replicasOf(deployment);
   if (only) return mapSets(sets, (set) => (set === only ? resize(set, replicas, deployment) : set));
@@ -44,12 +52,15 @@ export function scaleSets(deployment: Deployment, sets: Sets): Sets {
   return isRolling(deployment) ? scaleInProportion(deployment, sets) : sets;
 }
 
-function mapSets({ newSet, oldSets }: Sets, change: (set: ReplicaSet) => ReplicaSet): Sets {
+function mapSets(
+  { newSet, oldSets }: DeploymentReplicaSets,
+  change: (set: ReplicaSet) => ReplicaSet,
+): DeploymentReplicaSets {
   return { newSet: newSet && change(newSet), oldSets: oldSets.map(change) };
 }
 
 /** The only active ReplicaSet, or the newest if none is active; undefined if several are. */
-function activeOrLatest(sets: Sets): ReplicaSet | undefined {
+function activeOrLatest(sets: DeploymentReplicaSets): ReplicaSet | undefined {
   const active = activeSets(allSets(sets));
   if (active.length > 1) return undefined;
   return active[0] ?? sets.newSet ?? sets.oldSets.toSorted(byCreation).at(-1);
@@ -62,7 +73,10 @@ function isSaturated(deployment: Deployment, set: ReplicaSet | undefined): boole
   return sizes.every((size) => size === replicasOf(deployment));
 }
 
-function scaleInProportion(deployment: Deployment, sets: Sets): Sets {
+function scaleInProportion(
+  deployment: Deployment,
+  sets: DeploymentReplicaSets,
+): DeploymentReplicaSets {
   const replicas = replicasOf(deployment);
   const allowed = replicas > 0 ? replicas + maxSurge(deployment) : 0;
   const active = activeSets(allSets(sets));
@@ -94,7 +108,7 @@ function scaleInProportion(deployment: Deployment, sets: Sets): Sets {
  * pods are removed instead.
  */
 function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>): void {
-  const all = [...sizes].map(([set, size]) => ({ set, size, serving: surelyAvailableOf(set) }));
+  const all = [...sizes].map(([set, size]) => ({ set, size, serving: certainlyAvailableOf(set) }));
   const sum = (count: (one: (typeof all)[number]) => number) =>
     all.reduce((total, one) => total + Math.max(count(one), 0), 0);
   const needed = replicasOf(deployment) - maxUnavailable(deployment);

@@ -34,7 +34,7 @@ function withAnnotations(set: ReplicaSet, wanted: Annotations): ReplicaSet {
 }
 
 /** Records the Deployment's replicas that the ReplicaSet was sized for. */
-export function withSizes(set: ReplicaSet, deployment: Deployment): ReplicaSet {
+export function withReplicaAnnotations(set: ReplicaSet, deployment: Deployment): ReplicaSet {
   const replicas = replicasOf(deployment);
   return withAnnotations(set, {
     [DESIRED_REPLICAS]: String(replicas),
@@ -43,7 +43,7 @@ export function withSizes(set: ReplicaSet, deployment: Deployment): ReplicaSet {
 }
 
 /** Gives the ReplicaSet the Deployment's annotations and the newest revision. */
-export function asNewest(
+export function asNewestRevision(
   set: ReplicaSet,
   { deployment, revision }: { deployment: Deployment; revision: bigint },
 ): ReplicaSet {

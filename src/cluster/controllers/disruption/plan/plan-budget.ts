@@ -15,7 +15,7 @@ export type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;
 /** A granted eviction is forgotten if its pod still exists after this time. */
 const DISRUPTION_TIMEOUT_MS = 120_000;
 
-export interface BudgetQuestion {
+export interface BudgetInput {
   readonly budget: PodDisruptionBudget;
   /** The pods that the PDB selects. */
   readonly pods: readonly Pod[];
@@ -42,7 +42,7 @@ export function needsScale({ spec }: PodDisruptionBudget): boolean {
 }
 
 /** SS-967: the status of a budget. */
-export function planBudget(question: BudgetQuestion): BudgetPlan {
+export function planBudget(question: BudgetInput): BudgetPlan {
   const { budget, pods, nowMs } = question;
   const { disruptedPods, notDeleted, recheckAtMs } = disruptions(question);
   const currentHealthy = pods.filter(
@@ -87,7 +87,7 @@ function isWell(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status?.conditions, 'Ready');
 }
 
-function wanted({ budget, pods, scale }: BudgetQuestion): {
+function wanted({ budget, pods, scale }: BudgetInput): {
   expectedPods: number;
   desiredHealthy: number;
 } {
@@ -102,7 +102,7 @@ function wanted({ budget, pods, scale }: BudgetQuestion): {
 }
 
 /** The granted evictions that are still to happen. */
-function disruptions({ budget, pods, nowMs }: BudgetQuestion): {
+function disruptions({ budget, pods, nowMs }: BudgetInput): {
   disruptedPods: Record<string, string>;
   notDeleted: Pod[];
   recheckAtMs: number | undefined;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { buildEndpoints } from './plan-endpoints.ts';
-import { groupEndpoints, standing } from './service-endpoints.ts';
+import { groupEndpoints, endpointFingerprint } from './service-endpoints.ts';
 
 const service = (ports: NonNullable<Service['spec']>['ports']): Service => ({
   apiVersion: 'v1',
@@ -80,13 +80,17 @@ it('a Service without ports has addresses only', () => {
 
 it("a pod's change affects its Services only if its address or its readiness changes", () => {
   const { status } = a;
-  expect(standing({ ...a, status: { phase: 'Pending' } })).toBe(standing(undefined));
-  expect(standing({ ...a, status: { ...status, phase: 'Succeeded' } })).toBe(standing(undefined));
+  expect(endpointFingerprint({ ...a, status: { phase: 'Pending' } })).toBe(
+    endpointFingerprint(undefined),
+  );
+  expect(endpointFingerprint({ ...a, status: { ...status, phase: 'Succeeded' } })).toBe(
+    endpointFingerprint(undefined),
+  );
   const started = { ...status, startTime: '2026-01-01T00:00:00Z' };
-  expect(standing({ ...a, status: started })).toBe(standing(a));
+  expect(endpointFingerprint({ ...a, status: started })).toBe(endpointFingerprint(a));
 
   const unready = { ...status, conditions: [] };
   const ending = { ...a.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
   const all = [a, b, { ...a, status: unready }, { ...a, metadata: ending }];
-  expect(new Set(all.map(standing)).size).toBe(all.length);
+  expect(new Set(all.map(endpointFingerprint)).size).toBe(all.length);
 });

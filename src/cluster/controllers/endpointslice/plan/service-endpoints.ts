@@ -31,7 +31,7 @@ export function isPodReady(pod: Pod): boolean {
  * A fingerprint of the pod state that affects endpoints. It is empty if the pod cannot be an
  * endpoint.
  */
-export function standing(pod: Pod | undefined): string {
+export function endpointFingerprint(pod: Pod | undefined): string {
   if (!pod || !isBehindService(pod)) return '';
   const facts = [uidOf(pod), pod.status?.podIP, pod.spec?.nodeName];
   return [...facts, isPodReady(pod), isTerminating(pod)].join();

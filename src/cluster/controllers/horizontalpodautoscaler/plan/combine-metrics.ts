@@ -2,11 +2,11 @@
 import type { MetricStatus } from '../../../../core/api/generated/types.ts';
 
 /** The replica count that one metric proposes, or its error. */
-export type MetricAnswer =
+export type MetricProposal =
   | { readonly replicas: number; readonly name: string; readonly status: MetricStatus }
   | { readonly reason: string; readonly error: string };
 
-export interface Combined {
+export interface CombinedMetrics {
   /**
    * The winning replica count and the name of its metric. Undefined if the target must not be
    * scaled.
@@ -18,7 +18,10 @@ export interface Combined {
 }
 
 /** Metrics that cannot be computed prevent scaling down, but not scaling up. */
-export function combineMetrics(answers: readonly MetricAnswer[], replicas: number): Combined {
+export function combineMetrics(
+  answers: readonly MetricProposal[],
+  replicas: number,
+): CombinedMetrics {
   const known = answers.flatMap((answer) => ('error' in answer ? [] : [answer]));
   const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []));
   const [first] = failures;

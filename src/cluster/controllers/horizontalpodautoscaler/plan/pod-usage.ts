@@ -26,7 +26,7 @@ export interface Sample {
   readonly windowMs: number;
 }
 
-export interface UsageQuestion {
+export interface UsageInput {
   readonly resource: string;
   /** The container whose usage counts in each pod. If absent, all containers count. */
   readonly container?: string | undefined;
@@ -42,7 +42,7 @@ export interface UsageQuestion {
   readonly nowMs: number;
 }
 
-export interface UsageAnswer {
+export interface UsageProposal {
   readonly replicas: number;
   readonly current: MetricValueStatus;
 }
@@ -51,7 +51,7 @@ export interface UsageAnswer {
  * Computes the desired replica count. Throws an Error that names the missing input, if there is
  * any.
  */
-export function replicasForUsage(question: UsageQuestion): UsageAnswer {
+export function replicasForUsage(question: UsageInput): UsageProposal {
   const { pods, replicas } = question;
   if (pods.length === 0) {
     throw new Error('no pods returned by selector while calculating replica count');
@@ -89,7 +89,7 @@ interface Groups {
   readonly missing: readonly Pod[];
 }
 
-function groupPods(question: UsageQuestion): Groups {
+function groupPods(question: UsageInput): Groups {
   const measured = new Map<Pod, number>();
   const unready: Pod[] = [];
   const missing: Pod[] = [];
@@ -122,7 +122,7 @@ interface Measure {
   readonly full: (pod: Pod) => number;
 }
 
-function measureOf(question: UsageQuestion): Measure {
+function measureOf(question: UsageInput): Measure {
   const { averageValue, averageUtilization } = question.target;
   if (averageValue !== undefined) return byValue(question, millisOf(averageValue));
   if (averageUtilization !== undefined) return byShare(question, averageUtilization);
@@ -135,7 +135,7 @@ function measureOf(question: UsageQuestion): Measure {
 const sumOf = (usage: ReadonlyMap<Pod, number>) =>
   [...usage.values()].reduce((sum, one) => sum + one, 0);
 
-function byValue({ resource }: UsageQuestion, wanted: number): Measure {
+function byValue({ resource }: UsageInput, wanted: number): Measure {
   const measure = (usage: ReadonlyMap<Pod, number>) => {
     const average = Math.floor(sumOf(usage) / usage.size);
     return { ratio: average / wanted, current: { averageValue: formatUsage(average, resource) } };
@@ -143,7 +143,7 @@ function byValue({ resource }: UsageQuestion, wanted: number): Measure {
   return Object.assign(measure, { full: () => wanted });
 }
 
-function byShare(question: UsageQuestion, wanted: number): Measure {
+function byShare(question: UsageInput, wanted: number): Measure {
   const requests = new Map(question.pods.map((pod) => [pod, requestOf(pod, question)]));
   const measure = (usage: ReadonlyMap<Pod, number>) => {
     const requested = [...usage.keys()].reduce((sum, pod) => sum + (requests.get(pod) ?? 0), 0);
@@ -156,7 +156,7 @@ function byShare(question: UsageQuestion, wanted: number): Measure {
   return Object.assign(measure, { full });
 }
 
-function requestOf(pod: Pod, { resource, container }: UsageQuestion): number {
+function requestOf(pod: Pod, { resource, container }: UsageInput): number {
   const { spec } = pod;
   const whole = spec?.resources?.requests?.[resource];
   if (whole !== undefined && container === undefined) return millisOf(whole);

@@ -14,7 +14,7 @@ export interface ScalingHistory {
   readonly changes: readonly { readonly atMs: number; readonly by: number }[];
 }
 
-export interface LimitQuestion {
+export interface ScalingLimitInput {
   readonly scaler: HorizontalPodAutoscaler;
   readonly current: number;
   /** The replica count that the metrics propose. */
@@ -25,12 +25,12 @@ export interface LimitQuestion {
 
 type Condition = Omit<HorizontalPodAutoscalerCondition, 'lastTransitionTime'>;
 
-export interface Limited {
+export interface LimitedReplicas {
   readonly replicas: number;
   readonly conditions: readonly Condition[];
 }
 
-export function limitReplicas(question: LimitQuestion): Limited {
+export function limitReplicas(question: ScalingLimitInput): LimitedReplicas {
   const { proposed } = question;
   const stable = stabilized(question);
   const { replicas, reason, message } = withinRange(question, stable);
@@ -50,7 +50,7 @@ const ableToScale = (reason: string, message: string): Condition => {
   return { type: 'AbleToScale', status: 'True', reason, message };
 };
 
-function stabilization({ scaler, proposed, current }: LimitQuestion): Condition {
+function stabilization({ scaler, proposed, current }: ScalingLimitInput): Condition {
   const isUp = scaler.spec?.behavior !== undefined && proposed >= current;
   const [reason, was, which] = isUp
     ? ['ScaleUpStabilized', 'lower', 'lowest']
@@ -63,7 +63,7 @@ function stabilization({ scaler, proposed, current }: LimitQuestion): Condition 
  * Applies the stabilization windows. A scale-down stops at the highest recent proposal, and a
  * scale-up at the lowest.
  */
-function stabilized({ scaler, current, proposed, history, nowMs }: LimitQuestion): number {
+function stabilized({ scaler, current, proposed, history, nowMs }: ScalingLimitInput): number {
   const { behavior } = scaler.spec ?? {};
   const within = (seconds: number) => [
     proposed,
@@ -90,7 +90,7 @@ const WITHIN: Omit<Range, 'replicas'> = {
   message: 'the desired count is within the acceptable range',
 };
 
-function withinRange(question: LimitQuestion, wanted: number): Range {
+function withinRange(question: ScalingLimitInput, wanted: number): Range {
   const { scaler, current } = question;
   const minReplicas = scaler.spec?.minReplicas ?? 1;
   const maxReplicas = scaler.spec?.maxReplicas ?? wanted;
@@ -119,7 +119,7 @@ function withinRange(question: LimitQuestion, wanted: number): Range {
   };
 }
 
-function growthLimit(question: LimitQuestion): number {
+function growthLimit(question: ScalingLimitInput): number {
   const { scaler, current } = question;
   const rules = scaler.spec?.behavior?.scaleUp;
   if (!rules) return Math.max(2 * current, 4);
@@ -130,7 +130,7 @@ function growthLimit(question: LimitQuestion): number {
   return rules.selectPolicy === 'Disabled' ? current : Math.max(limit, current);
 }
 
-function shrinkLimit(question: LimitQuestion): number {
+function shrinkLimit(question: ScalingLimitInput): number {
   const { scaler, current } = question;
   const rules = scaler.spec?.behavior?.scaleDown;
   if (!rules) return -Infinity;
@@ -146,7 +146,7 @@ function shrinkLimit(question: LimitQuestion): number {
  * of the policy's period.
  */
 function limitsOf(
-  { current, history, nowMs }: LimitQuestion,
+  { current, history, nowMs }: ScalingLimitInput,
   { policies = [] }: HPAScalingRules,
   limitFrom: (start: number, value: number, isShare: boolean) => number,
 ): number[] {
@@ -163,7 +163,7 @@ function limitsOf(
 const HISTORY_MS = 3_600_000;
 
 /** Drops the entries that are older than any window. */
-export function recent(history: ScalingHistory, nowMs: number): ScalingHistory {
+export function pruneScalingHistory(history: ScalingHistory, nowMs: number): ScalingHistory {
   const isRecent = ({ atMs }: { readonly atMs: number }) => atMs > nowMs - HISTORY_MS;
   return {
     proposals: history.proposals.filter(isRecent),

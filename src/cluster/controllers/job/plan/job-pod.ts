@@ -36,13 +36,13 @@ export function earlierFailures(pod: Pod): { counted: number; ignored: number } 
  * True if the Job replaces a pod only after the pod has ended, and not as soon as the pod is
  * terminating.
  */
-export function waitsForEnd(spec: JobSpec): boolean {
+export function replacesOnlyEndedPods(spec: JobSpec): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
 }
 
 export function hasFailed(pod: Pod, spec: JobSpec): boolean {
   if (pod.status?.phase === 'Failed') return true;
-  return !waitsForEnd(spec) && isTerminating(pod) && !hasSucceeded(pod);
+  return !replacesOnlyEndedPods(spec) && isTerminating(pod) && !hasSucceeded(pod);
 }
 
 export function hasSucceeded({ status }: Pod): boolean {

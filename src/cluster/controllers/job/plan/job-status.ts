@@ -17,12 +17,12 @@ import { judgeFailure } from './policies.ts';
 const UNCOUNTED_MAX = 500;
 
 /** The pod creations and deletions that succeeded. */
-export interface Done {
+export interface AppliedPodChanges {
   readonly created: number;
   readonly removed: readonly Pod[];
 }
 
-export interface Accounts {
+export interface JobAccounting {
   readonly status: JobStatus;
   /** Pods that are recorded in the status, so that their finalizer can be removed. */
   readonly release: readonly Pod[];
@@ -35,10 +35,10 @@ export interface Accounts {
  * Computes the Job's status after this sync's pod creations and deletions (`done`). `outcome` is
  * the outcome that was determined before them.
  */
-export function accountFor(
+export function accountForPods(
   view: JobView,
-  { outcome: before, done }: { outcome: Outcome | undefined; done: Done },
-): Accounts {
+  { outcome: before, done }: { outcome: Outcome | undefined; done: AppliedPodChanges },
+): JobAccounting {
   const { job, nowMs } = view;
   const outcome = before ?? (isComplete(view, done) ? COMPLETED : undefined);
   const present = countedStatus(job.status ?? {}, view.pods);
@@ -56,12 +56,15 @@ export function accountFor(
   return { status, release, outcome, isFull };
 }
 
-function isComplete({ spec, active, succeeded }: JobView, { created, removed }: Done): boolean {
+function isComplete(
+  { spec, active, succeeded }: JobView,
+  { created, removed }: AppliedPodChanges,
+): boolean {
   const isIdle = active.length + created - removed.length === 0;
   return isIdle && (spec.completions === undefined ? succeeded > 0 : succeeded >= spec.completions);
 }
 
-function podCounts({ active, pods }: JobView, { created, removed }: Done): JobStatus {
+function podCounts({ active, pods }: JobView, { created, removed }: AppliedPodChanges): JobStatus {
   return {
     active: active.length + created - removed.length,
     ready: active.filter(isReady).length - removed.filter(isReady).length,
@@ -151,7 +154,7 @@ export function countedStatus(status: JobStatus, pods: readonly Pod[]): JobStatu
 /** Adds the Complete or Failed condition, once all pods are counted and none is terminating. */
 export function endedStatus(
   status: JobStatus,
-  { outcome, isFull }: Accounts,
+  { outcome, isFull }: JobAccounting,
   nowMs: number,
 ): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};

@@ -3,10 +3,10 @@ import type { Job, JobSpec, JobStatus, Pod } from '../../../../core/api/generate
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { formatIndexSet, firstMissing, indexSetOf, parseIndexSet, unionOf } from './index-set.ts';
 import { outcomeOf } from './job-outcome.ts';
-import { accountFor, countedStatus, endedStatus } from './job-status.ts';
+import { accountForPods, countedStatus, endedStatus } from './job-status.ts';
 import { viewJob } from './job-view.ts';
 import { planPods } from './plan-pods.ts';
-import { addEnded, NO_FAILURES } from './pod-backoff.ts';
+import { addFinishedPods, NO_FAILURES } from './pod-backoff.ts';
 
 const NOW_MS = Date.parse('2026-01-01T12:00:00Z');
 const timeAgo = (seconds: number) => new Date(NOW_MS - seconds * 1000).toISOString();
@@ -64,7 +64,7 @@ function podOf(name: string, phase: string, look: Look = {}): Pod {
 /** What a sync does about its pods. */
 function decide(job: Job, pods: Pod[]) {
   const view = viewJob(job, pods, NOW_MS);
-  const { create, remove, waitMs } = planPods(view, addEnded(NO_FAILURES, view.newlyEnded));
+  const { create, remove, waitMs } = planPods(view, addFinishedPods(NO_FAILURES, view.newlyEnded));
   const indexes = create.map(({ metadata }) => metadata.labels?.[INDEX]);
   return { outcome: outcomeOf(view)?.reason, create: create.length, indexes, remove, waitMs };
 }
@@ -165,7 +165,7 @@ test('a finished pod is counted once: by its uid, then as a number after its fin
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Failed')];
   const view = viewJob(jobOf({ completions: 1 }), pods, NOW_MS);
   const done = { created: 0, removed: [] };
-  const accounts = accountFor(view, { outcome: outcomeOf(view), done });
+  const accounts = accountForPods(view, { outcome: outcomeOf(view), done });
   expect(accounts.release.map(nameOf)).toEqual(['a', 'b']);
   expect(accounts.status).toMatchObject({
     succeeded: 0,

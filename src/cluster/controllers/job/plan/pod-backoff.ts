@@ -17,7 +17,7 @@ export interface Failures {
 export const NO_FAILURES: Failures = { count: 0, lastMs: 0 };
 
 /** Updates the failure record with newly finished pods. */
-export function addEnded(
+export function addFinishedPods(
   before: Failures,
   { succeeded, failed }: { succeeded: readonly Pod[]; failed: readonly Pod[] },
 ): Failures {

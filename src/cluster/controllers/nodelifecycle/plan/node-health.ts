@@ -24,7 +24,7 @@ export interface GracePeriods {
   readonly startupGraceMs: number;
 }
 
-export interface HealthQuestion extends GracePeriods {
+export interface HealthInput extends GracePeriods {
   readonly node: Node;
   readonly lease: Lease | undefined;
   readonly known: NodeHealth | undefined;
@@ -51,7 +51,7 @@ export interface HealthVerdict {
 const FROM_THE_NODE = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 /** SS-941: after the grace period without heartbeat a node's conditions become Unknown. */
-export function judgeHealth(question: HealthQuestion): HealthVerdict {
+export function judgeHealth(question: HealthInput): HealthVerdict {
   const { node, nowMs, graceMs, startupGraceMs } = question;
   const ready = findCondition(node.status?.conditions, 'Ready');
   const health = noteHeartbeat(question, ready);
@@ -60,12 +60,12 @@ export function judgeHealth(question: HealthQuestion): HealthVerdict {
   if (!isLate || ready?.status === 'Unknown') {
     return { health, before, ready: ready?.status, conditions: undefined };
   }
-  const conditions = silentConditions(node, formatTime(question.timeMs ?? nowMs));
+  const conditions = unknownConditions(node, formatTime(question.timeMs ?? nowMs));
   const written = { ...health, ready: findCondition(conditions, 'Ready') };
   return { health: written, before, ready: 'Unknown', conditions };
 }
 
-function noteHeartbeat(question: HealthQuestion, ready: NodeCondition | undefined): NodeHealth {
+function noteHeartbeat(question: HealthInput, ready: NodeCondition | undefined): NodeHealth {
   const { lease, known, nowMs } = question;
   const renewTime = lease?.spec?.renewTime;
   const isRenewed = renewTime !== undefined && renewTime !== known?.renewTime;
@@ -77,7 +77,7 @@ function noteHeartbeat(question: HealthQuestion, ready: NodeCondition | undefine
 }
 
 function statusSeenMs(
-  { node, known, nowMs, timeMs = nowMs }: HealthQuestion,
+  { node, known, nowMs, timeMs = nowMs }: HealthInput,
   ready: NodeCondition | undefined,
 ): number {
   if (known === undefined) {
@@ -90,7 +90,7 @@ function statusSeenMs(
 }
 
 /** The conditions of a node that has stopped reporting. */
-export function silentConditions({ metadata, status }: Node, now: string): NodeCondition[] {
+export function unknownConditions({ metadata, status }: Node, now: string): NodeCondition[] {
   const conditions = (status?.conditions ?? []).map((condition): NodeCondition => {
     const { type } = condition;
     if (!FROM_THE_NODE.includes(type) || condition.status === 'Unknown') return condition;

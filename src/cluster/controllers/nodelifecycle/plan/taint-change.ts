@@ -61,12 +61,14 @@ export function planNoExecute(node: Node): TaintChange {
 }
 
 /** Removes the not-ready and unreachable NoExecute taints. */
-export const REACHABLE: TaintChange = { add: [], remove: [NOT_READY, UNREACHABLE] };
+export const REMOVE_NO_EXECUTE_TAINTS: TaintChange = { add: [], remove: [NOT_READY, UNREACHABLE] };
 
 /** Whether the node has the not-ready or unreachable NoExecute taint. */
 export function hasNoExecute(node: Node): boolean {
   const taints = node.spec?.taints ?? [];
-  return REACHABLE.remove.some((ours) => taints.some((taint) => isSameTaint(taint, ours)));
+  return REMOVE_NO_EXECUTE_TAINTS.remove.some((ours) =>
+    taints.some((taint) => isSameTaint(taint, ours)),
+  );
 }
 
 /**

@@ -59,7 +59,7 @@ export function resized(claim: Claim, storage: string): Claim {
 }
 
 /** Clears the error of an expansion that was withdrawn; undefined if there is none. */
-export function resizeTakenBack(claim: Claim): Claim | undefined {
+export function resizeWithdrawn(claim: Claim): Claim | undefined {
   if (!has(claim.status, RESIZE_ERROR)) return undefined;
   const { allocatedResources, ...status } = settled(claim.status);
   const { storage: _, ...others } = allocatedResources ?? {};

@@ -59,7 +59,7 @@ export function localVolume(
 }
 
 /** The volume with a file system of its own (volume-disk.ts). */
-export function onDisk(volume: PersistentVolume, fsType: string): PersistentVolume {
+export function withFileSystem(volume: PersistentVolume, fsType: string): PersistentVolume {
   const path = volume.spec?.local?.path ?? '';
   return { ...volume, spec: { ...volume.spec, local: { path, fsType } } };
 }

@@ -4,7 +4,7 @@ import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 
-export interface GarbageQuestion {
+export interface PodGcInput {
   readonly pods: readonly Pod[];
   /** The node of the name, if it is in the API. */
   readonly nodeOf: (name: string) => Node | undefined;
@@ -21,10 +21,7 @@ export interface GarbagePod {
 }
 
 /** The names of nodes that have pods but no Node object. */
-export function missingNodes({
-  pods,
-  nodeOf,
-}: Pick<GarbageQuestion, 'pods' | 'nodeOf'>): Set<string> {
+export function missingNodes({ pods, nodeOf }: Pick<PodGcInput, 'pods' | 'nodeOf'>): Set<string> {
   const names = pods.map(({ spec }) => spec?.nodeName ?? '');
   return new Set(names.filter((name) => name !== '' && nodeOf(name) === undefined));
 }
@@ -34,7 +31,7 @@ export function missingNodes({
  * out-of-service nodes (SS-946, SS-947, SS-950), and terminated ones beyond the limit. Each pod is
  * listed once.
  */
-export function garbagePods(question: GarbageQuestion): GarbagePod[] {
+export function garbagePods(question: PodGcInput): GarbagePod[] {
   const { pods, nodeOf, goneNodes } = question;
   const surplus = new Set(surplusOfEnded(question));
   return pods.flatMap((pod): GarbagePod[] => {
@@ -52,7 +49,7 @@ function isOutOfService(node: Node | undefined): boolean {
 }
 
 /** The terminated pods beyond the limit. Evicted pods are chosen first, and then the oldest. */
-function surplusOfEnded({ pods, endedMax }: GarbageQuestion): Pod[] {
+function surplusOfEnded({ pods, endedMax }: PodGcInput): Pod[] {
   const ended = pods.filter(
     ({ status }) => status?.phase === 'Failed' || status?.phase === 'Succeeded',
   );

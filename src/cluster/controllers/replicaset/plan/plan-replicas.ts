@@ -6,7 +6,7 @@ import { isActive } from '../../../../core/workload/plan/pod-state.ts';
 /** The most pods that one sync creates or deletes. */
 const BURST_MAX = 500;
 
-export interface ReplicaQuestion {
+export interface ReplicaInput {
   readonly replicas: number;
   readonly active: readonly Pod[];
   /** The pods of all ReplicaSets of the same owner, so that crowded nodes lose pods first. */
@@ -20,7 +20,7 @@ export interface ReplicaPlan {
   readonly remove: readonly Pod[];
 }
 
-export function planReplicas(question: ReplicaQuestion): ReplicaPlan {
+export function planReplicas(question: ReplicaInput): ReplicaPlan {
   const { replicas, active, related, minReadySeconds, nowMs } = question;
   const missing = replicas - active.length;
   if (missing >= 0) return { create: Math.min(missing, BURST_MAX), remove: [] };

@@ -15,14 +15,14 @@ import {
 
 const FAILURE = 'ReplicaFailure';
 
-export interface StatusQuestion {
+export interface ReplicaStatusInput {
   readonly pods: OwnedPods;
   /** The error message, if creating or deleting pods failed. */
   readonly failure: string | undefined;
   readonly nowMs: number;
 }
 
-export function replicaStatus(owner: ReplicaOwner, question: StatusQuestion): ReplicaStatus {
+export function replicaStatus(owner: ReplicaOwner, question: ReplicaStatusInput): ReplicaStatus {
   const { pods, nowMs } = question;
   const { active, terminating } = pods;
   const minReadySeconds = owner.spec?.minReadySeconds ?? 0;
@@ -56,7 +56,7 @@ function hasLabelsOfTemplate(owner: ReplicaOwner, { metadata }: Pod): boolean {
 /** A failure that has already been reported keeps its condition unchanged. */
 function conditionsOf(
   owner: ReplicaOwner,
-  { pods, failure, nowMs }: StatusQuestion,
+  { pods, failure, nowMs }: ReplicaStatusInput,
 ): readonly ReplicaSetCondition[] {
   const conditions = owner.status?.conditions ?? [];
   if (failure === undefined) return removeCondition(conditions, FAILURE);

@@ -20,7 +20,7 @@ import {
 } from './pod-volumes.ts';
 import { avoidedTaints, forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { topologySpreadCheck } from './topology-spread.ts';
-import { volumeLimitCheck, whereDriversAre } from './volume-limits.ts';
+import { volumeLimitCheck, nodesWithDrivers } from './volume-limits.ts';
 
 export interface ClusterView extends AffinityView {
   readonly volumes: VolumeView;
@@ -59,7 +59,7 @@ export function chooseNode(facts: PodFacts, cluster: ClusterView): Decision {
     if (Array.isArray(found)) unfit.push({ node, reasons: found });
     else fitting.push({ node, volumes: found });
   }
-  const candidates = whereDriversAre(fitting, facts, cluster.volumes);
+  const candidates = nodesWithDrivers(fitting, facts, cluster.volumes);
   return best(facts, candidates, cluster) ?? refusal(unavailable(unfit), unfit);
 }
 

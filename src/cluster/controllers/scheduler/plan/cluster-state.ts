@@ -10,12 +10,12 @@ import {
   uidOf,
 } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { nodeBase, type NodeFacts } from './node-facts.ts';
+import { nodeObjectFacts, type NodeFacts } from './node-facts.ts';
 import { podFacts, type PodFacts } from './pod-facts.ts';
 
 interface NodeEntry {
   /** Absent if pods refer to the node, but its object is not known. */
-  base: ReturnType<typeof nodeBase> | undefined;
+  base: ReturnType<typeof nodeObjectFacts> | undefined;
   readonly pods: Map<string, PodFacts>;
   requested: Map<string, number>;
   readonly controlled: Map<string, number>;
@@ -32,7 +32,7 @@ export class ClusterState {
   #snapshot: NodeFacts[] | undefined;
 
   setNode(node: Node): void {
-    this.#entry(nameOf(node)).base = nodeBase(node);
+    this.#entry(nameOf(node)).base = nodeObjectFacts(node);
     this.#snapshot = undefined;
   }
 
@@ -182,7 +182,7 @@ const MEMBER_LABEL = 'statefulset.kubernetes.io/pod-name';
  * True for a StatefulSet or OrdinalSet pod with PVCs that is scheduled but still Pending. One of
  * its PVCs may have been recreated after scheduling.
  */
-export function mayGetLateClaims(pod: Pod): boolean {
+export function mayHaveRecreatedClaims(pod: Pod): boolean {
   const { nodeName = '', schedulerName = SCHEDULER_NAME } = pod.spec ?? {};
   return (
     nodeName !== '' &&

@@ -2,7 +2,7 @@
 import type { Node, Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { ClusterView } from './choose-node.ts';
-import { countByController, nodeBase, sumOfRequests, type NodeFacts } from './node-facts.ts';
+import { countByController, nodeObjectFacts, sumOfRequests, type NodeFacts } from './node-facts.ts';
 import { podFacts } from './pod-facts.ts';
 import type { VolumeView } from './pod-volumes.ts';
 
@@ -87,7 +87,7 @@ export function buildCluster(
 function withPods(node: Node, pods: readonly Pod[]): NodeFacts {
   const facts = pods.map((pod) => podFacts(pod));
   return {
-    ...nodeBase(node),
+    ...nodeObjectFacts(node),
     pods: new Map(facts.map((pod) => [nameOf(pod.pod), pod])),
     requested: sumOfRequests(facts),
     controlled: countByController(facts),

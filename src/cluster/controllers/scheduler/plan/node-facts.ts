@@ -17,7 +17,7 @@ export interface NodeFacts {
 }
 
 /** The facts that come from the Node object alone, without its pods. */
-export function nodeBase(node: Node): Pick<NodeFacts, 'node' | 'name' | 'allocatable'> {
+export function nodeObjectFacts(node: Node): Pick<NodeFacts, 'node' | 'name' | 'allocatable'> {
   const allocatable = Object.entries(node.status?.allocatable ?? {});
   return {
     node,

@@ -38,7 +38,7 @@ export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
  * new volume would wait forever. A driver that no candidate has is ignored, because it may still be
  * installed.
  */
-export function whereDriversAre<C extends { readonly node: NodeFacts }>(
+export function nodesWithDrivers<C extends { readonly node: NodeFacts }>(
   candidates: readonly C[],
   facts: PodFacts,
   view: VolumeView,

@@ -3,7 +3,7 @@ import { secondsToMs } from '../../../../core/api/meta/duration.ts';
 import { tolerates } from '../../../../core/api/core/node/taint.ts';
 import type { Taint, Toleration } from '../../../../core/api/generated/types.ts';
 
-export interface EvictionQuestion {
+export interface EvictionInput {
   /** The NoExecute taints of the pod's node. */
   readonly taints: readonly Taint[];
   readonly tolerations: readonly Toleration[];
@@ -27,7 +27,7 @@ export function noExecute(taints: readonly Taint[] | undefined): Taint[] {
  * SS-943: an untolerated taint evicts immediately. Otherwise the shortest `tolerationSeconds` of
  * the matching tolerations applies, from when the pod was first seen on the tainted node.
  */
-export function planEviction(question: EvictionQuestion): EvictionPlan {
+export function planEviction(question: EvictionInput): EvictionPlan {
   const { taints, tolerations, sinceMs, nowMs } = question;
   const used = taints.map((taint) => tolerations.find((entry) => tolerates(entry, taint)));
   if (used.includes(undefined)) return { do: 'evict', tolerated: false };

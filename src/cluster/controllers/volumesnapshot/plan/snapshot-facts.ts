@@ -57,7 +57,7 @@ export function classOf(
  * True if the snapshot belongs to a third-party driver, and is left to the snapshot controller that
  * is installed with that driver.
  */
-export function isOfOthers(
+export function isOfThirdPartyDriver(
   content: { readonly spec: { readonly driver: string } } | undefined,
   snapshotClass: VolumeSnapshotClass | undefined,
 ): boolean {
@@ -74,7 +74,7 @@ const WAITING = 'No snapshot yet: ';
  * True if `message` should replace the status message `present`. Another snapshot controller's
  * message is never replaced, because the two controllers would overwrite each other forever.
  */
-export const isToBeTold = (message: string, present: string | undefined) =>
+export const shouldReplaceMessage = (message: string, present: string | undefined) =>
   present === undefined || (present !== message && present.startsWith(WAITING));
 
 export function contentFor(
@@ -107,12 +107,12 @@ export function contentFor(
 }
 
 /** True if the reference has the snapshot's name, whatever its UID. */
-export const isNamed = ({ namespace, name }: SnapshotReference, snapshot: KubernetesObject) =>
+export const refersByName = ({ namespace, name }: SnapshotReference, snapshot: KubernetesObject) =>
   namespace === namespaceOf(snapshot) && name === nameOf(snapshot);
 
 /** True if the content also refers back to this snapshot's UID. Only such a binding is trusted. */
 export const isBound = (reference: SnapshotReference, snapshot: KubernetesObject) =>
-  isNamed(reference, snapshot) && reference.uid === uidOf(snapshot);
+  refersByName(reference, snapshot) && reference.uid === uidOf(snapshot);
 
 /** The status of a snapshot, which is that of its content. */
 export function statusFrom(content: VolumeSnapshotContent): NonNullable<VolumeSnapshot['status']> {
@@ -134,7 +134,7 @@ export const bytesOf = ({ spec }: PersistentVolume) =>
   quantityToNumber(parseQuantity(spec?.capacity?.['storage'] ?? '0'));
 
 /** True while the PVC is being restored from the snapshot. */
-export function restores(claim: PersistentVolumeClaim, snapshot: VolumeSnapshot): boolean {
+export function isRestoringFrom(claim: PersistentVolumeClaim, snapshot: VolumeSnapshot): boolean {
   const source = claim.spec?.dataSource;
   const isMeant = source?.kind === 'VolumeSnapshot' && source.name === nameOf(snapshot);
   return isMeant && namespaceOf(claim) === namespaceOf(snapshot) && claim.status?.phase !== 'Bound';

@@ -7,7 +7,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import {
   hasOwnNetwork,
-  judge,
+  judgeConnection,
   NOT_ENFORCED_ANNOTATION,
 } from '../../../net/policy/plan/policy-meaning.ts';
 
@@ -38,7 +38,7 @@ export function admitFlow(
   if (!pod) return 'unknown';
   const enforced = policies.filter((one) => !one.metadata.annotations?.[NOT_ENFORCED_ANNOTATION]);
   const connection = { from: { address: source }, to: { address, pod }, protocol, port };
-  return judge(enforced, 'Ingress', connection).isAllowed ? 'admitted' : 'stopped';
+  return judgeConnection(enforced, 'Ingress', connection).isAllowed ? 'admitted' : 'stopped';
 }
 
 function leadsTo({ service, slice, pod }: ExportedEndpoint, flow: AskedFlow): boolean {

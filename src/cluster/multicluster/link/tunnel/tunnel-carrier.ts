@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import { systemClock, type Timer } from '../../../../core/base/clock.ts';
 import type { Logger } from '../../../../core/base/logger.ts';
 import { machineSockets, type ListenerSockets } from '../../../net/services/listener-sockets.ts';
-import { answerFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
+import { acceptFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 import type { LinkCarrier } from '../carrier.ts';
@@ -55,7 +55,7 @@ function openLinkListener(
 ): () => void {
   const listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {
     socket.on('error', () => {});
-    void answerFlow(socket, open);
+    void acceptFlow(socket, open);
   });
   const listen = () =>
     void listener.listen({ host: LINK_LISTENER.address, port: LINK_LISTENER.port });

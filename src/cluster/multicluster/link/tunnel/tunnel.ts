@@ -9,7 +9,7 @@ import type { Clock, Timer } from '../../../../core/base/clock.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { Tunnel, TunnelOptions } from '../carrier.ts';
 import { readLines } from '../../../net/control-channel.ts';
-import { answerFlow, askForFlow, failure, join, type Flow } from '../../../net/transport/flow.ts';
+import { acceptFlow, requestFlow, failure, join, type Flow } from '../../../net/transport/flow.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
 import { acceptPeer, secure, type MachineSockets, type Role } from './tunnel-connections.ts';
 import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
@@ -105,7 +105,7 @@ export class LinkTunnel implements Tunnel {
     }
     if (flow === 'api') return openStream(session, post('/api'));
     const stream = openStream(session, post('/flow'));
-    await askForFlow(stream, flow);
+    await requestFlow(stream, flow);
     return stream;
   }
 
@@ -210,7 +210,7 @@ export class LinkTunnel implements Tunnel {
   }
 
   #answer(stream: ServerHttp2Stream, path: string | undefined): void {
-    if (path === '/flow') void answerFlow(stream, (flow) => this.#lead(flow));
+    if (path === '/flow') void acceptFlow(stream, (flow) => this.#lead(flow));
     else if (path === '/api') {
       const { host, port } = this.#options.api;
       connectStream(host, port).then(

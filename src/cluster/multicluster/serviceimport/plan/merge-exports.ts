@@ -16,7 +16,7 @@ export interface Conflict {
   readonly message: string;
 }
 
-export interface Merged extends Pick<ExportedService, 'spec' | 'labels' | 'annotations'> {
+export interface MergedExport extends Pick<ExportedService, 'spec' | 'labels' | 'annotations'> {
   readonly conflicts: readonly Conflict[];
 }
 
@@ -34,7 +34,7 @@ const PROPERTIES: readonly [reason: string, what: string, (one: ExportedService)
 ];
 
 /** Undefined if no cluster exports the Service. */
-export function mergeExports(sources: readonly Source[]): Merged | undefined {
+export function mergeExports(sources: readonly Source[]): MergedExport | undefined {
   const rank = ({ service, cluster }: Source) => `${service.since} ${cluster}`;
   const ordered = sources.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1));
   const [oldest] = ordered;

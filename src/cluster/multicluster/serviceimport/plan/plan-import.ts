@@ -12,7 +12,7 @@ import {
   SOURCE_CLUSTER_LABEL,
   type ServiceImport,
 } from '../../../../core/api/multicluster/service-resources.ts';
-import type { Merged, Source } from './merge-exports.ts';
+import type { MergedExport, Source } from './merge-exports.ts';
 
 export const MANAGER = 'serviceimport-controller.ordinal.dev';
 /** Objects without this label are left alone. */
@@ -53,7 +53,7 @@ export function sourcesOfPeers(
  */
 export function planImport(
   place: { readonly namespace: string; readonly name: string },
-  { spec, labels, annotations }: Merged,
+  { spec, labels, annotations }: MergedExport,
   derived: Service | undefined,
 ): ServiceImport {
   const address = spec.type === 'ClusterSetIP' ? derived?.spec?.clusterIP : undefined;

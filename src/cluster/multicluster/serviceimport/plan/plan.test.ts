@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { EndpointSlice, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import type { ExportedService } from '../../../../core/api/multicluster/exported-service.ts';
 import type { ServiceExport } from '../../../../core/api/multicluster/service-resources.ts';
-import { mergeExports, type Merged, type Source } from './merge-exports.ts';
+import { mergeExports, type MergedExport, type Source } from './merge-exports.ts';
 import { exportConditions, planExport } from './plan-export.ts';
 import { derivedName, planDependents, planImport, sourcesOfPeers } from './plan-import.ts';
 
@@ -36,7 +36,7 @@ const sourceOf = (cluster: string, day: number, spec: Service['spec'] = {}): Sou
   cluster,
   service: planExport(wishOf(day), serviceOf(spec), [slice]) as ExportedService,
 });
-const merged = (...sources: Source[]) => mergeExports(sources) as Merged;
+const merged = (...sources: Source[]) => mergeExports(sources) as MergedExport;
 const said = (outcome: Parameters<typeof exportConditions>[1]) =>
   exportConditions(wishOf(1), outcome, NOW).map((one) => `${one.type} ${one.status} ${one.reason}`);
 

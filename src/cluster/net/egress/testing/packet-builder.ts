@@ -1,20 +1,20 @@
 // Packets as pods send them, for tests.
 import { expect } from 'vitest';
-import { readPacket, udpHeader, type Ends, type Packet } from '../packet.ts';
+import { readPacket, udpHeader, type PacketEndpoints, type Packet } from '../packet.ts';
 
-export const ENDS: Ends = {
+export const ENDS: PacketEndpoints = {
   source: '10.244.0.7',
   sourcePort: 40_000,
   destination: '198.51.100.7',
   destinationPort: 443,
 };
 
-export function datagram(data: Buffer, ends: Partial<Ends> = {}): Buffer {
+export function datagram(data: Buffer, ends: Partial<PacketEndpoints> = {}): Buffer {
   return Buffer.concat([udpHeader({ ...ENDS, ...ends }, data.length), data]);
 }
 
 /** A TCP SYN without its checksum. */
-export function firstPacket(ends: Partial<Ends> = {}): Buffer {
+export function firstPacket(ends: Partial<PacketEndpoints> = {}): Buffer {
   const all = { ...ENDS, ...ends };
   const packet = Buffer.concat([udpHeader(all, 12), Buffer.alloc(12)]);
   packet[9] = 6;

@@ -18,7 +18,7 @@ import type { AttachedRoute, GatewayPlan, ServedListener } from './plan-gateways
 import type { IngressPlan } from './plan-ingress.ts';
 import { SCHEMES, type Scheme } from './routes.ts';
 
-export interface Opened {
+export interface ListenerState {
   /** The shared ports on 127.0.0.1. */
   readonly ports: Readonly<Partial<Record<Scheme, number>>>;
   /** Returns undefined if the port is open. */
@@ -52,7 +52,7 @@ function conditionsOf(
 
 export function ingressStatus(
   { tlsProblems: [unfit] }: IngressPlan,
-  opened: Opened,
+  opened: ListenerState,
 ): Ingress['status'] {
   const ports = SCHEMES.flatMap((scheme) => {
     const port = opened.ports[scheme];
@@ -63,7 +63,7 @@ export function ingressStatus(
 }
 
 /** Lists the URLs of the hosts, such as `http://web.localhost:8080, https://web.localhost:8443`. */
-export function servedAt(hosts: readonly string[], ports: Opened['ports']): string {
+export function hostUrlsText(hosts: readonly string[], ports: ListenerState['ports']): string {
   const named = hosts.length > 0 ? hosts : [''];
   const urls = [...new Set(named)].flatMap((host) =>
     SCHEMES.flatMap((scheme) =>
@@ -84,7 +84,10 @@ export function classStatus(object: GatewayClass, now: string): GatewayClass['st
   return { conditions: conditionsOf([accepted], object.status?.conditions, { object, now }) };
 }
 
-export function gatewayStatus(plan: GatewayPlan, opened: Opened): NonNullable<Gateway['status']> {
+export function gatewayStatus(
+  plan: GatewayPlan,
+  opened: ListenerState,
+): NonNullable<Gateway['status']> {
   const { gateway: object, listeners, address } = plan;
   const served = listeners.filter(({ scheme }) => scheme);
   const invalid = listeners.flatMap(({ listener, scheme, unaccepted, unresolved }) =>
@@ -112,7 +115,7 @@ export function gatewayStatus(plan: GatewayPlan, opened: Opened): NonNullable<Ga
 function waysTo(
   { address }: GatewayPlan,
   { listener, scheme = 'http' }: ServedListener,
-  opened: Opened,
+  opened: ListenerState,
 ) {
   const own = `${address}:${listener.port}`;
   const closed = opened.whyClosed(address, listener.port);
@@ -120,7 +123,11 @@ function waysTo(
   return closed ? `${shared} (${own} ${closed})` : `${shared} and ${own}`;
 }
 
-function listenerStatus(plan: GatewayPlan, served: ServedListener, opened: Opened): ListenerStatus {
+function listenerStatus(
+  plan: GatewayPlan,
+  served: ServedListener,
+  opened: ListenerState,
+): ListenerStatus {
   const { listener, scheme, unaccepted, unresolved, conflict, kinds, routes } = served;
   const { gateway: object, refusal } = plan;
   const message = (refusal ?? unaccepted ?? unresolved)?.message ?? '';

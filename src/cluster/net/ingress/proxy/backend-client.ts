@@ -10,7 +10,7 @@ import type { Headers } from '../plan/change-request.ts';
 import type { Upstream } from '../plan/routes.ts';
 import type { Target } from '../../services/plan/traffic.ts';
 import type { Content } from './exchange.ts';
-import { sendHeadersNow, withLengthLast, withSeparateChallenges } from './node-headers.ts';
+import { sendHeadersNow, withContentLengthLast, withSeparateChallenges } from './node-headers.ts';
 
 export interface BackendRequest {
   readonly method: string;
@@ -169,7 +169,7 @@ export class BackendClient {
 function plainHeaders({ headers, authority, body, upgrade }: BackendRequest) {
   return {
     host: authority,
-    ...withLengthLast(headers),
+    ...withContentLengthLast(headers),
     ...(body && !headers.has('content-length') && { 'transfer-encoding': 'chunked' }),
     ...(upgrade && { connection: 'Upgrade', upgrade }),
   };

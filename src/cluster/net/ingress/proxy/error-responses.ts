@@ -40,7 +40,7 @@ function say(exchange: Exchange, status: number, { type, text }: { type: string;
 /** The maximum number of entries on the error page. */
 const LISTED_MAX = 200;
 
-export function answerUnknown(
+export function respondNoRoute(
   exchange: Exchange,
   request: RequestFacts,
   entrance: RequestListener,

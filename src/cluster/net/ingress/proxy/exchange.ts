@@ -4,7 +4,7 @@ import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import type { Headers } from '../plan/change-request.ts';
-import { sendHeadersNow, withLengthLast } from './node-headers.ts';
+import { sendHeadersNow, withContentLengthLast } from './node-headers.ts';
 
 /** The body and trailers of a response. */
 export interface Content {
@@ -58,7 +58,7 @@ export function plainExchange(request: IncomingMessage, response: ServerResponse
     ended: closing(response),
     isAnswered: () => response.headersSent,
     answer(status, own, content) {
-      response.writeHead(status, withLengthLast(own));
+      response.writeHead(status, withContentLengthLast(own));
       if (typeof content !== 'object') return void response.end(content);
       // Clients of a streamed response, such as server-sent events, need the headers immediately.
       if (!own.has('content-length')) sendHeadersNow(response);

@@ -17,10 +17,10 @@ import {
   type BackendRequest,
 } from './backend-client.ts';
 import type { Exchange } from './exchange.ts';
-import { endToEnd, forwardedHeaders } from './headers.ts';
-import { answerUnknown, isGrpc, refuse } from './error-responses.ts';
+import { endToEndHeaders, forwardedHeaders } from './headers.ts';
+import { respondNoRoute, isGrpc, refuse } from './error-responses.ts';
 
-export interface Carrier {
+export interface ForwardingContext {
   readonly client: BackendClient;
   readonly clock: Clock;
   /** A request counter for each name, used for load balancing. */
@@ -45,7 +45,7 @@ const HOPS_MAX = 20;
 export async function forwardRequest(
   exchange: Exchange,
   entrance: RequestListener,
-  carrier: Carrier,
+  carrier: ForwardingContext,
 ): Promise<void> {
   try {
     await route(exchange, entrance, carrier);
@@ -57,7 +57,7 @@ export async function forwardRequest(
 async function route(
   exchange: Exchange,
   entrance: RequestListener,
-  carrier: Carrier,
+  carrier: ForwardingContext,
 ): Promise<void> {
   const request = factsOf(exchange);
   if (!request) return refuse(exchange, { status: 400, message: 'a path must start with /' });
@@ -65,7 +65,7 @@ async function route(
     return refuse(exchange, { status: 508, message: 'the request is caught in a routing loop' });
   }
   const rule = findRule(entrance.site, request);
-  if (!rule) return answerUnknown(exchange, request, entrance);
+  if (!rule) return respondNoRoute(exchange, request, entrance);
   const backend = chooseBackend(
     rule.backends,
     carrier.turn(`${rule.source} ${entrance.site.rules.indexOf(rule)}`),
@@ -103,7 +103,11 @@ function factsOf({ method, url, authority, headers }: Exchange): RequestFacts | 
   return { method, host, path, search, headers };
 }
 
-async function forward(routed: Routed, upstream: Upstream, carrier: Carrier): Promise<void> {
+async function forward(
+  routed: Routed,
+  upstream: Upstream,
+  carrier: ForwardingContext,
+): Promise<void> {
   const {
     exchange,
     rule: { timeoutMs },
@@ -126,7 +130,7 @@ async function forward(routed: Routed, upstream: Upstream, carrier: Carrier): Pr
       ...carrier,
       exchange,
     });
-    const headers = answerHeaders(endToEnd(answer.headers), routed);
+    const headers = answerHeaders(endToEndHeaders(answer.headers), routed);
     if (!answer.tunnel) return exchange.answer(answer.status, headers, answer.content);
     timer?.cancel();
     openTunnel(exchange, { ...answer, tunnel: answer.tunnel }, headers);
@@ -171,7 +175,7 @@ function answerHeaders(headers: Headers, { changes }: Routed): Headers {
 async function askInTurn(
   { name, targets, protocol: said }: Upstream,
   backendRequest: BackendRequest,
-  carrier: Carrier & { readonly exchange: Exchange },
+  carrier: ForwardingContext & { readonly exchange: Exchange },
 ): Promise<BackendResponse> {
   const isTls = said === 'https' || said === 'h2';
   // gRPC requires HTTP/2 and upgrades require HTTP/1.1, whatever the Service specifies.

@@ -16,7 +16,7 @@ const OF_CONNECTION = new Set([
   'upgrade',
 ]);
 
-export function endToEnd(all: IncomingHttpHeaders): Headers {
+export function endToEndHeaders(all: IncomingHttpHeaders): Headers {
   const named = (all.connection ?? '').toLowerCase().split(/\s*,\s*/);
   const headers: Headers = new Map();
   for (const [name, value] of Object.entries(all)) {
@@ -29,7 +29,7 @@ export function endToEnd(all: IncomingHttpHeaders): Headers {
 /** Omits `host`, which HTTP/2 calls `:authority`. */
 export function forwardedHeaders(exchange: Exchange, { scheme, port }: RequestListener): Headers {
   const { headers: own, authority, client } = exchange;
-  const headers = endToEnd(own);
+  const headers = endToEndHeaders(own);
   headers.delete('host');
   // Keeps `te: trailers`, which tells a gRPC server that the proxy forwards trailers.
   if (/\btrailers\b/.test(own['te']?.toString() ?? '')) headers.set('te', 'trailers');

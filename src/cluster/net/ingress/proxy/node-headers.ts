@@ -6,7 +6,7 @@ import type { Headers } from '../plan/change-request.ts';
  * Moves Content-Length to the end, because Node decodes a Content-Disposition header that follows
  * it (nodejs/node#58240).
  */
-export function withLengthLast(headers: Headers): OutgoingHttpHeaders {
+export function withContentLengthLast(headers: Headers): OutgoingHttpHeaders {
   const { 'content-length': length, ...others } = Object.fromEntries(headers);
   return length === undefined ? others : { ...others, 'content-length': String(length) };
 }

@@ -8,7 +8,7 @@ import { addressNumber, blockRanges, isInRanges } from './address-ranges.ts';
 import { nftPolicies } from './nft-policies.ts';
 import { planPolicies, type DirectionPlan, type PolicyPlan } from './plan-policies.ts';
 import { DNS, MEMBERS, snapshotOf, testPod, testPolicy } from './policies.fixture.ts';
-import { judge, type Connection, type Party } from './policy-meaning.ts';
+import { judgeConnection, type Connection, type ConnectionEnd } from './policy-meaning.ts';
 import { policyMembers } from './policy-members.ts';
 
 /** Reads a plan as the rules of the kernel do. */
@@ -31,7 +31,9 @@ function oracle(policies: NetworkPolicy[], members = MEMBERS) {
   const plan = planPolicies(snapshotOf(policies, members));
   return (connection: Connection) => {
     const directions = ['Egress', 'Ingress'] as const;
-    const isAllowed = directions.every((one) => judge(policies, one, connection).isAllowed);
+    const isAllowed = directions.every(
+      (one) => judgeConnection(policies, one, connection).isAllowed,
+    );
     return isAllowed === passes(plan, connection) ? isAllowed : 'disputed';
   };
 }
@@ -157,7 +159,7 @@ test.each(CASES)('%s', (_name, policies, expected) => {
 const [XA, XB] = MEMBERS as [(typeof MEMBERS)[0], (typeof MEMBERS)[0]];
 
 describe('destinations other than pods', () => {
-  const reaches = (rules: object[], server: Party, port = 53, protocol = 'UDP') =>
+  const reaches = (rules: object[], server: ConnectionEnd, port = 53, protocol = 'UDP') =>
     oracle([outOf('x/a', ...rules)])({ from: XA, to: server, protocol, port });
 
   test("the cluster's DNS is allowed by the selectors of kube-dns or by its port, not by default", () => {
@@ -187,7 +189,7 @@ describe('destinations other than pods', () => {
 test('a named port is resolved for each destination pod', () => {
   const ports = [{ name: 'serve-80-tcp', containerPort: 8080 }];
   const other = { ...XB, pod: testPod('x/b', { spec: { containers: [{ name: 'c', ports }] } }) };
-  const reaches = (server: Party, port: number) => {
+  const reaches = (server: ConnectionEnd, port: number) => {
     const connection = { from: server === XA ? other : XA, to: server, protocol: 'TCP', port };
     return oracle([into('x', at('serve-80-tcp'))], [XA, other])(connection);
   };

@@ -14,12 +14,12 @@ import {
   portRanges,
   rulesOf,
   type Direction,
-  type Party,
+  type ConnectionEnd,
   type PolicyRule,
 } from './policy-meaning.ts';
 
 /** A pod with a network of its own. */
-export interface Member extends Party {
+export interface Member extends ConnectionEnd {
   readonly pod: Pod;
 }
 
@@ -28,7 +28,7 @@ export interface PolicySnapshot {
   /** One pod per address. */
   readonly members: readonly Member[];
   /** The cluster's DNS, which policies can select as a peer but never isolate. */
-  readonly dns: Party;
+  readonly dns: ConnectionEnd;
 }
 
 export interface AllowRule {
@@ -117,10 +117,10 @@ function joined(allowRules: readonly AllowRule[], direction: Direction): AllowRu
 /** One side of a rule: address ranges and the known pods in them. */
 interface End {
   readonly ranges: readonly Range[];
-  readonly parties: readonly Party[];
+  readonly parties: readonly ConnectionEnd[];
 }
 
-function peersOf(policy: NetworkPolicy, rule: PolicyRule, all: readonly Party[]): End {
+function peersOf(policy: NetworkPolicy, rule: PolicyRule, all: readonly ConnectionEnd[]): End {
   if (rule.peers.length === 0) return { ranges: [EVERY_ADDRESS], parties: all };
   const parties = all.filter((party) => isPeer(policy, rule, party));
   const blocks = rule.peers.flatMap(({ ipBlock }) => (ipBlock ? blockRanges(ipBlock) : []));
@@ -142,8 +142,8 @@ function allowRulesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End
 }
 
 /** A named port may have a different number in each pod. */
-function namedPorts(named: readonly NetworkPolicyPort[], servers: readonly Party[]) {
-  const byNumber = new Map<number, Party[]>();
+function namedPorts(named: readonly NetworkPolicyPort[], servers: readonly ConnectionEnd[]) {
+  const byNumber = new Map<number, ConnectionEnd[]>();
   for (const port of named) {
     for (const server of servers) {
       for (const [number] of portRanges(port, server.pod)) append(byNumber, number, server);
@@ -159,7 +159,7 @@ function numbersOf(addresses: readonly string[]): number[] {
   return addresses.flatMap((address) => addressNumber(address) ?? []);
 }
 
-function rangesOf(parties: readonly Party[]): Range[] {
+function rangesOf(parties: readonly ConnectionEnd[]): Range[] {
   const numbers = numbersOf(parties.map(({ address }) => address));
   return merged(numbers.map((number) => [number, number]));
 }

@@ -1,7 +1,7 @@
 // The cluster of Kubernetes' own tests of policies: namespaces x, y and z with pods a, b and c.
 import type { NetworkPolicy, Pod } from '../../../../core/api/generated/types.ts';
 import type { Member, PolicySnapshot } from './plan-policies.ts';
-import { dnsParty } from './policy-meaning.ts';
+import { dnsConnectionEnd } from './policy-meaning.ts';
 
 const labelsOf = (name: string) => ({ ns: name, 'kubernetes.io/metadata.name': name });
 
@@ -31,7 +31,7 @@ export const MEMBERS: readonly Member[] = ['x', 'y', 'z'].flatMap((namespace, no
   })),
 );
 
-export const DNS = dnsParty('10.96.0.10', labelsOf('kube-system'));
+export const DNS = dnsConnectionEnd('10.96.0.10', labelsOf('kube-system'));
 
 /** For the pod `x/a`, or for all of `x`; its types are the directions that `rules` has. */
 export function testPolicy(

@@ -18,7 +18,7 @@ export const NOT_ENFORCED_ANNOTATION = 'ordinal.dev/not-enforced';
 export type Direction = 'Ingress' | 'Egress';
 
 /** One end of a connection. */
-export interface Party {
+export interface ConnectionEnd {
   readonly address: string;
   /** Absent if only the address is known. */
   readonly pod?: Pod | undefined;
@@ -28,8 +28,8 @@ export interface Party {
 }
 
 export interface Connection {
-  readonly from: Party;
-  readonly to: Party;
+  readonly from: ConnectionEnd;
+  readonly to: ConnectionEnd;
   /** `TCP`, `UDP` or `SCTP`. */
   readonly protocol: string;
   /** The pod's port, not the Service's. */
@@ -69,7 +69,11 @@ export function rulesOf({ spec }: NetworkPolicy, direction: Direction): PolicyRu
 }
 
 /** Whether `party` matches the peers of a rule of this policy. */
-export function isPeer(policy: NetworkPolicy, { peers }: PolicyRule, party: Party): boolean {
+export function isPeer(
+  policy: NetworkPolicy,
+  { peers }: PolicyRule,
+  party: ConnectionEnd,
+): boolean {
   const { address, pod, namespaceLabels } = party;
   const fits = ({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer) => {
     if (ipBlock) return isInRanges(blockRanges(ipBlock), addressNumber(address));
@@ -107,12 +111,12 @@ export function coversPort(
 }
 
 /** The addresses that no policy blocks for a pod: its own and its node's. */
-export function ownAddresses({ address, nodeAddress }: Party): string[] {
+export function ownAddresses({ address, nodeAddress }: ConnectionEnd): string[] {
   return nodeAddress === undefined ? [address] : [address, nodeAddress];
 }
 
 /** A connection succeeds if both the client's `Egress` and the server's `Ingress` allow it. */
-export function judge(
+export function judgeConnection(
   policies: readonly NetworkPolicy[],
   direction: Direction,
   connection: Connection,
@@ -135,7 +139,10 @@ export function judge(
  * Represents the built-in DNS as a CoreDNS pod, because policies that were written for other
  * clusters allow DNS by selecting such pods.
  */
-export function dnsParty(address: string, namespaceLabels: Party['namespaceLabels']): Party {
+export function dnsConnectionEnd(
+  address: string,
+  namespaceLabels: ConnectionEnd['namespaceLabels'],
+): ConnectionEnd {
   const ports = [
     { name: 'dns', protocol: 'UDP', containerPort: 53 },
     { name: 'dns-tcp', protocol: 'TCP', containerPort: 53 },
@@ -156,6 +163,9 @@ export function hasOwnNetwork({ spec }: Pod): boolean {
   return spec?.hostNetwork !== true;
 }
 
-function selects(selector: LabelSelector | undefined, labels: Party['namespaceLabels']): boolean {
+function selects(
+  selector: LabelSelector | undefined,
+  labels: ConnectionEnd['namespaceLabels'],
+): boolean {
   return matches(selectorFromObject(selector ?? {}), labels);
 }

@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { addressNumber } from './address-ranges.ts';
 import type { Member } from './plan-policies.ts';
-import { hasOwnNetwork, type Party } from './policy-meaning.ts';
+import { hasOwnNetwork, type ConnectionEnd } from './policy-meaning.ts';
 
 /**
  * Finds the pod at each address. `given` maps an address to the pod that it was last assigned to,
@@ -12,7 +12,7 @@ import { hasOwnNetwork, type Party } from './policy-meaning.ts';
 export function policyMembers(
   pods: readonly Pod[],
   given: ReadonlyMap<string, Pod>,
-  labelsOf: (namespace: string) => Party['namespaceLabels'],
+  labelsOf: (namespace: string) => ConnectionEnd['namespaceLabels'],
 ): Member[] {
   const holders = new Map<string, Pod>();
   for (const pod of pods.filter(hasOwnNetwork)) {

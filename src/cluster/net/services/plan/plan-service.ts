@@ -11,15 +11,15 @@ import { isDottedIpv4 } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
 import { NO_TRAFFIC, type PortTraffic, type Target, type Traffic } from './traffic.ts';
 
-export interface NodePlace {
+export interface NodeNetwork {
   readonly name: string;
   readonly address: string;
   /** The node's pod CIDR: `10.244.1.0/24`. */
   readonly network: string;
 }
 
-export interface Surroundings {
-  readonly nodes: readonly NodePlace[];
+export interface ServicePlanContext {
+  readonly nodes: readonly NodeNetwork[];
   /** Addresses at which the cluster itself answers: those of the API and of DNS. */
   readonly served: ReadonlySet<string>;
 }
@@ -35,7 +35,7 @@ const AFFINITY_SECONDS = 10_800;
 export function planService(
   service: Service,
   slices: readonly EndpointSlice[],
-  surroundings: Surroundings,
+  surroundings: ServicePlanContext,
 ): Traffic {
   const { type, clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None' || clusterIP === '') return NO_TRAFFIC;
@@ -106,7 +106,7 @@ function externalFrontends(
 function nodeFrontends(
   { spec }: Service,
   { nodePort = 0 }: ServicePort,
-  { backends, nodes }: { backends: readonly Backend[]; nodes: readonly NodePlace[] },
+  { backends, nodes }: { backends: readonly Backend[]; nodes: readonly NodeNetwork[] },
 ): Pick<PortTraffic, 'inside' | 'near'>[] {
   if (nodePort === 0) return [];
   const frontends = nodes.map(({ address }) => ({ address, port: nodePort }));
@@ -123,7 +123,7 @@ function nodeFrontends(
 }
 
 /** The local endpoints of each node. Terminating ones are used only if there are no others. */
-function nearTargets(backends: readonly Backend[], nodes: readonly NodePlace[]) {
+function nearTargets(backends: readonly Backend[], nodes: readonly NodeNetwork[]) {
   return nodes.map(({ name, network }) => {
     const own = backends.filter(({ endpoint }) => endpoint.nodeName === name);
     return { from: network, targets: answering(own).map(at) };

@@ -13,7 +13,7 @@ import { pullBlob, type BlobOptions } from './pull-blob.ts';
 import { describePullLimit, isRunningLow, limitAdvice } from './notices.ts';
 import { resolveImage, type ResolvedImage, type ResolveImageOptions } from './resolve-image.ts';
 import { createSession, type Session } from './session.ts';
-import { tryInTurn } from './try-in-turn.ts';
+import { tryEachEndpoint } from './try-in-turn.ts';
 
 export interface RemoteImage extends Omit<ResolvedImage, 'notices'> {
   readonly reference: ImageReference;
@@ -88,7 +88,7 @@ export function createRegistryClient(options: RegistryClientOptions): RegistryCl
   return {
     async resolve(reference, { keyring = options.keyring, ...resolving }) {
       const endpoints = endpointsOf(reference, registries);
-      const { value, session, refused } = await tryInTurn({
+      const { value, session, refused } = await tryEachEndpoint({
         reference,
         endpoints,
         keyring,

@@ -7,7 +7,7 @@ import { discard, type HttpReply } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import { openPartialFile, type PartialFile } from './partial-file.ts';
 import { invalid, RegistryFailure } from './registry-failure.ts';
-import { mayPass, pause } from './retrying.ts';
+import { isTransient, pause } from './retrying.ts';
 
 /** Requests the blob, or a range of it, from one source. */
 export type BlobSource = (request: {
@@ -76,7 +76,7 @@ async function fill(part: PartialFile, { blob, sources, options }: Transfer): Pr
         furthest = Math.max(furthest, part.length);
         failures = isWorth ? 1 : failures + 1;
         first ??= error;
-        if (failures >= tries || !mayPass(error)) break;
+        if (failures >= tries || !isTransient(error)) break;
         await pause(error, { clock, signal, failures: failures - 1 });
       }
     }

@@ -111,7 +111,7 @@ function followed(
     throw new RegistryFailure('failing', `${from.host} redirected to an invalid URL`);
   }
   const url = new URL(location, from);
-  requireSafe(url, { from, plainHosts });
+  assertNoDowngrade(url, { from, plainHosts });
   const isHome =
     url.origin === from.origin ||
     (url.hostname === from.hostname && from.protocol === 'http:' && url.protocol === 'https:');
@@ -123,7 +123,7 @@ function followed(
  * Throws RegistryFailure for a downgrade from https to http, which could be intercepted or could
  * reach services in the local network.
  */
-export function requireSafe(
+export function assertNoDowngrade(
   url: URL,
   { from, plainHosts }: { from: URL; plainHosts: ReadonlySet<string> },
 ): void {

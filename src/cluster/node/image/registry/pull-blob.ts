@@ -4,7 +4,7 @@ import type { Clock } from '../../../../core/base/clock.ts';
 import type { ImageReference } from '../reference.ts';
 import { downloadBlob, type BlobSource } from './download.ts';
 import type { Endpoint } from './endpoints.ts';
-import { requireSafe, type Http } from './http.ts';
+import { assertNoDowngrade, type Http } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import { pullError } from './pull-error.ts';
 import { invalid, RegistryFailure } from './registry-failure.ts';
@@ -19,7 +19,7 @@ export interface BlobOptions {
   readonly onProgress: (bytes: number) => void;
 }
 
-export interface BlobPlace {
+export interface BlobEndpoint {
   readonly endpoint: Endpoint;
   /** Called lazily, for the first request. */
   readonly open: () => Promise<Session>;
@@ -32,7 +32,7 @@ export interface PullBlobOptions {
   readonly tries: number;
   readonly reference: ImageReference;
   /** In order. */
-  readonly places: readonly BlobPlace[];
+  readonly places: readonly BlobEndpoint[];
 }
 
 /** Throws ImagePullError, and OrdinalError `ORD_IMAGE_FILE` for faults of the disk. */
@@ -78,7 +78,7 @@ function linkSource(
   return async ({ headers, accepts, signal }) => {
     if (!URL.canParse(link)) throw invalid('the manifest contains an invalid URL');
     const url = new URL(link);
-    requireSafe(url, { from, plainHosts });
+    assertNoDowngrade(url, { from, plainHosts });
     const reply = await http.send({ url, headers, signal });
     if (reply.statusCode === 200 || accepts.includes(reply.statusCode)) return reply;
     const redact = (text: string) => text;

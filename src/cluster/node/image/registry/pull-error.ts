@@ -33,7 +33,7 @@ export class ImagePullError extends OrdinalError {
 }
 
 /** A try that failed. */
-export interface FailedTry {
+export interface FailedAttempt {
   readonly endpoint: Endpoint;
   /** The source of the credentials that were used. */
   readonly source: string | undefined;
@@ -43,7 +43,7 @@ export interface FailedTry {
 /** `notes` describe logins that could not be read. */
 export function pullError(
   reference: ImageReference,
-  tries: readonly FailedTry[],
+  tries: readonly FailedAttempt[],
   notes: readonly string[] = [],
 ): ImagePullError {
   const places = [...new Set(tries.map(({ endpoint }) => endpoint))].map((endpoint) =>
@@ -72,7 +72,7 @@ export function pullError(
 }
 
 /** A "not found" is more informative than a "denied". */
-function mostTelling(tries: readonly FailedTry[]): FailedTry {
+function mostTelling(tries: readonly FailedAttempt[]): FailedAttempt {
   const found = tries.find(({ failure }) => failure.notFound) ?? tries[0];
   if (!found) throw new Error('there is a try for each endpoint');
   return found;

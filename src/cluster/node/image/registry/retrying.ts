@@ -28,13 +28,13 @@ export async function retrying<T>(
       return await attempt();
     } catch (error) {
       signal.throwIfAborted();
-      if (failures + 1 >= tries || !mayPass(error)) throw error;
+      if (failures + 1 >= tries || !isTransient(error)) throw error;
       await pause(error, { clock, signal, failures });
     }
   }
 }
 
-export function mayPass(error: unknown): error is RegistryFailure {
+export function isTransient(error: unknown): error is RegistryFailure {
   const waitMs = error instanceof RegistryFailure ? error.retryAfterMs : undefined;
   return waitMs !== undefined && waitMs <= WAIT_MS_MAX;
 }

@@ -1,7 +1,7 @@
 // Gets a token from the token server that a registry names. The login is sent only to that server.
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { Challenge } from './challenge.ts';
-import { requireSafe, type Http, type HttpRequest } from './http.ts';
+import { assertNoDowngrade, type Http, type HttpRequest } from './http.ts';
 import { parseObject } from './manifest.ts';
 import { invalid, RegistryFailure } from './registry-failure.ts';
 import { failureOf, readBody } from './reply.ts';
@@ -48,7 +48,7 @@ export async function requestToken(
 ): Promise<Token> {
   const { from, signal } = wanted;
   const request = requestOf(wanted);
-  requireSafe(request.url, { from, plainHosts });
+  assertNoDowngrade(request.url, { from, plainHosts });
   const reply = await http.send({ ...request, signal });
   if (reply.statusCode !== 200) {
     const failure = await failureOf(reply, { host, signal, redact, nowMs: clock.now() });

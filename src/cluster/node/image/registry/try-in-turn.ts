@@ -2,11 +2,11 @@
 import type { ImageReference } from '../reference.ts';
 import type { Credential, Keyring } from './credentials.ts';
 import type { Endpoint } from './endpoints.ts';
-import { pullError, type FailedTry } from './pull-error.ts';
+import { pullError, type FailedAttempt } from './pull-error.ts';
 import { RegistryFailure } from './registry-failure.ts';
 import type { Session } from './session.ts';
 
-export interface TurnOptions<T> {
+export interface EndpointAttemptOptions<T> {
   readonly reference: ImageReference;
   /** In order; the last is the registry itself. */
   readonly endpoints: readonly Endpoint[];
@@ -24,9 +24,9 @@ export interface Success<T> {
 }
 
 /** Throws an ImagePullError with all failures if no endpoint provides the image. */
-export async function tryInTurn<T>(options: TurnOptions<T>): Promise<Success<T>> {
+export async function tryEachEndpoint<T>(options: EndpointAttemptOptions<T>): Promise<Success<T>> {
   const { reference, endpoints, keyring } = options;
-  const failed: FailedTry[] = [];
+  const failed: FailedAttempt[] = [];
   const notes: string[] = [];
   for (const endpoint of endpoints) {
     const found = await keyring.lookup(endpoint.host, endpoint.repository);
@@ -41,9 +41,9 @@ export async function tryInTurn<T>(options: TurnOptions<T>): Promise<Success<T>>
 async function tryLogins<T>(
   endpoint: Endpoint,
   credentials: readonly Credential[],
-  { signal, open, attempt }: TurnOptions<T>,
-): Promise<Success<T> | { readonly failed: readonly FailedTry[] }> {
-  const failed: FailedTry[] = [];
+  { signal, open, attempt }: EndpointAttemptOptions<T>,
+): Promise<Success<T> | { readonly failed: readonly FailedAttempt[] }> {
+  const failed: FailedAttempt[] = [];
   for (const credential of [...credentials, undefined]) {
     // After a refusal, try anonymously: the login may have expired, and the image may be public.
     const isUseless = failed.length > 0 && !failed.some(({ failure }) => failure.denied);

@@ -14,7 +14,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { decompress } from './decompress.ts';
-import { partsOf } from './layer-view.ts';
+import { splitArchivePath } from './layer-view.ts';
 import { damaged } from '../../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
@@ -63,7 +63,7 @@ async function openStream(source: Readable, spool: string): Promise<ArchiveFiles
 }
 
 function openDirectory(directory: string): ArchiveFiles {
-  const pathOf = (name: string) => join(directory, ...partsOf(name));
+  const pathOf = (name: string) => join(directory, ...splitArchivePath(name));
   return {
     names: ['index.json', 'manifest.json', 'oci-layout'].filter((name) =>
       statSync(pathOf(name), { throwIfNoEntry: false }),
@@ -79,7 +79,7 @@ function openDirectory(directory: string): ArchiveFiles {
 function openTar(path: string): ArchiveFiles {
   const files = indexTar(path);
   const find = (name: string): ArchiveFile | undefined => {
-    let file = files.get(partsOf(name).join('/'));
+    let file = files.get(splitArchivePath(name).join('/'));
     // Follows links, which Docker has used for layers that several images share.
     for (let links = 0; file?.target !== undefined && links < 10; links++) {
       file = files.get(file.target);
@@ -111,10 +111,10 @@ function indexTar(path: string): Map<string, ArchiveFile> {
   const files = new Map<string, ArchiveFile>();
   const reader = new TarReader({
     entry({ name, type, linkName, size }) {
-      const parts = partsOf(name);
+      const parts = splitArchivePath(name);
       const folder = type === 'symlink' ? parts.slice(0, -1).join('/') : '';
       const isLink = type === 'symlink' || type === 'link';
-      const target = isLink ? partsOf(posix.join(folder, linkName)).join('/') : undefined;
+      const target = isLink ? splitArchivePath(posix.join(folder, linkName)).join('/') : undefined;
       if (type !== 'directory')
         files.set(parts.join('/'), { offset: reader.position, size, target });
     },

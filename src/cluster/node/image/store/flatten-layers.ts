@@ -16,7 +16,7 @@ import {
 import { removeTrees, type StoreContext } from './store-context.ts';
 import { encodeEntry, type OutgoingEntry } from '../../../../core/archive/tar-encode.ts';
 import { TarExtraction } from './tar-extraction.ts';
-import { claim, type Workspace } from './workspace.ts';
+import { protectFromCollection, type Workspace } from './workspace.ts';
 
 /** The path of a stored layer's file, relative to a layer that is being written in a workspace. */
 export function lowerFile(chainId: string, path: string): string {
@@ -59,7 +59,7 @@ async function flatten(
 ): Promise<string> {
   const top = chain.at(-1);
   const name = top === undefined ? 'flat-empty' : `flat-${digestName(top)}`;
-  await claim(workspace, name, context.clock);
+  await protectFromCollection(workspace, name, context.clock);
   if (readLayer(context, name)) return name;
   const tree = makeTree(workspace.path, name);
   const { runner, ids } = context;

@@ -19,7 +19,7 @@ import {
   type StoredImage,
 } from './image-records.ts';
 import {
-  chainTo,
+  chainIdsUpTo,
   FILES,
   installLayer,
   makeTree,
@@ -31,7 +31,7 @@ import {
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, formatListing } from './layer-tree.ts';
 import { DOWNLOADS, importsOf, removeTrees, type StoreContext } from './store-context.ts';
 import { unpackLayer } from './unpack-layer.ts';
-import { claim, createWorkspace, namesIn, type Workspace } from './workspace.ts';
+import { protectFromCollection, createWorkspace, namesIn, type Workspace } from './workspace.ts';
 
 export interface NewLayer {
   /** A path or a stream, compressed with gzip or zstd or uncompressed. */
@@ -104,7 +104,7 @@ export class ImageImport {
    */
   async hasLayer(id: string): Promise<boolean> {
     const name = digestName(id);
-    await claim(this.#workspace, name, this.#context.clock);
+    await protectFromCollection(this.#workspace, name, this.#context.clock);
     return readLayer(this.#context, name) !== undefined;
   }
 
@@ -131,7 +131,7 @@ export class ImageImport {
       if (await this.hasLayer(layer)) continue;
       throw new OrdinalError('ORD_IMAGE_STORE', `a layer of the image is missing: ${layer}`);
     }
-    await claim(this.#workspace, `${IMAGE_CLAIM}${digestName(id)}`, clock);
+    await protectFromCollection(this.#workspace, `${IMAGE_CLAIM}${digestName(id)}`, clock);
     const { made, lower } = await overlayLayers(this.#context, this.#workspace, chain);
     const names = chain.map(digestName);
     const sizes = names.map((name) => readLayer(this.#context, name)?.sizeBytes ?? 0);
@@ -211,7 +211,7 @@ export class ImageImport {
     if (parent === undefined) return { chain: [], tree: undefined };
     if (this.#merged?.chain.at(-1) === parent) return this.#merged;
     await this.hasLayer(parent);
-    const chain = chainTo(this.#context, parent);
+    const chain = chainIdsUpTo(this.#context, parent);
     for (const id of chain) await this.hasLayer(id);
     return { chain, tree: readTree(this.#context, chain) };
   }
@@ -228,7 +228,7 @@ export async function nameImage(
 ): Promise<StoredImage | undefined> {
   const workspace = createWorkspace(importsOf(context));
   try {
-    await claim(workspace, `${IMAGE_CLAIM}${digestName(id)}`, context.clock);
+    await protectFromCollection(workspace, `${IMAGE_CLAIM}${digestName(id)}`, context.clock);
     if (!readImage(context, id)) return undefined;
     for (const name of references) putName(context, workspace, { name, image: id });
     touchImage(context, id);

@@ -3,12 +3,12 @@
 import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode, WHITEOUT } from './layer-tree.ts';
 import {
   entryAt,
-  partsOf,
+  splitArchivePath,
   pathOf,
   resolveDirectory,
-  rootPlace,
-  visibleBelow,
-  type Place,
+  rootPosition,
+  visibleLowerDirectory,
+  type DirectoryPosition,
 } from './layer-view.ts';
 import {
   dataPadding,
@@ -57,7 +57,7 @@ const TARGET_BYTES_MAX = 4095;
 
 /** An entry's destination, with symlinks resolved. */
 interface Target {
-  readonly place: Place;
+  readonly place: DirectoryPosition;
   readonly name: string;
   readonly path: string;
 }
@@ -66,13 +66,13 @@ export class LayerRewriter implements TarHandler {
   /** The layer's own tree; complete after finish(). */
   readonly own: DirectoryNode;
   readonly #options: RewriterOptions;
-  readonly #root: Place;
+  readonly #root: DirectoryPosition;
   /** Paths of devices, which are left out: a container has its own /dev. */
   readonly #devices = new Set<string>();
   /**
    * Caches the previous entry's directory, because the next entry is usually in the same directory.
    */
-  #last: { directory: string; place: Place } | undefined;
+  #last: { directory: string; place: DirectoryPosition } | undefined;
   #entries = 0;
   /** The data size of the current entry; undefined if its data is skipped. */
   #dataSize: number | undefined;
@@ -81,7 +81,7 @@ export class LayerRewriter implements TarHandler {
   constructor(options: RewriterOptions) {
     this.#options = options;
     this.own = new DirectoryNode(options.lower?.attributes ?? DEFAULT_ATTRIBUTES);
-    this.#root = rootPlace(this.own, options.lower);
+    this.#root = rootPosition(this.own, options.lower);
   }
 
   entry(entry: TarEntry): void {
@@ -89,7 +89,7 @@ export class LayerRewriter implements TarHandler {
     if (++this.#entries > this.#options.entriesMax) {
       throw damaged(`the layer has more than ${this.#options.entriesMax} entries`);
     }
-    const parts = partsOf(entry.name);
+    const parts = splitArchivePath(entry.name);
     const name = parts.pop();
     if (name === undefined) this.#setRoot(entry);
     else if ((parts[0] ?? name).startsWith(AUFS_PREFIX) && name !== OPAQUE) return;
@@ -128,7 +128,7 @@ export class LayerRewriter implements TarHandler {
     this.own.attributes = attributes;
   }
 
-  #resolve(parts: readonly string[]): Place {
+  #resolve(parts: readonly string[]): DirectoryPosition {
     const directory = parts.join('/');
     if (this.#last?.directory === directory) return this.#last.place;
     const place = resolveDirectory(this.#root, parts);
@@ -147,10 +147,10 @@ export class LayerRewriter implements TarHandler {
   }
 
   /** Hides the lower layers' entry `name`. This layer's own entry of that name is kept. */
-  #hide(place: Place, name: string): void {
+  #hide(place: DirectoryPosition, name: string): void {
     const own = place.own?.entries.get(name);
     const isAbsent = own === undefined || (own instanceof DirectoryNode && own.isImplied);
-    if (isAbsent && visibleBelow(place)?.entries.has(name)) {
+    if (isAbsent && visibleLowerDirectory(place)?.entries.has(name)) {
       this.#imply(place).entries.set(name, WHITEOUT);
     } else if (own instanceof DirectoryNode) own.hidesLower = true;
   }
@@ -189,7 +189,7 @@ export class LayerRewriter implements TarHandler {
   }
 
   #addLink(link: Target, linkName: string): void {
-    const parts = partsOf(linkName);
+    const parts = splitArchivePath(linkName);
     const name = parts.pop();
     const place = resolveDirectory(this.#root, parts);
     const path = pathOf(place, name);
@@ -235,7 +235,7 @@ export class LayerRewriter implements TarHandler {
    * Returns this layer's directory at `place`. A new one is created with the attributes of the
    * lower layers' directory.
    */
-  #ensure(place: Place): DirectoryNode {
+  #ensure(place: DirectoryPosition): DirectoryNode {
     const { parent, name, own } = place;
     if (!parent) return this.own;
     if (own && !own.isImplied) return own;
@@ -257,7 +257,7 @@ export class LayerRewriter implements TarHandler {
    * Returns this layer's node for `place`. If there is none, adds an implied directory, which only
    * serves to hold whiteouts.
    */
-  #imply(place: Place): DirectoryNode {
+  #imply(place: DirectoryPosition): DirectoryNode {
     const { parent, name, lower } = place;
     if (!parent) return this.own;
     const siblings = this.#imply(parent).entries;

@@ -89,7 +89,7 @@ export function adoptLayer(context: StoreContext, tree: string, name: string): v
 }
 
 /** The chain ids from the lowest layer up to this one. */
-export function chainTo(context: StoreContext, chainId: string | undefined): string[] {
+export function chainIdsUpTo(context: StoreContext, chainId: string | undefined): string[] {
   const chain: string[] = [];
   for (let id = chainId; id !== undefined;) {
     const layer = readLayer(context, digestName(id));

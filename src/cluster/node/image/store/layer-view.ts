@@ -4,12 +4,12 @@ import { damaged } from '../../../../core/archive/tar-entry.ts';
 import { DirectoryNode, SymlinkNode, WHITEOUT, type TreeNode } from './layer-tree.ts';
 
 /** A place where a directory is, or would be. */
-export interface Place {
+export interface DirectoryPosition {
   /** Relative to the layer's root, whose own path is empty. */
   readonly path: string;
   readonly name: string;
   /** Undefined at the root. */
-  readonly parent: Place | undefined;
+  readonly parent: DirectoryPosition | undefined;
   /** The directory in the layer that is being written. */
   own: DirectoryNode | undefined;
   /** The directory in the lower layers, if it is visible. */
@@ -26,7 +26,7 @@ const PATH_BYTES_MAX = 4095;
  * Splits an archive path. Absolute paths, which `ko` writes, start at the image's root. Throws for
  * a path that escapes the root.
  */
-export function partsOf(name: string): string[] {
+export function splitArchivePath(name: string): string[] {
   const parts: string[] = [];
   for (const part of name.split('/')) {
     if (part === '' || part === '.') continue;
@@ -41,23 +41,29 @@ export function partsOf(name: string): string[] {
   return parts;
 }
 
-export function rootPlace(own: DirectoryNode, lower: DirectoryNode | undefined): Place {
+export function rootPosition(
+  own: DirectoryNode,
+  lower: DirectoryNode | undefined,
+): DirectoryPosition {
   return { path: '', name: '', parent: undefined, own, lower };
 }
 
 /** The entry `name` in the directory `place`, from this layer or else from the lower layers. */
-export function entryAt(place: Place, name: string): TreeNode | undefined {
+export function entryAt(place: DirectoryPosition, name: string): TreeNode | undefined {
   const own = place.own?.entries.get(name);
-  return own ?? visibleBelow(place)?.entries.get(name);
+  return own ?? visibleLowerDirectory(place)?.entries.get(name);
 }
 
 /** The lower layers' directory at `place`, or undefined if this layer hides it. */
-export function visibleBelow(place: Place): DirectoryNode | undefined {
+export function visibleLowerDirectory(place: DirectoryPosition): DirectoryNode | undefined {
   return place.own?.hidesLower ? undefined : place.lower;
 }
 
 /** Resolves the directory path `parts`, following all symlinks. The directory need not exist. */
-export function resolveDirectory(root: Place, parts: readonly string[]): Place {
+export function resolveDirectory(
+  root: DirectoryPosition,
+  parts: readonly string[],
+): DirectoryPosition {
   const pending = [...parts].reverse();
   let place = root;
   let links = 0;
@@ -81,15 +87,15 @@ export function resolveDirectory(root: Place, parts: readonly string[]): Place {
 }
 
 /** The path of a directory, or of the entry `name` in it, relative to the layer's root. */
-export function pathOf({ path: directory }: Place, name = ''): string {
+export function pathOf({ path: directory }: DirectoryPosition, name = ''): string {
   const path = directory === '' || name === '' ? directory + name : `${directory}/${name}`;
   if (path.length <= PATH_BYTES_MAX) return path;
   throw damaged(`the archive has a path that resolves to ${path.length} bytes`);
 }
 
-function step(parent: Place, name: string): Place {
+function step(parent: DirectoryPosition, name: string): DirectoryPosition {
   const own = parent.own?.entries.get(name);
-  const lower = visibleBelow(parent)?.entries.get(name);
+  const lower = visibleLowerDirectory(parent)?.entries.get(name);
   const isHidden = own === WHITEOUT || (own !== undefined && !(own instanceof DirectoryNode));
   return {
     path: pathOf(parent, name),

@@ -53,7 +53,11 @@ export function listWorkspaces(parent: string): Workspace[] {
  * Protects a layer or image from garbage collection for as long as the workspace exists. A layer or
  * image that is still in the store when this resolves will not be removed.
  */
-export async function claim(workspace: Workspace, name: string, clock: Clock): Promise<void> {
+export async function protectFromCollection(
+  workspace: Workspace,
+  name: string,
+  clock: Clock,
+): Promise<void> {
   writeFileSync(join(workspace.path, CLAIMS, name), '');
   // Wait for a garbage collection that is already running, because it may not have seen the claim.
   // Any later collection will see it.

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { installCaller } from '../caller-file.ts';
+import { installSyscallRunner } from '../caller-file.ts';
 import { temporaryDirectory } from '../testing/runtime-test-kit.ts';
 import { CallList } from './call-list.ts';
-import { callerProgram } from './machine-code.ts';
+import { syscallRunnerProgram } from './machine-code.ts';
 import { copyBytes, exitCode, fork } from './processes.ts';
 
 const dir = temporaryDirectory();
@@ -17,7 +17,7 @@ function run(
 ): { status: number | null; stdout: string; stderr: string } {
   const file = join(dir, 'list');
   writeFileSync(file, list.toBuffer());
-  const { status, stdout, stderr } = spawnSync(installCaller(dir), [file], {
+  const { status, stdout, stderr } = spawnSync(installSyscallRunner(dir), [file], {
     input,
     encoding: 'utf8',
   });
@@ -97,7 +97,7 @@ test('bytes are copied to their end', () => {
 
 test('there is a system call program for x64 and arm64, and other architectures are refused', () => {
   const machine = (architecture: NodeJS.Architecture) =>
-    callerProgram(architecture).readUInt16LE(18);
+    syscallRunnerProgram(architecture).readUInt16LE(18);
   expect([machine('x64'), machine('arm64')]).toEqual([62, 183]);
-  expect(() => callerProgram('s390x')).toThrow('architecture s390x');
+  expect(() => syscallRunnerProgram('s390x')).toThrow('architecture s390x');
 });

@@ -161,7 +161,7 @@ function errorTexts(): Buffer {
 }
 
 /** The executable file. Throws OrdinalError `ORD_ARCHITECTURE` for a processor without one. */
-export function callerProgram(architecture: NodeJS.Architecture = process.arch): Buffer {
+export function syscallRunnerProgram(architecture: NodeJS.Architecture = process.arch): Buffer {
   const code = MACHINE_CODE[architecture];
   const machine = ELF_MACHINE[architecture];
   if (code === undefined || machine === undefined) {

@@ -8,7 +8,7 @@ import { TOOL_PATH } from '../command-runner.ts';
 import { allPids } from '../process-identity.ts';
 
 /** The PIDs of the processes whose environment contains `mark`, which is `NAME=value`. */
-export function markedPids(mark: string): number[] {
+export function pidsWithVariable(mark: string): number[] {
   const refused = new Map<string, number[]>();
   const found = allPids().filter((pid) => {
     try {

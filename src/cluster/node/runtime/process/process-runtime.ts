@@ -13,14 +13,14 @@ import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
 import { addressPlan } from '../cluster-network.ts';
 import { connectTo } from '../connect-to.ts';
-import { installCaller } from '../caller-file.ts';
+import { installSyscallRunner } from '../caller-file.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { setIdentity } from '../calls/processes.ts';
 import { commandRunner } from '../command-runner.ts';
 import { environmentOf, searchPath } from '../environment.ts';
 import { findExecutable } from '../find-executable.ts';
 import { RootView } from '../root-view.ts';
-import { markedPids } from './marked-processes.ts';
+import { pidsWithVariable } from './marked-processes.ts';
 import { writePodPrograms } from './pod-programs.ts';
 import { withVolumePaths } from './volume-paths.ts';
 import { PodRuntime, type PodRuntimeOptions } from '../pod-runtime.ts';
@@ -98,7 +98,7 @@ function processDriver(options: ProcessRuntimeOptions): RuntimeDriver {
     name: 'process',
     abilities,
     runner: commandRunner(),
-    start: async () => installCaller(stateDir),
+    start: async () => installSyscallRunner(stateDir),
     allocateAddress: addressPool(pool),
     setUpPod: async () => {},
     hasOwnUsers: () => process.geteuid?.() !== 0,
@@ -223,7 +223,7 @@ function killAll(container: ContainerRecord, init: ProcessIdentity | undefined):
  * The container's processes: its first process, the descendants, and all with its marker variable.
  */
 function treeOf(container: ContainerRecord, init: ProcessIdentity | undefined): number[] {
-  const marked = markedPids(`${MARKER}=${container.id}`);
+  const marked = pidsWithVariable(`${MARKER}=${container.id}`);
   const below = init && isAlive(init) ? [init.pid, ...descendantPids(init.pid)] : [];
   return [...new Set([...marked, ...below])];
 }

@@ -22,7 +22,7 @@ import {
   sendSignal,
   type ProcessIdentity,
 } from '../process-identity.ts';
-import { hasManyIds, type SandboxAbilities } from './probe-sandbox.ts';
+import { hasEnoughUids, type SandboxAbilities } from './probe-sandbox.ts';
 import { formatFstab, hostMounts, lockedOptions } from './fstab.ts';
 
 /** Inside the namespace: device files for pods. */
@@ -197,7 +197,7 @@ function enterUsers(holder: ProcessIdentity): string[] {
 export function clusterNamespaceIds(stateDir: string): SandboxAbilities['ids'] | undefined {
   const holder = clusterNamespaceHolder(stateDir);
   if (!holder) return undefined;
-  return hasManyIds(readTextOrEmpty(`/proc/${holder.pid}/uid_map`)) ? 'all' : 'single';
+  return hasEnoughUids(readTextOrEmpty(`/proc/${holder.pid}/uid_map`)) ? 'all' : 'single';
 }
 
 /** The living holder of the namespace of `stateDir`, or undefined. */

@@ -7,13 +7,13 @@ import { OrdinalError } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { RootView } from '../root-view.ts';
 import type { ContainerMount } from '../runtime.ts';
-import { recordPlaces } from '../writable-places.ts';
+import { recordWritableMounts } from '../writable-places.ts';
 import { CGROUP_VIEW, cgroupView } from './cgroup.ts';
 import { bindEntry, hostMounts, type FstabEntry, type HostMount } from './fstab.ts';
 import type { IdentityFile } from './identity-files.ts';
 import { addImageLayers, addImageVolume, addImageVolumes, addLayersVolume } from './image-root.ts';
 import { addMachineFiles } from './machine-root.ts';
-import { giveToPod } from './own-users.ts';
+import { shiftOwnersToPod } from './own-users.ts';
 import {
   addBind,
   EMPTY_DIRECTORY,
@@ -21,7 +21,7 @@ import {
   type ContainerRootOptions,
   overlayOptions,
   upperDirectory,
-  type Draft,
+  type RootDraft,
 } from './root-draft.ts';
 
 /** Directories that each container gets as new mounts, instead of from its image or the host. */
@@ -60,7 +60,7 @@ export function prepareContainerRoot(
   const root = join(options.dir, 'root');
   mkdirSync(root);
   let mounts: readonly HostMount[] | undefined;
-  const draft: Draft = {
+  const draft: RootDraft = {
     options,
     root,
     view: new RootView(),
@@ -81,7 +81,7 @@ export function prepareContainerRoot(
     else addImageVolume(draft, mount);
   }
   const ownFiles = identity.map(({ path }) => draft.view.resolve(path));
-  recordPlaces(options.dir, { layers: draft.view.layers, mounts: config.mounts, ownFiles });
+  recordWritableMounts(options.dir, { layers: draft.view.layers, mounts: config.mounts, ownFiles });
   if (options.ownRoot !== undefined) giveFiles(options, options.ownRoot);
   return { view: draft.view, entries: draft.entries };
 }
@@ -89,10 +89,10 @@ export function prepareContainerRoot(
 /** Chowns the container's own files into the pod's ID range. */
 function giveFiles({ dir, changes }: ContainerRootOptions, ownRoot: number): void {
   const directories = [join(changes, 'up'), join(dir, 'private'), join(dir, 'files')];
-  for (const directory of directories) giveToPod(directory, ownRoot);
+  for (const directory of directories) shiftOwnersToPod(directory, ownRoot);
 }
 
-function addKernelDirectories(draft: Draft): void {
+function addKernelDirectories(draft: RootDraft): void {
   const { options, view, root, entries } = draft;
   const { privileged } = options.config;
   for (const path of KERNEL_DIRECTORIES) view.ensureMountPoint(path, 'directory');
@@ -108,7 +108,7 @@ function addKernelDirectories(draft: Draft): void {
   if (!privileged && options.config.unmaskedProc !== true) protectKernelFiles(draft);
 }
 
-function addDevices(draft: Draft): void {
+function addDevices(draft: RootDraft): void {
   const { options, view, root, entries } = draft;
   const { privileged, mounts } = options.config;
   const target = join(root, 'dev');
@@ -127,7 +127,7 @@ function addDevices(draft: Draft): void {
   }
 }
 
-function protectKernelFiles({ options, root, entries }: Draft): void {
+function protectKernelFiles({ options, root, entries }: RootDraft): void {
   const present = (paths: readonly string[]) => paths.filter((path) => existsSync(path));
   // Rootless clusters skip this, because a non-root user cannot write to these paths anyway.
   for (const path of options.rootless ? [] : present(PROTECTED_PROC)) {
@@ -147,7 +147,7 @@ function protectKernelFiles({ options, root, entries }: Draft): void {
  * Mounts the container's cgroups read-only, because runtimes such as the JVM size themselves by the
  * limits that they find there.
  */
-function addCgroups(draft: Draft): void {
+function addCgroups(draft: RootDraft): void {
   const groups = cgroupView(draft.options.cgroups);
   if (groups.size === 0) return;
   if (!groups.has(CGROUP_VIEW)) {
@@ -158,7 +158,7 @@ function addCgroups(draft: Draft): void {
   for (const [path, source] of groups) addBind(draft, path, { source, readOnly: true });
 }
 
-function addIdentityFile(draft: Draft, { path, content }: IdentityFile): void {
+function addIdentityFile(draft: RootDraft, { path, content }: IdentityFile): void {
   if (draft.view.placeFile(path, content)) return;
   // /etc is read-only here, so the file is bind-mounted over the path that the host's symlinks
   // resolve to.
@@ -173,7 +173,7 @@ function addIdentityFile(draft: Draft, { path, content }: IdentityFile): void {
   addBind(draft, target, { source, readOnly: false });
 }
 
-function addVolume(draft: Draft, mount: ContainerMount): void {
+function addVolume(draft: RootDraft, mount: ContainerMount): void {
   const { hostPath, layers, containerPath, readOnly, isDevice, propagation } = mount;
   const kind = layers || isDirectory(hostPath) ? 'directory' : 'file';
   const target = draft.view.resolve(containerPath);
@@ -187,7 +187,7 @@ function addVolume(draft: Draft, mount: ContainerMount): void {
 }
 
 /** Creates a private device node, because only root can open the host's. */
-function addDevice(draft: Draft, at: string, { hostPath, readOnly }: ContainerMount): void {
+function addDevice(draft: RootDraft, at: string, { hostPath, readOnly }: ContainerMount): void {
   const { dir, config, rootless } = draft.options;
   if (rootless) return addBind(draft, at, { source: hostPath, readOnly });
   const place = join('devices', `${draft.entries.length}`);

@@ -15,7 +15,7 @@ import {
 } from './cluster-namespace.ts';
 import { agentAddress, cutOffPods, rejoinPods } from './cut-off.ts';
 import { createPodNamespaces, podNamespaces } from './pod-network.ts';
-import { installCaller } from '../caller-file.ts';
+import { installSyscallRunner } from '../caller-file.ts';
 import { probeSandbox } from './probe-sandbox.ts';
 
 const plan = addressPlan('10.250.0.0/16');
@@ -76,7 +76,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       });
       expect(spawnSync(command, args, { encoding: 'utf8' }).stderr).toBe('');
       runner = commandRunner(enterClusterNamespace(stateDir));
-      const tools = { runner, caller: installCaller(dir), dir };
+      const tools = { runner, caller: installSyscallRunner(dir), dir };
       for (const record of records) await createPodNamespaces(tools, record);
       const echo = [process.execPath, '--eval', ECHO];
       for (const ip of ['', ...pods]) {

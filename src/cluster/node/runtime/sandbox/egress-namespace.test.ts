@@ -15,7 +15,12 @@ import {
   removeClusterNamespace,
 } from './cluster-namespace.ts';
 import { probeSandbox } from './probe-sandbox.ts';
-import { createEgressNamespace, leadOut, EGRESS_NAMESPACE, WIRE } from './egress-namespace.ts';
+import {
+  createEgressNamespace,
+  routeToEgress,
+  EGRESS_NAMESPACE,
+  VXLAN_SETTINGS,
+} from './egress-namespace.ts';
 import { namespaceSockets } from './namespace-sockets.ts';
 
 const { refusal, rootless } = await probeSandbox();
@@ -62,14 +67,14 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     /** The protocols and TCP flags of the packets that are diverted while PROGRAM runs. */
     const seen = async () => {
       const problem = await createEgressNamespace(runner, addressPlan());
-      wire = await sockets().bind(EGRESS_ADDRESS, WIRE.port);
+      wire = await sockets().bind(EGRESS_ADDRESS, VXLAN_SETTINGS.port);
       const packets = new Set<string>();
       wire.on('message', (frame) => {
         const ip = frame.subarray(22);
         if (frame.readUInt16BE(20) !== 0x0800) return;
         packets.add(ip[9] === 17 ? `udp ${ip.toString('latin1', 28)}` : `tcp ${ip[33]}`);
       });
-      await leadOut(runner, { packets: true, names: true });
+      await routeToEgress(runner, { packets: true, names: true });
       const { stdout } = await runner.run([process.execPath, '--eval', PROGRAM]);
       return { problem, packets: [...packets].sort(), stdout };
     };
@@ -104,12 +109,12 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       const sending = runner.run([process.execPath, '--eval', PROGRAM]);
       expect(await createEgressNamespace(runner, addressPlan())).toBe(undefined);
       expect(await space()).toBe(before);
-      wire = await sockets().bind(EGRESS_ADDRESS, WIRE.port);
+      wire = await sockets().bind(EGRESS_ADDRESS, VXLAN_SETTINGS.port);
       let count = 0;
       wire.on('message', () => count++);
       await sending;
       expect(count).toBe(0);
-      await leadOut(runner, { packets: true, names: true });
+      await routeToEgress(runner, { packets: true, names: true });
       await waitFor('what was sent before', () => count >= 2);
     });
   },

@@ -19,7 +19,7 @@ export const EGRESS_NAMESPACE = '/run/ordinal/way-out';
 export const EGRESS_PENDING = '/run/ordinal/way-out.pending';
 
 /** The settings of the vxlan device, whose peer is a UDP socket at EGRESS_ADDRESS. */
-export const WIRE = {
+export const VXLAN_SETTINGS = {
   port: 24_789,
   network: 0x6f7264,
   mac: '02:6f:72:64:00:04',
@@ -73,7 +73,7 @@ tc -batch - <<END || nft -f - <<END2
 qdisc add dev cable clsact
 $match 1 u32 match ip dst ${DNS_SERVICE_ADDRESS} match u16 53 0xffff at 22 flowid 1:1
 $match 1 u32 match ip dst ${EGRESS_ADDRESS} match ip protocol 17 0xff \\
-  match u16 ${WIRE.port} 0xffff at 22 flowid 1:1
+  match u16 ${VXLAN_SETTINGS.port} 0xffff at 22 flowid 1:1
 $match 2 u32 match ip protocol 17 0xff $aside
 $match 2 u32 match ip protocol 6 0xff match u8 0x02 0x12 at 33 $aside
 END
@@ -81,7 +81,7 @@ table netdev ordinal {
   chain aside {
     type filter hook ingress device cable priority 0;
     ip daddr ${DNS_SERVICE_ADDRESS} th dport 53 accept
-    ip daddr ${EGRESS_ADDRESS} udp dport ${WIRE.port} accept
+    ip daddr ${EGRESS_ADDRESS} udp dport ${VXLAN_SETTINGS.port} accept
     ip protocol udp fwd to wire
     tcp flags & (syn | ack) == syn fwd to wire
   }
@@ -121,9 +121,9 @@ link set ${CABLE} up
 route add default via ${EGRESS_ADDRESS} dev ${CABLE} onlink src ${gateway}
 END
   echo ${TIMEOUT_SECONDS} >neigh/${CABLE}/mcast_solicit
-  vxlan="type vxlan id ${WIRE.network} dstport ${WIRE.port} remote ${EGRESS_ADDRESS} nolearning"
+  vxlan="type vxlan id ${VXLAN_SETTINGS.network} dstport ${VXLAN_SETTINGS.port} remote ${EGRESS_ADDRESS} nolearning"
   problem=$(
-    ip link add wire netns $space address ${WIRE.mac} $vxlan 2>&1 || lacks=vxlan
+    ip link add wire netns $space address ${VXLAN_SETTINGS.mac} $vxlan 2>&1 || lacks=vxlan
     nsenter --net=$space sh -c "$1" 2>&1 && [ -z "$lacks" ]
   ) && problem= || problem=\${problem:-neither tc nor nft works}
   echo "$problem" >$space.problem
@@ -173,12 +173,15 @@ export async function untilEgressExists(clock: Clock): Promise<void> {
  * they queue while no process takes them. `names` are the cluster's DNS queries, which otherwise go
  * to a server in the cluster namespace that is always bound to the DNS address.
  */
-export interface Taken {
+export interface EgressRouting {
   readonly packets: boolean;
   readonly names: boolean;
 }
 
-export async function leadOut(runner: CommandRunner, { packets, names }: Taken): Promise<void> {
+export async function routeToEgress(
+  runner: CommandRunner,
+  { packets, names }: EgressRouting,
+): Promise<void> {
   const beyond = `${EGRESS_ADDRESS} dev ${CABLE}`;
   const commands = [
     packets ? `neigh replace ${beyond} lladdr ${OUR_MAC} nud permanent` : `neigh del ${beyond}`,

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CallList } from '../calls/call-list.ts';
 import { attribute, openNetlink, PROTOCOL, tryMessage } from '../calls/netlink.ts';
-import { installCaller } from '../caller-file.ts';
+import { installSyscallRunner } from '../caller-file.ts';
 import type { CommandRunner } from '../command-runner.ts';
 
 /** From nfnetlink.h and nfnetlink_conntrack.h. */
@@ -14,7 +14,7 @@ const MARK = 8;
 const MARK_MASK = 21;
 
 /** `dir` is for temporary files; `runner` enters the cluster namespace. */
-export async function forgetFlows(
+export async function deleteConntrackFlows(
   runner: CommandRunner,
   dir: string,
   marks: Iterable<number>,
@@ -31,7 +31,7 @@ export async function forgetFlows(
   list.exit(0);
   const file = join(dir, 'forget-flows');
   writeFileSync(file, list.toBuffer());
-  await runner.run([installCaller(dir), file]);
+  await runner.run([installSyscallRunner(dir), file]);
 }
 
 function bigEndian(value: number): Buffer {

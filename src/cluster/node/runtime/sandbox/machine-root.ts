@@ -11,18 +11,18 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { nodeOfMachine } from '../environment.ts';
+import { hostNodeJsFolder } from '../environment.ts';
 import type { HostMount } from './fstab.ts';
 import { HIDDEN_FILES } from './hidden-files.ts';
 import {
   addBind,
-  addTranslated,
+  addIdMappedMount,
   EMPTY_DIRECTORY,
   isDirectory,
   isWithin,
   overlayOptions,
   upperDirectory,
-  type Draft,
+  type RootDraft,
   type RootLevel,
 } from './root-draft.ts';
 
@@ -46,7 +46,7 @@ const OTHER_DIRECTORIES = ['/boot', '/media', '/mnt', '/lost+found', '/snap'];
 /** Directories that hold programs and may be separate file systems on the host. */
 const PROGRAM_DIRECTORIES = ['/usr', '/opt', '/nix', '/gnu', '/srv'];
 
-export function addMachineFiles(draft: Draft): void {
+export function addMachineFiles(draft: RootDraft): void {
   if (isOneRoot(draft.options.level)) addOverlayOfRoot(draft);
   else addTopDirectories(draft);
   addPrivateDirectories(draft);
@@ -54,8 +54,8 @@ export function addMachineFiles(draft: Draft): void {
 }
 
 /** Binds the host's Node.js if it is in a home directory, which has been emptied. */
-function addNode(draft: Draft): void {
-  const source = nodeOfMachine();
+function addNode(draft: RootDraft): void {
+  const source = hostNodeJsFolder();
   if (source === undefined || draft.view.stat(join(source, 'bin/node'))) return;
   const target = draft.view.resolve(source);
   draft.view.ensureMountPoint(target, 'directory');
@@ -64,7 +64,7 @@ function addNode(draft: Draft): void {
 
 const isOneRoot = (level: RootLevel) => level === 'overlay' || level === 'single-overlay';
 
-function addOverlayOfRoot(draft: Draft): void {
+function addOverlayOfRoot(draft: RootDraft): void {
   const { options, view, entries } = draft;
   const isSingle = options.level === 'single-overlay';
   // The lower overlay shows what any user may read. The upper one holds the container's changes.
@@ -78,7 +78,7 @@ function addOverlayOfRoot(draft: Draft): void {
   // Adds the other file systems that hold programs, because an overlay shows only one file system.
   for (const path of programMounts(options.machineMounts(), options.hiddenPaths)) {
     if (!isDirectory(path)) continue;
-    addTranslated(draft, path);
+    addIdMappedMount(draft, path);
     // The path is relative because other users cannot traverse the data directory.
     entries.push({ ...ordinaryView(path), target: join('root', path) });
     view.add({ at: path, writable: undefined, lowers: [path] });
@@ -100,10 +100,10 @@ export function programMounts(mounts: readonly HostMount[], hidden: readonly str
  * The path of the host's root. A pod with a user namespace gets an ID-mapped mount of it in the
  * container's directory.
  */
-function rootOf(draft: Draft): string {
+function rootOf(draft: RootDraft): string {
   if (draft.options.ownRoot === undefined) return '/';
   mkdirSync(join(draft.options.dir, 'machine'));
-  addTranslated(draft, '/', 'machine');
+  addIdMappedMount(draft, '/', 'machine');
   return 'machine';
 }
 
@@ -113,7 +113,7 @@ function ordinaryView(directory: string) {
   return { source: 'overlay', type: 'overlay', options, asNobody: true };
 }
 
-function addTopDirectories(draft: Draft): void {
+function addTopDirectories(draft: RootDraft): void {
   const { root, view, options, entries } = draft;
   const readOnly = options.config.readOnlyRootFilesystem;
   const target = { source: root, target: root, type: 'none' };
@@ -129,7 +129,7 @@ function addTopDirectories(draft: Draft): void {
   }
 }
 
-function addTopDirectory(draft: Draft, path: string): void {
+function addTopDirectory(draft: RootDraft, path: string): void {
   const { options, root, view, entries } = draft;
   const hasMounts = options.machineMounts().some((mount) => mount.path.startsWith(`${path}/`));
   mkdirSync(join(root, path));
@@ -151,7 +151,7 @@ function addTopDirectory(draft: Draft, path: string): void {
   view.add({ at: path, writable: upperDirectory(options, name), lowers: [path] });
 }
 
-function addPrivateDirectories(draft: Draft): void {
+function addPrivateDirectories(draft: RootDraft): void {
   const { options } = draft;
   for (const [path, mode] of Object.entries(PRIVATE_DIRECTORIES)) {
     if (!lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) continue;
@@ -171,7 +171,7 @@ function addPrivateDirectories(draft: Draft): void {
 }
 
 /** The outermost host mount that contains `path`. The overlay shows only its mount point. */
-function unseenMount({ options }: Draft, path: string): string | undefined {
+function unseenMount({ options }: RootDraft, path: string): string | undefined {
   if (!isOneRoot(options.level)) return undefined;
   const mounts = options.machineMounts().map((mount) => mount.path);
   const [outermost] = mounts.filter((one) => one !== '/' && isWithin(path, one)).toSorted();
@@ -183,14 +183,14 @@ function unseenMount({ options }: Draft, path: string): string | undefined {
  * An ancestor of `path` that other users cannot enter. Containers see the host as such a user, so
  * nothing can be mounted below it.
  */
-function closedAbove({ options }: Draft, path: string): string | undefined {
+function closedAbove({ options }: RootDraft, path: string): string | undefined {
   if (options.rootless || options.level !== 'overlay') return undefined;
   const names = path.split('/').slice(1, -1);
   const above = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
   return above.find((one) => (statSync(one).mode & 0o001) === 0);
 }
 
-function addEmptyDirectory(draft: Draft, path: string, mode: number): void {
+function addEmptyDirectory(draft: RootDraft, path: string, mode: number): void {
   const source = join(draft.options.dir, 'private', path);
   mkdirSync(source, { recursive: true });
   chmodSync(source, mode);

@@ -10,7 +10,7 @@ import {
 } from '../calls/linux-calls.ts';
 import { close } from '../calls/processes.ts';
 import type { DeviceFile, FstabEntry } from './fstab.ts';
-import { openTranslated } from './own-users.ts';
+import { openIdMappedMount } from './own-users.ts';
 import { EMPTY_DIRECTORY } from './root-draft.ts';
 
 /** The fstab(5) options that are mount flags. All others are passed to the file system. */
@@ -66,7 +66,7 @@ export function mountAll(list: CallList, entries: readonly FstabEntry[], users?:
 function openTree(list: CallList, entry: FstabEntry, users: Word | undefined): Word {
   const { source, target, isTranslated } = entry;
   const isDeep = wordsOf(entry.options).includes('rbind');
-  if (users && isTranslated) return openTranslated(list, { source, users, isDeep });
+  if (users && isTranslated) return openIdMappedMount(list, { source, users, isDeep });
   const tree = list.word();
   const flags = OPEN_TREE.CLONE | OPEN_TREE.RECURSIVE;
   const failure = `mount ${target}`;

@@ -15,7 +15,7 @@ import {
 import { open } from '../calls/processes.ts';
 import type { PodRecord } from '../records.ts';
 import { PODS_MOUNT } from './cluster-namespace.ts';
-import { withCalls, type PodTools } from './pod-network.ts';
+import { withSyscallProgram, type PodTools } from './pod-network.ts';
 
 /** The number of IDs that images expect. */
 const IDS = 65_536;
@@ -27,11 +27,12 @@ const FIRST_RANGE = 256;
 const RANGES = 16_384;
 
 /** The user namespace file. It does not exist if the pod uses the host's users. */
-export const usersFile = ({ id }: Pick<PodRecord, 'id'>): string => `${PODS_MOUNT}/${id}/user`;
+export const userNamespaceFile = ({ id }: Pick<PodRecord, 'id'>): string =>
+  `${PODS_MOUNT}/${id}/user`;
 
 /** The host UID of the pod's root. Undefined without a user namespace. */
-export function firstUser(pod: PodRecord): number | undefined {
-  return pod.config.ownUsers && existsSync(usersFile(pod)) ? firstOfRange(pod) : undefined;
+export function hostUidOfPodRoot(pod: PodRecord): number | undefined {
+  return pod.config.ownUsers && existsSync(userNamespaceFile(pod)) ? firstOfRange(pod) : undefined;
 }
 
 /**
@@ -63,13 +64,13 @@ const REMOVE = 'umount "$1"; rm -f "$1" "$1.go"';
  * Creates the user namespace, unless the kernel refuses or the file systems of `directories` lack
  * ID-mapped mounts. The pod's other namespaces must exist.
  */
-export async function createOwnUsers(
+export async function createUserNamespace(
   tools: PodTools,
   pod: PodRecord,
   directories: readonly string[],
 ): Promise<void> {
   const { runner } = tools;
-  const file = usersFile(pod);
+  const file = userNamespaceFile(pod);
   const made = await runner.run(['sh', '-c', CREATE, 'sh', file, `${firstOfRange(pod)}`]);
   const isShown = made.exitCode === 0 && (await canTranslate(tools, file, directories));
   if (!isShown) await runner.run(['sh', '-c', REMOVE, 'sh', file]);
@@ -82,14 +83,14 @@ async function canTranslate(
 ): Promise<boolean> {
   const trial = new CallList({ errors: 2 });
   const users = open(trial, file, OPEN.RDONLY);
-  for (const directory of directories) openTranslated(trial, { source: directory, users });
+  for (const directory of directories) openIdMappedMount(trial, { source: directory, users });
   trial.exit(0);
-  const { exitCode } = await withCalls(tools, trial, (argv) => tools.runner.run(argv));
+  const { exitCode } = await withSyscallProgram(tools, trial, (argv) => tools.runner.run(argv));
   return exitCode === 0;
 }
 
 /** Opens a detached ID-mapped mount of `source`. */
-export function openTranslated(
+export function openIdMappedMount(
   list: CallList,
   { source, users, isDeep = false }: { source: string; users: Word; isDeep?: boolean },
 ): Word {
@@ -117,10 +118,10 @@ export function becomePodRoot(list: CallList, users: Word): void {
 }
 
 /** Recursively shifts file owners into the pod's ID range. */
-export function giveToPod(directory: string, first: number): void {
+export function shiftOwnersToPod(directory: string, first: number): void {
   const stats = lstatSync(directory, { throwIfNoEntry: false });
   if (!stats) return;
   lchownSync(directory, first + stats.uid, first + stats.gid);
   if (!stats.isDirectory()) return;
-  for (const name of readdirSync(directory)) giveToPod(join(directory, name), first);
+  for (const name of readdirSync(directory)) shiftOwnersToPod(join(directory, name), first);
 }

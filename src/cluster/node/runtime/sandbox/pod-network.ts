@@ -46,18 +46,20 @@ export async function createPodNamespaces(tools: PodTools, pod: PodRecord): Prom
     code: 'ORD_POD_NETWORK',
     what: `cannot set up pod ${namespace}/${name}`,
   } as const;
-  await withCalls(tools, creation(pod), (argv) => runOrThrow(tools.runner, argv, failure));
+  await withSyscallProgram(tools, creation(pod), (argv) => runOrThrow(tools.runner, argv, failure));
 }
 
 /** Also removes a partial setup. Call it after the pod's processes have exited. */
 export async function removePodNamespaces(tools: PodTools, pod: PodRecord): Promise<void> {
-  const { exitCode } = await withCalls(tools, removal(pod), (argv) => tools.runner.run(argv));
+  const { exitCode } = await withSyscallProgram(tools, removal(pod), (argv) =>
+    tools.runner.run(argv),
+  );
   // The call list can remove only empty directories.
   if (exitCode !== 0) await tools.runner.run(['rm', '-rf', podDir(pod), podSharedMemory(pod)]);
 }
 
 /** Runs a program of system calls in the cluster namespace. */
-export async function withCalls<T>(
+export async function withSyscallProgram<T>(
   { caller, dir }: PodTools,
   list: CallList,
   run: (argv: readonly string[]) => Promise<T>,

@@ -139,7 +139,7 @@ const SUBORDINATE = ['unshare', '--user', '--map-root-user', '--map-auto'];
 const IDS_MIN = 65_536;
 
 /** Whether the uid_map in `text` has as many IDs as images expect. */
-export function hasManyIds(text: string): boolean {
+export function hasEnoughUids(text: string): boolean {
   const counts = text.split('\n').map((line) => Number(line.trim().split(/\s+/)[2] ?? 0));
   return counts.reduce((sum, count) => sum + count, 0) >= IDS_MIN;
 }
@@ -175,7 +175,7 @@ async function runProbe(
       return [line.slice(0, space), line.slice(space + 1)];
     });
     if (steps.length === 0) return new Map([['unshare', stderr.trim() || 'refused']]);
-    return new Map([...steps, ['ids', hasManyIds(mapped.stdout) ? 'ok' : mapped.stderr.trim()]]);
+    return new Map([...steps, ['ids', hasEnoughUids(mapped.stdout) ? 'ok' : mapped.stderr.trim()]]);
   } catch (error) {
     return new Map([['unshare', errorMessage(error)]]);
   } finally {

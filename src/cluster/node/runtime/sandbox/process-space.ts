@@ -43,7 +43,7 @@ export async function startPause(
 }
 
 /** The PID namespace that a container creates or joins. */
-export interface ProcessSpace {
+export interface PidNamespace {
   readonly isNew: boolean;
   /** The PID namespace to join. Without this and `isNew`, the container uses the host's. */
   readonly join: string | undefined;
@@ -54,7 +54,7 @@ export interface ProcessSpace {
   readonly sweep: string | undefined;
 }
 
-const OWN: ProcessSpace = { isNew: true, join: undefined, sweep: undefined };
+const OWN: PidNamespace = { isNew: true, join: undefined, sweep: undefined };
 
 /** Kills every process in the container's mount namespace. */
 const SWEEP = `for round in 1 2 3 4 5 6 7 8 9; do
@@ -71,11 +71,11 @@ done 2>/dev/null`;
  * Returns the PID namespace for a container. Throws OrdinalError `ORD_CONTAINER_START` if it should
  * join the namespace of a pause process or target container that is no longer running.
  */
-export function processSpace(
+export function pidNamespaceFor(
   stateDir: string,
   pod: PodRecord,
   { name, targetId }: Pick<ContainerConfig, 'name' | 'targetId'>,
-): ProcessSpace {
+): PidNamespace {
   const { processes } = pod.config;
   if (processes === 'node') return { isNew: false, join: undefined, sweep: SWEEP };
   if (processes === 'pod') return space(pauseProcess(stateDir, pod), name);
@@ -83,7 +83,7 @@ export function processSpace(
   return space(readIdentity(join(containerDirectory(stateDir, targetId), 'init')), name);
 }
 
-function space(first: ProcessIdentity | undefined, container: string): ProcessSpace {
+function space(first: ProcessIdentity | undefined, container: string): PidNamespace {
   if (first === undefined || !isAlive(first)) {
     const message = `the processes that container ${container} is to share are not running`;
     throw new OrdinalError('ORD_CONTAINER_START', message);

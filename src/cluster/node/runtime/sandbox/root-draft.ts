@@ -40,7 +40,7 @@ export interface ContainerRootOptions {
   readonly ownRoot: number | undefined;
 }
 
-export interface Draft {
+export interface RootDraft {
   readonly options: ContainerRootOptions;
   /** Where the root is mounted. */
   readonly root: string;
@@ -53,7 +53,7 @@ export interface Draft {
 export const EMPTY_DIRECTORY = '/run/ordinal/empty';
 
 /** Device files work in /dev only, unless a container is privileged. */
-const deviceOptions = ({ options }: Draft): readonly string[] =>
+const deviceOptions = ({ options }: RootDraft): readonly string[] =>
   options.config.privileged || options.rootless ? [] : ['nodev'];
 
 /**
@@ -62,7 +62,7 @@ const deviceOptions = ({ options }: Draft): readonly string[] =>
  * path need no escaping.
  */
 export function overlayOptions(
-  draft: Draft,
+  draft: RootDraft,
   layer: {
     readonly lowers: readonly string[];
     readonly name: string;
@@ -92,7 +92,11 @@ export function upperDirectory({ changes }: ContainerRootOptions, name: string):
 }
 
 /** Adds an ID-mapped mount of `source` at `place`, by default over `source` itself. */
-export function addTranslated({ options, entries }: Draft, source: string, place?: string): void {
+export function addIdMappedMount(
+  { options, entries }: RootDraft,
+  source: string,
+  place?: string,
+): void {
   if (options.ownRoot === undefined) return;
   // A symlink cannot be a mount point.
   const target = place ?? realpathSync(source);
@@ -110,7 +114,7 @@ export interface BindSource {
 
 /** Binds host path `source` at container path `at`, which has no links. */
 export function addBind(
-  draft: Draft,
+  draft: RootDraft,
   at: string,
   { source, readOnly, propagation, isTranslated = false }: BindSource,
 ): void {

@@ -6,7 +6,7 @@ import { errorMessage } from '../../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
 import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
-import { canExecute, installCaller } from '../caller-file.ts';
+import { canExecute, installSyscallRunner } from '../caller-file.ts';
 import type { CallList } from '../calls/call-list.ts';
 import { CLONE, OPEN } from '../calls/linux-calls.ts';
 import { close, open, writeText } from '../calls/processes.ts';
@@ -39,7 +39,12 @@ import { identityFiles } from './identity-files.ts';
 import { changeRoot, mountAll, shareMounts } from './mount-calls.ts';
 import { ensureNodeNetwork } from './node-network.ts';
 import { podDialers } from './pod-dialer.ts';
-import { becomePodRoot, createOwnUsers, firstUser, usersFile } from './own-users.ts';
+import {
+  becomePodRoot,
+  createUserNamespace,
+  hostUidOfPodRoot,
+  userNamespaceFile,
+} from './own-users.ts';
 import {
   createPodNamespaces,
   listPodNamespaces,
@@ -49,7 +54,7 @@ import {
   type PodTools,
 } from './pod-network.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
-import { pauseProcess, processSpace, startPause } from './process-space.ts';
+import { pauseProcess, pidNamespaceFor, startPause } from './process-space.ts';
 import type { ContainerRootOptions } from './root-draft.ts';
 import { becomeUser, needsUserNamespace } from './user-calls.ts';
 import { untilEgressExists } from './egress-namespace.ts';
@@ -101,7 +106,7 @@ function sandboxDriver(options: SandboxRuntimeOptions): RuntimeDriver {
     allocateAddress: (inUse, hostNetwork) => (hostNetwork ? address : podAddresses(inUse)),
     nodeNetwork: nodeNetworkOf(options, runner, address),
     setUpPod: (pod) => setUpPod(options, toolsFor(pod), pod),
-    hasOwnUsers: (pod) => abilities.rootless || firstUser(pod) !== undefined,
+    hasOwnUsers: (pod) => abilities.rootless || hostUidOfPodRoot(pod) !== undefined,
     tearDownPod: async (pod) => {
       const pause = pauseProcess(stateDir, pod);
       if (pause) sendSignal(pause.pid, 'SIGKILL');
@@ -171,7 +176,7 @@ async function setUpPod(
 ): Promise<void> {
   await createPodNamespaces(tools, pod);
   if (pod.config.ownUsers && canOwnUsers(abilities)) {
-    await createOwnUsers(tools, pod, ['/', stateDir]);
+    await createUserNamespace(tools, pod, ['/', stateDir]);
   }
   if (pod.config.processes === 'pod') await startPause(tools.runner, stateDir, pod);
   await untilEgressExists(clock);
@@ -210,8 +215,8 @@ function prepare(
 ): ContainerPlan {
   const { abilities, namespaceDir, stateDir } = options;
   const { config, dir, cgroups } = container;
-  const space = processSpace(stateDir, pod, config);
-  const ownRoot = firstUser(pod);
+  const space = pidNamespaceFor(stateDir, pod, config);
+  const ownRoot = hostUidOfPodRoot(pod);
   const { view, entries } = prepareContainerRoot(
     {
       dir,
@@ -246,7 +251,8 @@ function prepare(
       joinGroups(list, cgroups);
       setOomScore(list, config);
       if (space.sweep !== undefined) keepMountNamespace(list);
-      const users = ownRoot === undefined ? undefined : open(list, usersFile(pod), OPEN.RDONLY);
+      const users =
+        ownRoot === undefined ? undefined : open(list, userNamespaceFile(pod), OPEN.RDONLY);
       mountAll(list, entries, users);
       changeRoot(list, join(dir, 'root'));
       // From inside, a container's cgroups appear as the root cgroups.
@@ -290,7 +296,7 @@ function planExec(abilities: SandboxAbilities, request: ExecRequest): ProcessPla
   const { cgroups } = container;
   const namespace = (name: string) => `/proc/${init.pid}/ns/${name}`;
   const available = availableCapabilities();
-  const ownRoot = firstUser(pod);
+  const ownRoot = hostUidOfPodRoot(pod);
   const root = new RootView();
   root.add({ at: '/', writable: undefined, lowers: [`/proc/${init.pid}/root`] });
   return {
@@ -318,7 +324,7 @@ function planExec(abilities: SandboxAbilities, request: ExecRequest): ProcessPla
 
 /** Falls back to the cluster's tmpfs if the data directory is `noexec`. */
 async function installCallerInside(runner: CommandRunner, stateDir: string): Promise<string> {
-  const path = installCaller(stateDir);
+  const path = installSyscallRunner(stateDir);
   if (canExecute(path)) return path;
   const inside = '/run/ordinal/caller';
   await runOrThrow(runner, ['install', '-m', '755', path, inside], {

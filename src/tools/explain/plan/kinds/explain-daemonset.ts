@@ -1,7 +1,7 @@
 // Why a DaemonSet does not have a ready pod on every node.
 import type { DaemonSet, Node } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { fitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
+import { nodeFitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, kubectlWords } from '../command.ts';
@@ -46,7 +46,7 @@ export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
  */
 function nodesLeftOut(set: DaemonSet, nodes: readonly Node[]): string[] {
   const byCause = new Map<string, string[]>();
-  for (const node of nodes.filter((one) => !fitOf(set, one).runs)) {
+  for (const node of nodes.filter((one) => !nodeFitOf(set, one).runs)) {
     const cause = causeOf(set, node);
     byCause.set(cause, [...(byCause.get(cause) ?? []), nameOf(node)]);
   }
@@ -55,7 +55,7 @@ function nodesLeftOut(set: DaemonSet, nodes: readonly Node[]): string[] {
 
 function causeOf(set: DaemonSet, node: Node): string {
   const fitsWith = (taints: NonNullable<Node['spec']>['taints'] = []) =>
-    fitOf(set, { ...node, spec: { ...node.spec, taints } }).runs;
+    nodeFitOf(set, { ...node, spec: { ...node.spec, taints } }).runs;
   if (fitsWith([])) {
     const keys = node.spec?.taints?.filter((taint) => !fitsWith([taint])).map(({ key }) => key);
     return `it does not tolerate the taint ${listed(keys ?? [])}`;
