@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
 import { meantBy } from './other-words.ts';
-import { asCalledHere } from '../core/shell/printed-commands.ts';
+import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
 
@@ -50,7 +50,7 @@ export async function runCommandLine(
 /** The message with its next step and its code, and a line break. */
 export function errorText(error: unknown): string {
   const action = error instanceof OrdinalError ? error.action : undefined;
-  const hint = action === undefined ? '' : ` (${asCalledHere(action.replace(/\.$/, ''))})`;
+  const hint = action === undefined ? '' : ` (${withLocalInvocation(action.replace(/\.$/, ''))})`;
   const code = error instanceof OrdinalError ? ` [${error.code}]` : '';
   return `ordinal: ${errorMessage(error)}${hint}${code}\n`;
 }
@@ -65,6 +65,6 @@ function assertKnown(program: Command, typed: string): void {
   );
   const meant = isKnown ? undefined : meantBy(typed);
   if (meant === undefined) return;
-  const hint = `(Did you mean ${asCalledHere(meant)}?)`;
+  const hint = `(Did you mean ${withLocalInvocation(meant)}?)`;
   program.error(`error: unknown command '${typed}'\n${hint}`);
 }

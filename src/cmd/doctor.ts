@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { OrdinalError } from '../core/base/errors.ts';
 import { findEngine } from '../cluster/host/container/engine.ts';
-import { asCalledHere } from '../core/shell/printed-commands.ts';
+import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { processAbilities } from '../cluster/node/runtime/process/process-runtime.ts';
 import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
@@ -67,5 +67,5 @@ async function withoutLinux(): Promise<void> {
     ...pods,
     ...kubectlLines(),
   ];
-  process.stdout.write(`${asCalledHere(lines.join('\n'))}\n`);
+  process.stdout.write(`${withLocalInvocation(lines.join('\n'))}\n`);
 }

@@ -1,6 +1,10 @@
 // Makes protobuf bodies: messages that follow the numbers of a type, and every few fields don't.
 import type { Random } from '../../src/core/base/random.ts';
-import { slotsOf, type Slot, type Slots } from '../../src/core/api/meta/protobuf/field-numbers.ts';
+import {
+  fieldSlotsOf,
+  type FieldSlot,
+  type FieldSlots,
+} from '../../src/core/api/meta/protobuf/field-numbers.ts';
 import { builtinTypes, type TypeRef } from '../../src/core/api/meta/type-model.ts';
 import { groupVersion, type ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { chance, pick, randomBytes, randomText, times } from './choice.ts';
@@ -88,21 +92,21 @@ interface Owner {
   readonly depth: number;
 }
 
-function slotField(random: Random, [number, slot]: [number, Slot], owner: Owner): Buffer {
+function slotField(random: Random, [number, slot]: [number, FieldSlot], owner: Owner): Buffer {
   if (slot.form === 'inline') return bytesField(number, slotFields(random, slot.slots, owner));
   const type = builtinTypes.type(owner.type)?.fields.get(slot.name)?.type;
   if (!type || chance(random, 3)) return oddField(random, number);
   return valueField(random, number, { type, depth: owner.depth });
 }
 
-function slotFields(random: Random, slots: Slots, owner: Owner): Buffer {
+function slotFields(random: Random, slots: FieldSlots, owner: Owner): Buffer {
   const chosen = [...slots].filter(() => chance(random, 25));
   return Buffer.concat(chosen.map((slot) => slotField(random, slot, owner)));
 }
 
 function randomMessage(random: Random, type: string, depth: number): Buffer {
   if (depth <= 0) return Buffer.alloc(0);
-  const fields = slotFields(random, slotsOf(type), { type, depth });
+  const fields = slotFields(random, fieldSlotsOf(type), { type, depth });
   if (!chance(random, 3)) return fields;
   return Buffer.concat([fields, oddField(random, 1 + random.integer(600))]);
 }

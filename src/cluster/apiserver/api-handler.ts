@@ -27,7 +27,7 @@ import { assert, present } from '../../core/base/pure/assert.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Random } from '../../core/base/random.ts';
-import { WEBHOOK_LINE_PATH } from '../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_PATH } from '../../core/base/webhook-line.ts';
 import type { Store } from '../storage/store.ts';
 import type { Aggregation } from './aggregation/aggregation.ts';
 import { requestRemoteObject } from './aggregation/ask-for-object.ts';
@@ -245,10 +245,13 @@ function acceptLine(
   { path, user }: ApiRequest,
   lines: WebhookTunnels,
 ): ApiResponse {
-  assert(path.startsWith(WEBHOOK_LINE_PATH), `${path} is the path of a resource`);
+  assert(path.startsWith(WEBHOOK_TUNNEL_PATH), `${path} is the path of a resource`);
   // Requires `post`, because read-only roles have `get` on all paths.
   requireAllowed(authorizer, user, { verb: 'post', path });
-  return { kind: 'line', offer: (line) => lines.offer(path.slice(WEBHOOK_LINE_PATH.length), line) };
+  return {
+    kind: 'line',
+    offer: (line) => lines.offer(path.slice(WEBHOOK_TUNNEL_PATH.length), line),
+  };
 }
 
 /** The regex engine is needed for custom objects and for writes of CRDs, but not to read CRDs. */

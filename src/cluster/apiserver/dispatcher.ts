@@ -3,7 +3,7 @@
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
-import { WEBHOOK_LINE_PATH } from '../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_PATH } from '../../core/base/webhook-line.ts';
 import { internalError, statusError, StatusError } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources } from '../../core/api/resources.ts';
@@ -298,7 +298,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   return {
     fail,
     isUpgrade(exchange) {
-      if (exchange.path.startsWith(WEBHOOK_LINE_PATH)) return asksForWebSocket(exchange);
+      if (exchange.path.startsWith(WEBHOOK_TUNNEL_PATH)) return asksForWebSocket(exchange);
       if (!offersUpgrade(exchange)) return false;
       const info = infoOrNothing(exchange);
       return info !== undefined && remoteApi(aggregation, exchange, info) === undefined;

@@ -3,7 +3,7 @@
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import {
-  answering,
+  servingBackends,
   backendsOf,
   SERVICE_NAME_LABEL,
   type Backend,
@@ -68,7 +68,7 @@ export function findServiceEndpoint(
   const wanted = ports.find((own) => own.port === port && (own.protocol ?? 'TCP') === 'TCP');
   if (!wanted) throw new Error(`no service port ${port} found for service ${JSON.stringify(name)}`);
   const slices = slicesOf(network.store, { namespace, name });
-  const backends = answering(backendsOf(slices, wanted.name ?? ''));
+  const backends = servingBackends(backendsOf(slices, wanted.name ?? ''));
   const [first] = backends;
   if (!first) throw new Error(`no endpoints available for service ${JSON.stringify(name)}`);
   const place = { namespace, network };

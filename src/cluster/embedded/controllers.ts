@@ -62,7 +62,7 @@ import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext, RemoteTypes } from '../../core/client/controller-context.ts';
 import { HOST_IMAGE } from '../node/plan/choose-root.ts';
 import type { LinkedClusters } from '../../core/client/linked-clusters.ts';
-import { loadWhenNeeded, type Need } from '../../core/client/load-when-needed.ts';
+import { loadWhenNeeded, type LoadTrigger } from '../../core/client/load-when-needed.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
 import { SEPARATELY_STARTED_CONTROLLERS, type OWN_CONTROLLERS } from './controller-names.ts';
 
@@ -103,7 +103,7 @@ type Factory = (context: ControllerContext, settings: ControllerSettings) => Run
 /** Loads a controller lazily, when the first object of the resource appears. */
 function whenNeeded<T extends KubernetesObject>(
   resource: ResourceDefinition<T>,
-  load: (settings: ControllerSettings) => ReturnType<Need<T>['load']>,
+  load: (settings: ControllerSettings) => ReturnType<LoadTrigger<T>['load']>,
 ): Factory {
   return (context, settings) => loadWhenNeeded({ resource, load: () => load(settings) }, context);
 }

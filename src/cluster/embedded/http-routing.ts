@@ -11,7 +11,7 @@ import { issueServer, type KeyedCertificate } from '../../core/pki/certificate-a
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
-import { loadWhenNeeded, madeOnce } from '../../core/client/load-when-needed.ts';
+import { loadWhenNeeded, lazyRunnable } from '../../core/client/load-when-needed.ts';
 import { createDefaultClassKeeper } from '../net/ingress/default-class.ts';
 import type { HttpProxy } from '../net/ingress/http-listeners.ts';
 import type { HttpRoutingOptions } from '../net/ingress/http-routing.ts';
@@ -46,7 +46,7 @@ export function createIngress(
     ]);
     return createHttpRouting(context, { ...http, front, servesIngresses, servesGateways });
   };
-  const routing = madeOnce(make);
+  const routing = lazyRunnable(make);
   const when = <T extends KubernetesObject>(
     resource: ResourceDefinition<T>,
     concerns: (object: T) => boolean = () => true,

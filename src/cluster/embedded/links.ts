@@ -13,7 +13,7 @@ import {
   followLinks,
   type LinkedClusters,
 } from '../../core/client/linked-clusters.ts';
-import { loadWhenNeeded, madeOnce } from '../../core/client/load-when-needed.ts';
+import { loadWhenNeeded, lazyRunnable } from '../../core/client/load-when-needed.ts';
 import type { LinkCarrier } from '../multicluster/link/carrier.ts';
 import type {
   LinkController,
@@ -53,7 +53,7 @@ export function createLinks(
     loadWhenNeeded({ resource: secrets, selection: LINK_SECRETS, load }, context),
   ];
   if (!tunnels || !settings.controllers.has('serviceimport')) return { links, parts };
-  const clusterSet = madeOnce(async () => {
+  const clusterSet = lazyRunnable(async () => {
     const [{ LinkController }, { createServiceImportController }, carrier] = await Promise.all([
       import('../multicluster/link/link-controller.ts'),
       import('../multicluster/serviceimport/serviceimport-controller.ts'),

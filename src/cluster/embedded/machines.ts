@@ -15,7 +15,10 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Random } from '../../core/base/random.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
-import { createCable, type Cable } from '../../core/client/cable.ts';
+import {
+  createPartitionableTransport,
+  type PartitionableTransport,
+} from '../../core/client/cable.ts';
 import type { Client } from '../../core/client/client.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createInformerFactory } from '../../core/client/informer-factory.ts';
@@ -101,7 +104,7 @@ const HEARTBEATS_PER_GRACE_PERIOD = 5;
 
 export class Machine implements Runnable {
   readonly #options: MachineOptions;
-  #cable: Cable;
+  #cable: PartitionableTransport;
   #running: { readonly agent: NodeAgent; readonly informers: InformerFactory } | undefined;
   #isCut = false;
   /** The node is off while any of these faults is active. */
@@ -114,7 +117,7 @@ export class Machine implements Runnable {
 
   constructor(options: MachineOptions) {
     this.#options = options;
-    this.#cable = createCable(options.transport, options.clock);
+    this.#cable = createPartitionableTransport(options.transport, options.clock);
   }
 
   /**
@@ -281,7 +284,7 @@ export class Machine implements Runnable {
 
   async #turnOn(): Promise<void> {
     const { node, transport, clock, logger } = this.#options;
-    this.#cable = createCable(transport, clock);
+    this.#cable = createPartitionableTransport(transport, clock);
     if (this.#isCut) this.#cable.cut();
     const client = createClient(this.#cable.transport);
     const informers = this.#options.createInformers(client);

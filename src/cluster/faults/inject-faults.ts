@@ -3,13 +3,13 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import {
-  ASKED,
+  FAULT_REQUESTED,
   BREAKAGES,
   breakageAnnotation,
   breakageNames,
   breakagesOf,
   breakageState,
-  MENDING,
+  FAULT_HEALING,
   NOT_RUNNING,
   type Breakage,
   type BreakageState,
@@ -72,7 +72,7 @@ export async function breakTargets(
 }
 
 async function breakTarget(client: Client, target: Target, breakage: Breakage): Promise<void> {
-  await write(client, target, { [breakageAnnotation(breakage)]: ASKED });
+  await write(client, target, { [breakageAnnotation(breakage)]: FAULT_REQUESTED });
   const state = await settled(client, target, breakage);
   if (breakage === 'kill' ? state === undefined : state?.phase === 'broken') return;
   await write(client, target, { [breakageAnnotation(breakage)]: null });
@@ -87,7 +87,7 @@ export async function healTarget(client: Client, target: Target): Promise<boolea
   const object = await read(client, target);
   const own = breakageNames.filter((name) => breakageState(object, name));
   if (own.length === 0) return false;
-  const marks = own.map((breakage) => [breakageAnnotation(breakage), MENDING]);
+  const marks = own.map((breakage) => [breakageAnnotation(breakage), FAULT_HEALING]);
   await write(client, target, Object.fromEntries(marks));
   for (const breakage of own) await settled(client, target, breakage);
   return true;

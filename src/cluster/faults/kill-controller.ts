@@ -3,7 +3,11 @@
 import type { Pod } from '../../core/api/generated/types.ts';
 import { keyOf, splitKey, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
-import { breakageAnnotation, breakageState, refusal } from '../../core/api/ordinal/breakage.ts';
+import {
+  breakageAnnotation,
+  breakageState,
+  refusedFaultAnnotation,
+} from '../../core/api/ordinal/breakage.ts';
 import { pods } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
@@ -23,7 +27,7 @@ export function createKillController(
   const kill = (pod: Pod) =>
     backend.killPod(pod).then(
       () => null,
-      (error: unknown) => refusal(errorMessage(error)),
+      (error: unknown) => refusedFaultAnnotation(errorMessage(error)),
     );
   return createController({
     name: 'breakage-kill',

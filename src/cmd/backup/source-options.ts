@@ -4,7 +4,7 @@ import type { OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { shellWord } from '../../core/base/pure/shell-words.ts';
-import { asCalledHere } from '../../core/shell/printed-commands.ts';
+import { withLocalInvocation } from '../../core/shell/printed-commands.ts';
 
 export interface SourceOptions extends ClusterOptions, OutputOption {
   readonly timeout?: number;
@@ -17,7 +17,7 @@ export const sameCommandFor = (from: string) => (backup: string) => {
   const words = process.argv.slice(2);
   const source = `${from.replace(/\/+$/, '')}/${backup}`;
   const at = words.indexOf(from, 1);
-  return asCalledHere(['ordinal', ...words.with(at, source).map(shellWord)].join(' '));
+  return withLocalInvocation(['ordinal', ...words.with(at, source).map(shellWord)].join(' '));
 };
 
 export const withSource = <Options extends SourceOptions>(

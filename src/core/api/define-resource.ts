@@ -9,7 +9,7 @@ export const ALL_VERBS: readonly Verb[] = [
 ];
 
 /** What a resource has beyond its names. */
-export interface Extra {
+export interface ResourceExtras {
   singular?: string;
   shortNames?: readonly string[];
   categories?: readonly string[];
@@ -24,7 +24,7 @@ export interface Extra {
 export function define<T extends KubernetesObject>(
   groupVersion: string,
   [resource, kind]: readonly [string, string],
-  extra: Extra = {},
+  extra: ResourceExtras = {},
 ): ResourceDefinition<T> {
   const slash = groupVersion.indexOf('/');
   return {
@@ -74,7 +74,7 @@ export function defineResource<T extends KubernetesObject>(
 export function defineReview<T extends KubernetesObject>(
   groupVersion: string,
   names: readonly [string, string],
-  extra: Extra = {},
+  extra: ResourceExtras = {},
 ): ResourceDefinition<T> {
   return define<T>(groupVersion, names, { cluster: true, verbs: ['create'], ...extra });
 }

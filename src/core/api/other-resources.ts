@@ -1,18 +1,18 @@
 // Resources that none of our components reads. They are stored, validated and served for
 // third-party controllers. The other built-in resources are in resources.ts.
-import { define, type Extra } from './define-resource.ts';
+import { define, type ResourceExtras } from './define-resource.ts';
 import type * as types from './generated/types.ts';
 import type { ResourceDefinition } from './resource-definition.ts';
 
 const all = ['all'];
 const status = ['status'];
-const cluster: Extra = { cluster: true };
+const cluster: ResourceExtras = { cluster: true };
 const ADMISSION = 'admissionregistration.k8s.io/v1';
 const NETWORKING = 'networking.k8s.io/v1';
 const STORAGE = 'storage.k8s.io/v1';
 const DEVICES = 'resource.k8s.io/v1';
 const FLOW = 'flowcontrol.apiserver.k8s.io/v1';
-const webhooks: Extra = { cluster: true, categories: ['api-extensions'] };
+const webhooks: ResourceExtras = { cluster: true, categories: ['api-extensions'] };
 
 /** Binds a pod to a node, as the pod's own subresource does. */
 export const bindings = define<types.Binding>('v1', ['bindings', 'Binding'], { verbs: ['create'] });

@@ -7,7 +7,7 @@ import { groupVersion } from './resource-definition.ts';
 import { builtinResources } from './resources.ts';
 import { isSpeltLike } from '../base/pure/misspelling.ts';
 
-interface Surroundings {
+interface KnownKinds {
   /** The kinds that the server has in the manifest's apiVersion. */
   readonly served: readonly string[];
   /** All manifests that are applied together. */
@@ -22,7 +22,7 @@ const groupOf = (apiVersion: string) => (apiVersion.includes('/') ? apiVersion.s
  */
 export function refusalOfUnserved(
   { apiVersion, kind }: KubernetesObject,
-  { served, manifests }: Surroundings,
+  { served, manifests }: KnownKinds,
 ): string | undefined {
   const group = groupOf(apiVersion);
   const isDefinedHere = manifests.some((one) => {
@@ -33,7 +33,7 @@ export function refusalOfUnserved(
   });
   const isBuiltIn = !group.includes('.') || builtinResources.some((one) => one.group === group);
   if (isDefinedHere || (!isBuiltIn && served.length === 0)) return undefined;
-  const meant = meantKind({ apiVersion, kind }, served);
+  const meant = similarKind({ apiVersion, kind }, served);
   if (meant?.kind === kind && meant.apiVersion === apiVersion) return undefined;
   const hint = meant ? `; did you mean ${meant.kind} in ${meant.apiVersion}?` : '';
   return `the API server has no kind ${kind} in ${apiVersion}${hint}`;
@@ -42,7 +42,10 @@ export function refusalOfUnserved(
 type Kind = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
 
 /** The kind with a similar name, among those `served` in its apiVersion or the common ones. */
-export function meantKind({ apiVersion, kind }: Kind, served: readonly string[]): Kind | undefined {
+export function similarKind(
+  { apiVersion, kind }: Kind,
+  served: readonly string[],
+): Kind | undefined {
   const candidates = [
     ...served.map((one) => ({ kind: one, apiVersion })),
     ...[...builtinResources, ordinalSets].map((one) => ({

@@ -23,7 +23,7 @@ export function encodeYaml(value: object): string {
 }
 
 /** Like encodeYaml, but yields to the event loop between list items, because a list can be huge. */
-export async function encodeYamlInTurns(value: object): Promise<string> {
+export async function encodeYamlYielding(value: object): Promise<string> {
   const parts: string[] = [];
   for (const [key, member] of Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (!Array.isArray(member) || member.length === 0) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { JsonObject } from '../api/meta/object.ts';
 import { ManualClock } from '../base/manual-clock.ts';
-import { createCable } from './cable.ts';
+import { createPartitionableTransport } from './cable.ts';
 import type { Transport, WatchHandler } from './transport.ts';
 
 const event = (name: string) => ({ type: 'ADDED' as const, object: { name } as JsonObject });
@@ -20,7 +20,7 @@ function setUp() {
     },
     close: async () => {},
   };
-  const cable = createCable(server, clock);
+  const cable = createPartitionableTransport(server, clock);
   const heard: string[] = [];
   const handler: WatchHandler = {
     event: ({ object }) => void heard.push(object['name'] as string),

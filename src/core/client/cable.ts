@@ -3,7 +3,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Transport, TransportRequest, WatchHandler, WatchStream } from './transport.ts';
 
-export interface Cable {
+export interface PartitionableTransport {
   readonly transport: Transport;
   readonly isCut: boolean;
   cut(): void;
@@ -20,11 +20,14 @@ const TIMEOUT_MS = 10_000;
  */
 const FOREVER_MS = 1e12;
 
-export function createCable(inner: Transport, clock: Clock): Cable {
+export function createPartitionableTransport(
+  inner: Transport,
+  clock: Clock,
+): PartitionableTransport {
   return new CuttableCable(inner, clock);
 }
 
-class CuttableCable implements Cable {
+class CuttableCable implements PartitionableTransport {
   readonly transport: Transport;
   readonly #inner: Transport;
   readonly #clock: Clock;

@@ -7,7 +7,7 @@ import type { Runnable } from '../base/runnable.ts';
 import type { ControllerContext } from './controller-context.ts';
 import type { InformerFactory } from './informer.ts';
 
-export interface Need<T extends KubernetesObject> {
+export interface LoadTrigger<T extends KubernetesObject> {
   readonly resource: ResourceDefinition<T>;
   readonly selection?: Parameters<InformerFactory['informer']>[1];
   /** Absent: every object of the resource. */
@@ -16,7 +16,7 @@ export interface Need<T extends KubernetesObject> {
 }
 
 export function loadWhenNeeded<T extends KubernetesObject>(
-  { resource, selection, concerns = () => true, load }: Need<T>,
+  { resource, selection, concerns = () => true, load }: LoadTrigger<T>,
   context: ControllerContext,
 ): Runnable {
   const { informers, logger } = context;
@@ -56,7 +56,7 @@ export function loadWhenNeeded<T extends KubernetesObject>(
 }
 
 /** Creates and starts the Runnable on the first call of start(). */
-export function madeOnce(make: () => Promise<Runnable>): Runnable {
+export function lazyRunnable(make: () => Promise<Runnable>): Runnable {
   let made: Promise<Runnable> | undefined;
   let started: Promise<void> | undefined;
   return {

@@ -4,7 +4,7 @@ import { groupVersion, resourcePath, type ResourceDefinition } from '../api/reso
 import type { Transport } from './transport.ts';
 
 /** Wraps a transport, so that errors name the kind if it is not served. */
-export function namingKind(
+export function withKindInErrors(
   transport: Transport,
   resource: ResourceDefinition,
 ): Pick<Transport, 'request' | 'watch'> {

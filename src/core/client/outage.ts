@@ -13,7 +13,7 @@ export const OUTAGE_MS_MAX = 180_000;
 const BRIEF_MS = 2000;
 const PAUSES = { firstMs: 100, lastMs: 1000 };
 
-export interface Patience {
+export interface OutageOptions {
   readonly signal: AbortSignal;
   readonly warn: (message: string) => void;
   readonly clock?: Clock;
@@ -35,11 +35,11 @@ export class Unavailable extends Error {
  */
 export class Outages {
   readonly #server: string;
-  readonly #patience: Patience;
+  readonly #patience: OutageOptions;
   #sinceMs: number | undefined;
   #isReported = false;
 
-  constructor(server: string, patience: Patience) {
+  constructor(server: string, patience: OutageOptions) {
     [this.#server, this.#patience] = [server, patience];
   }
 

@@ -5,7 +5,7 @@ import { OrdinalError } from '../base/errors.ts';
 import { ManualClock } from '../base/manual-clock.ts';
 import { createClient } from './create-client.ts';
 import { OUTAGE_MS_MAX } from './outage.ts';
-import { patientCluster } from './patient-cluster.ts';
+import { withOutageRetries } from './patient-cluster.ts';
 import { passTimeUntil } from './testing/pass-time.ts';
 import type { Transport, TransportRequest } from './transport.ts';
 
@@ -25,7 +25,7 @@ async function connect(serve: Serve, isNew = false) {
     if (answer instanceof Error) throw answer;
     return answer;
   };
-  const { client } = patientCluster(
+  const { client } = withOutageRetries(
     { client: createClient({ request } as Transport), connection: { server: '' }, namespace: '' },
     { clock, signal: interruption.signal, warn: (text) => warnings.push(text) },
   );

@@ -6,7 +6,7 @@ import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { createClient } from './create-client.ts';
 import type { OpenCluster } from './open-cluster.ts';
-import { Outages, Unavailable, type Patience } from './outage.ts';
+import { Outages, Unavailable, type OutageOptions } from './outage.ts';
 import type { Transport, TransportRequest, WatchHandler } from './transport.ts';
 
 /** The timeout of the /readyz probe, so that a server that drops packets does not delay Ctrl-C. */
@@ -16,7 +16,7 @@ const PROBE_MS_MAX = 5000;
  * Wraps a cluster so that its requests are retried during an outage. Nothing is retried until the
  * server has answered once, because the address may simply be wrong.
  */
-export function patientCluster(cluster: OpenCluster, patience: Patience): OpenCluster {
+export function withOutageRetries(cluster: OpenCluster, patience: OutageOptions): OpenCluster {
   const transport = new PatientTransport(cluster.client.transport, patience);
   return { ...cluster, client: createClient(transport) };
 }
@@ -33,7 +33,7 @@ class PatientTransport implements Transport {
   #usualReadiness: Promise<Readiness> | undefined;
   #lastError: unknown;
 
-  constructor(inner: Transport, patience: Patience) {
+  constructor(inner: Transport, patience: OutageOptions) {
     this.#inner = inner;
     this.#outages = new Outages('the API server', patience);
   }

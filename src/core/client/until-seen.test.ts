@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Clock } from '../base/clock.ts';
-import { poll, untilSeen } from './until-seen.ts';
+import { poll, pollUntilDefined } from './until-seen.ts';
 
 /** A clock on which every timer fires immediately and advances the time. */
 function hastyClock(): Clock {
@@ -44,7 +44,7 @@ test('a timeout names what was awaited and what is in the way', async () => {
     what: 'it runs',
     reason: () => 'no node',
   };
-  await expect(untilSeen(async () => undefined, waiting)).rejects.toThrow(
+  await expect(pollUntilDefined(async () => undefined, waiting)).rejects.toThrow(
     'timed out after 5s waiting until it runs: no node',
   );
 });

@@ -31,7 +31,7 @@ export interface Waiting extends Polling {
 }
 
 /** Returns the first answer that is not undefined. Throws OrdinalError `ORD_TIMEOUT`. */
-export async function untilSeen<T>(
+export async function pollUntilDefined<T>(
   look: () => Promise<T | undefined>,
   waiting: Waiting,
 ): Promise<T> {

@@ -5,7 +5,14 @@ import {
   X509Certificate,
   type KeyObject,
 } from 'node:crypto';
-import { contextTag, DER, partAt, partsOf, readDer, readOid } from '../api/certificates/der.ts';
+import {
+  contextTag,
+  DER,
+  requirePart,
+  partsOf,
+  readDer,
+  readOid,
+} from '../api/certificates/der.ts';
 import type { DerValue } from '../api/certificates/der.ts';
 import { parseIp } from '../api/meta/ip-address.ts';
 import {
@@ -87,10 +94,10 @@ export interface Authority {
  */
 export function readAuthority(certificate: string): Authority {
   const { raw, validTo } = new X509Certificate(certificate);
-  const body = partsOf(partAt(partsOf(readDer(raw)), 0, DER.sequence));
+  const body = partsOf(requirePart(partsOf(readDer(raw)), 0, DER.sequence));
   // The fields of the body are: version, serial number, algorithm, issuer, validity, subject, key
   // and extensions.
-  const subject = partAt(body, 5, DER.sequence).raw;
+  const subject = requirePart(body, 5, DER.sequence).raw;
   const wrapped = body.find(({ tag }) => tag === contextTag(3, { constructed: true }));
   const extensions = wrapped ? partsOf(wrapped).flatMap(partsOf).map(partsOf) : [];
   const isKeyId = ([oid]: readonly DerValue[]) => oid && readOid(oid) === SUBJECT_KEY_ID;

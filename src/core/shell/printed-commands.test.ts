@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { asCalledHere, programWords, word } from './printed-commands.ts';
+import { withLocalInvocation, programInvocation, word } from './printed-commands.ts';
 import {
   clusterLocationArguments,
   resolveClusterLocation,
@@ -45,19 +45,21 @@ describe('printed commands call the program', () => {
   test('by its name if it is on the PATH, also under npx', () => {
     const root = install('lib', 'bin');
     const PATH = join(home, 'bin');
-    expect(programWords({ PATH }, { root, cwd: '/' })).toBe('ordinal');
-    expect(programWords({ PATH, ...npm }, { root, cwd: '/' })).toBe('ordinal');
-    expect(programWords({ PATH: '' }, { root, cwd: '/' })).toBe(`node ${root}/bin/ordinal.js`);
+    expect(programInvocation({ PATH }, { root, cwd: '/' })).toBe('ordinal');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: '/' })).toBe('ordinal');
+    expect(programInvocation({ PATH: '' }, { root, cwd: '/' })).toBe(`node ${root}/bin/ordinal.js`);
   });
 
   test('with npx inside a project that has installed it', () => {
     const root = install('mine', 'mine/node_modules/.bin');
     const PATH = join(home, 'mine/node_modules/.bin'); // npx puts it there
     const cwd = join(home, 'mine');
-    expect(programWords({ PATH, ...npm }, { root, cwd })).toBe('npx ordinalset');
-    expect(programWords({ PATH, ...npm }, { root, cwd: join(cwd, 'src') })).toBe('npx ordinalset');
-    expect(programWords({ PATH, ...npm }, { root, cwd: home })).toMatch(/^node /);
-    expect(programWords({ PATH, ...npm }, { root, cwd: root })).toBe('npx ordinalset');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd })).toBe('npx ordinalset');
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: join(cwd, 'src') })).toBe(
+      'npx ordinalset',
+    );
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: home })).toMatch(/^node /);
+    expect(programInvocation({ PATH, ...npm }, { root, cwd: root })).toBe('npx ordinalset');
   });
 
   test.each([
@@ -69,16 +71,16 @@ describe('printed commands call the program', () => {
     const root = install(folder, `${folder}/node_modules/.bin`);
     const manifest = { dependencies: { ordinalset: source }, _npx: { packages: [asked] } };
     writeFileSync(join(home, folder, 'package.json'), JSON.stringify(manifest));
-    expect(programWords({ PATH: '', ...npm }, { root, cwd: '/' })).toBe(words);
+    expect(programInvocation({ PATH: '', ...npm }, { root, cwd: '/' })).toBe(words);
   });
 });
 
 test('in messages too, where only real commands are rewritten', () => {
   process.env['PATH'] = '/nowhere';
   delete process.env['npm_execpath'];
-  expect(asCalledHere('see `ordinal doctor`')).toMatch(/^see `node \S+ordinal\.js doctor`$/);
+  expect(withLocalInvocation('see `ordinal doctor`')).toMatch(/^see `node \S+ordinal\.js doctor`$/);
   for (const text of ['ordinal is here', '/ordinal up', 'an ordinal upper bound']) {
-    expect(asCalledHere(text)).toBe(text);
+    expect(withLocalInvocation(text)).toBe(text);
   }
 });
 

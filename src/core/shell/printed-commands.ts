@@ -18,7 +18,7 @@ const PACKAGE = 'ordinalset';
 export const PROGRAM = join(ROOT, 'bin/ordinal.js');
 
 /** The command by which the user runs this program. `root` is the package directory. */
-export function programWords(
+export function programInvocation(
   environment: NodeJS.ProcessEnv,
   { root, cwd }: { root: string; cwd: string } = { root: ROOT, cwd: process.cwd() },
 ): string {
@@ -96,7 +96,7 @@ function realPath(path: string): string | undefined {
 
 /** Formats a quoted command line for this program, such as `ordinal down --data-dir '/my data'`. */
 export function ordinalCommand(...args: readonly string[]): string {
-  return [programWords(process.env), ...args.map(word)].join(' ');
+  return [programInvocation(process.env), ...args.map(word)].join(' ');
 }
 
 const VERBS =
@@ -104,7 +104,7 @@ const VERBS =
   'kubeconfig|learn|link|logs|ls|mend|move|plan|reassign|reset|restore|rollout|run|save|status|ui|uninstall|up|watch|why';
 
 /** Replaces `ordinal` in the commands of a message with the way to invoke this installation. */
-export function asCalledHere(text: string): string {
+export function withLocalInvocation(text: string): string {
   const pattern = new RegExp(`(?<![\\w./-])ordinal(?= (?:${VERBS})\\b)`, 'g');
-  return text.replace(pattern, () => programWords(process.env));
+  return text.replace(pattern, () => programInvocation(process.env));
 }

@@ -4,7 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, extname, join } from 'node:path';
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { errorMessage } from '../base/errors.ts';
-import { isGivenText } from '../base/given-text.ts';
+import { isInlineContent } from '../base/given-text.ts';
 import { objectsOf } from '../client/manifest-objects.ts';
 import { readUserFile } from './user-file.ts';
 
@@ -29,7 +29,7 @@ export function readManifestFiles(
   isSkipped: (nameInFolder: string) => boolean = () => false,
 ): ManifestFile[] {
   return paths.flatMap((path) => {
-    if (isGivenText(path)) return [parsed(path, 'the given text')];
+    if (isInlineContent(path)) return [parsed(path, 'the given text')];
     const files = path === '-' ? [path] : filesOf(path, recursive);
     return files
       .filter((file) => file === path || !isSkipped(basename(file)))

@@ -21,7 +21,7 @@ export const FAILED = 'ordinal-failed:';
 export const DIGEST = 'ordinal-digest:';
 /** The digest of an archive before it is compressed. */
 export const CONTENT = 'ordinal-content:';
-/** Printed by `untilReceived` when its script has ended. */
+/** Printed by `withBoundedInput` when its script has ended. */
 export const ENDED = 'ordinal-ended:';
 /** Printed each time tar has read another `CHECKPOINT_BYTES`. */
 export const CHECKPOINT = 'ordinal-checkpoint';
@@ -104,7 +104,7 @@ const decompress = (compression: Compression | undefined) =>
  * closes its connection as soon as a command exits. The API server's next ping would then reset the
  * connection, and a slow reader would lose the output that it has not read yet.
  */
-export function untilReceived(script: string, inputBytes: number): string {
+export function withBoundedInput(script: string, inputBytes: number): string {
   const input = inputBytes === 0 ? ':' : copy(`${inputBytes}`);
   return `${input} | {\n${script}\n}\ncode=$?; echo ${ENDED} >&2; cat >/dev/null; exit $code`;
 }
@@ -121,13 +121,13 @@ export function packScript(path: string, { kind, compression, excluded = [] }: P
 }
 
 /** The start of an expression of `find .` that skips these paths. */
-export const pruning = (paths: readonly string[]) =>
+export const findPruneExpression = (paths: readonly string[]) =>
   paths.map((one) => `-path './${one}' -prune -o`).join(' ');
 
 /** Prints a record for each file: type, links, inode, ctime, mtime, size and name. */
 export function listScript(path: string, excluded: readonly string[] = []): string {
   const skipped = `-path ./${STAGING} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
-  const find = `find . -xdev \\( ${skipped} \\) -prune -o ${pruning(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
+  const find = `find . -xdev \\( ${skipped} \\) -prune -o ${findPruneExpression(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
   return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST))}`;
 }
 

@@ -7,7 +7,7 @@ import { steadyMs, systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
-import { untilSeen } from '../client/until-seen.ts';
+import { pollUntilDefined } from '../client/until-seen.ts';
 import { progressOf, waitsForKubelet } from './plan/pod-progress.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 import { claimNames } from '../api/core/volume/claims-of-pod.ts';
@@ -51,7 +51,7 @@ export async function awaitHelper(
   work: OperationContext,
 ): Promise<Pod> {
   const watch = new HelperWatch(client, helper, work);
-  return await untilSeen(() => watch.look(), {
+  return await pollUntilDefined(() => watch.look(), {
     what: `the helper pod for ${helper.member} is running in namespace ${helper.namespace}`,
     reason: () => watch.obstacle,
     timeoutMs: timeoutOf(work),

@@ -4,7 +4,7 @@ import { writeFileSync, rmSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { lookAt } from './examine-volume.ts';
+import { examineVolumeAt } from './examine-volume.ts';
 import type { Shell } from './helper-job.ts';
 import { localShell } from './local-shell.fixture.ts';
 
@@ -30,7 +30,7 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       const shell: Shell = {
         exec: (script) => local.exec(script.replace('blockdev --getsize64', 'stat -c %s')),
       };
-      const seen = await lookAt(shell, claim, join(root, 'volume'));
+      const seen = await examineVolumeAt(shell, claim, join(root, 'volume'));
       return seen.is === 'empty' ? 'empty' : seen.found;
     };
 

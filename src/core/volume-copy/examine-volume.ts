@@ -8,10 +8,10 @@ import { listVolumes } from '../volume-guard/guard.ts';
 import {
   notEmptyText,
   reserveCommand,
-  type SeenData,
-  type Look,
-  judgeLook,
-  lookScript,
+  type NonEmptyVolume,
+  type EmptinessResult,
+  judgeEmptiness,
+  emptinessScript,
 } from '../volume-guard/plan/look.ts';
 import { neverBound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
@@ -30,19 +30,19 @@ import { withoutPlacement } from './plan/placement.ts';
 import { listOf } from './plan/tar-messages.ts';
 import type { OperationContext } from './operation-context.ts';
 
-export async function lookAt(
+export async function examineVolumeAt(
   shell: Shell,
   claim: PersistentVolumeClaim,
   path: string,
-): Promise<Look> {
+): Promise<EmptinessResult> {
   const { exitCode, stdout, stderr } = await repeatIfBroken(() =>
-    shell.exec(lookScript(claim, path)),
+    shell.exec(emptinessScript(claim, path)),
   );
-  return judgeLook(claim, exitCode === 0 ? undefined : stdout.toString() || stderr.toString());
+  return judgeEmptiness(claim, exitCode === 0 ? undefined : stdout.toString() || stderr.toString());
 }
 
 /** What a helper pod needs to be admitted. */
-export type Examiner = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
+export type ExaminerNeeds = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
 
 /**
  * Examines a PVC that no helper pod has mounted yet. Starts a helper pod for this, unless the PVC
@@ -50,9 +50,9 @@ export type Examiner = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
  */
 export async function examineClaim(
   cluster: OpenCluster,
-  { claim, examiner }: { readonly claim: PersistentVolumeClaim; readonly examiner: Examiner },
+  { claim, examiner }: { readonly claim: PersistentVolumeClaim; readonly examiner: ExaminerNeeds },
   work: OperationContext,
-): Promise<Look> {
+): Promise<EmptinessResult> {
   // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
   // already have a volume.
   const isItsVolume = ({ spec }: PersistentVolume) => spec?.claimRef?.uid === uidOf(claim);
@@ -68,7 +68,7 @@ export async function examineClaim(
     volumes: mountAll([{ claim: nameOf(claim), isRaw: isBlock(claim) }], { readOnly: false }),
   };
   return await withHelper(cluster, { request, work }, (helper) =>
-    lookAt(helper, claim, mountPathOf(0)),
+    examineVolumeAt(helper, claim, mountPathOf(0)),
   );
 }
 
@@ -77,7 +77,7 @@ const GET_EMPTY_VOLUME =
 
 /** The error for a volume that already has data. `advice` names another remedy. */
 export class NotEmpty extends OrdinalError {
-  constructor(claim: PersistentVolumeClaim, look: SeenData, advice = '') {
+  constructor(claim: PersistentVolumeClaim, look: NonEmptyVolume, advice = '') {
     const action = `remove those files if nobody needs them, ${GET_EMPTY_VOLUME} \`${reserveCommand(claim)}\`; then run the command again${advice}`;
     super('ORD_VOLUME_NOT_EMPTY', notEmptyText(claim, look), { action });
   }

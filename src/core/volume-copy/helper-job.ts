@@ -9,7 +9,7 @@ import { loadWebSocket } from '../client/connection/open-socket.ts';
 import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { poll, untilSeen } from '../client/until-seen.ts';
+import { poll, pollUntilDefined } from '../client/until-seen.ts';
 import { admitHelper, type Admission } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';
@@ -103,7 +103,7 @@ export async function planHelper(
       if (!NOT_READY.test(refusal)) throw error;
       return undefined;
     });
-  return await untilSeen(admit, {
+  return await pollUntilDefined(admit, {
     what: `namespace ${request.namespace} accepts pods`,
     reason: () => refusal,
     timeoutMs: NAMESPACE_READY_MS_MAX,
@@ -182,13 +182,13 @@ export async function withHelper<T>(
   }
 }
 
-/** The standard output of a script that may run more than once. Throws as `successOf`. */
+/** The standard output of a script that may run more than once. Throws as `outputOrThrow`. */
 export async function outputOf(shell: Shell, script: string): Promise<string> {
-  return successOf(await repeatIfBroken(() => shell.exec(script)));
+  return outputOrThrow(await repeatIfBroken(() => shell.exec(script)));
 }
 
 /** Returns the standard output. Throws OrdinalError `ORD_VOLUME_DATA` if the script has failed. */
-export function successOf({ exitCode, stdout, stderr }: ExecOutcome): string {
+export function outputOrThrow({ exitCode, stdout, stderr }: ExecOutcome): string {
   if (exitCode === 0) return stdout.toString();
   const message = stderr.toString().trim().slice(0, 2000) || `exit code ${exitCode}`;
   throw new OrdinalError('ORD_VOLUME_DATA', message);

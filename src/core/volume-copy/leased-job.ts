@@ -8,7 +8,7 @@ import { steadyMs, systemClock } from '../base/clock.ts';
 import { nameSuffix, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import { OUTAGE_MS_MAX } from '../client/outage.ts';
-import { untilSeen } from '../client/until-seen.ts';
+import { pollUntilDefined } from '../client/until-seen.ts';
 import { HelperLost } from './start-again.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 
@@ -74,7 +74,11 @@ export async function createLeasedJob(
     await api.delete({ namespace, name }, { propagationPolicy: 'Foreground', preconditions });
     // `look` never returns a value, so the wait ends when it throws NotFound.
     const look = async () => void (await api.get({ namespace, name }));
-    await untilSeen(look, { ...removalWait(work), what: `Job ${name} is deleted`, isEager: true });
+    await pollUntilDefined(look, {
+      ...removalWait(work),
+      what: `Job ${name} is deleted`,
+      isEager: true,
+    });
   };
   const removeOrWarn = async () => {
     endLease();

@@ -4,11 +4,16 @@
 import { OrdinalError } from '../base/errors.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import { checkWritable, reportStorageEntries } from './examine-volume.ts';
-import { outputOf, successOf, type Shell } from './helper-job.ts';
+import { outputOf, outputOrThrow, type Shell } from './helper-job.ts';
 import { ArchiveSize } from './plan/archive-size.ts';
 import { freeSpaceScript, stagedPathOf, stageScript, swapScript } from './replace-scripts.ts';
 import { unstageScript, usedSpaceScript } from './replace-scripts.ts';
-import { emptyVolume, inspectArchive, writeArchive, type Writing } from './volume-archive.ts';
+import {
+  emptyVolume,
+  inspectArchive,
+  writeArchive,
+  type WithWritablePath,
+} from './volume-archive.ts';
 import type { IncomingArchive } from './volume-archive.ts';
 import type { OperationContext } from './operation-context.ts';
 
@@ -97,14 +102,14 @@ export async function unstage(shell: Shell, { kind, path }: Replacement): Promis
 /** Deletes the old contents and puts the new ones in their place. */
 export async function replace(
   shell: Shell,
-  volume: Writing<CheckedReplacement> & { readonly isStaged: boolean },
+  volume: WithWritablePath<CheckedReplacement> & { readonly isStaged: boolean },
   work: OperationContext,
 ): Promise<void> {
   await repeatIfBroken(async (isRepeated) => {
     // On a retry, unpack the archive again instead of repeating the swap. A second swap would
     // delete the files that the first one has moved into place.
     if (isRepeated) await unstage(shell, volume);
-    else if (volume.isStaged) return void successOf(await shell.exec(swapScript(volume.path)));
+    else if (volume.isStaged) return void outputOrThrow(await shell.exec(swapScript(volume.path)));
     await emptyVolume(shell, volume);
     await writeArchive(shell, { ...volume, data: volume.open() }, work);
   });

@@ -18,7 +18,7 @@ export class SecondMountRefused extends OrdinalError {
 const refused = new WeakSet<PersistentVolumeClaim>();
 
 /** True if the PVC is known to allow no helper beside its member. */
-export const isExclusive = (claim: PersistentVolumeClaim) =>
+export const forbidsSecondMount = (claim: PersistentVolumeClaim) =>
   isForOnePod(claim) || refused.has(claim);
 
 /**
@@ -29,7 +29,7 @@ export async function trySecondMount(
   claims: readonly PersistentVolumeClaim[],
   use: () => Promise<unknown>,
 ): Promise<boolean> {
-  if (claims.some(isExclusive)) return false;
+  if (claims.some(forbidsSecondMount)) return false;
   try {
     await use();
     return true;

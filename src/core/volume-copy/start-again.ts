@@ -27,7 +27,7 @@ export class HelperLost extends OrdinalError {
  * Runs `attempt`, and restarts it if its helper is lost. The attempt is aborted as with Ctrl-C, so
  * it must be safe to run again after an interruption.
  */
-export async function startingAgain<T>(
+export async function retryIfHelperLost<T>(
   work: OperationContext,
   attempt: (work: OperationContext) => Promise<T>,
 ): Promise<T> {

@@ -8,7 +8,7 @@ import type { ExecOutcome } from '../client/exec.ts';
 import type { WritablePath } from '../volume-guard/plan/reason.ts';
 import { CHECKPOINT, CHECKPOINT_BYTES, CONTENT, DIGEST, emptyScript } from './archive-scripts.ts';
 import { FAILED, inspectScript, LIST_TOOLS, listScript, packScript } from './archive-scripts.ts';
-import { ENDED, packSelection, unpackScript, untilReceived } from './archive-scripts.ts';
+import { ENDED, packSelection, unpackScript, withBoundedInput } from './archive-scripts.ts';
 import type { Compression, DataKind, Packing } from './archive-scripts.ts';
 import type { Selection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
@@ -23,7 +23,7 @@ export interface MountedVolume extends Packing {
   readonly claim: string;
 }
 
-export type Writing<Volume> = Volume & { readonly path: WritablePath };
+export type WithWritablePath<Volume> = Volume & { readonly path: WritablePath };
 
 export interface ImageTools {
   /** The best compression that the image has. */
@@ -172,7 +172,7 @@ async function readOutput(
   };
   const streams = { stdin: stdin(), onStdout, onStderr, signal: transfer.signal };
   try {
-    const report = reportOf(await shell.exec(untilReceived(script, input.length), streams));
+    const report = reportOf(await shell.exec(withBoundedInput(script, input.length), streams));
     if (report.failed.length > 0) throw transfer.failure(report);
     transfer.verify(report);
     return report;
@@ -197,7 +197,7 @@ const EARLY_FLUSH_BYTES = 16 * 2 ** 20;
 
 export async function writeArchive(
   shell: Shell,
-  volume: Writing<IncomingArchive>,
+  volume: WithWritablePath<IncomingArchive>,
   work: OperationContext,
 ): Promise<void> {
   const { path, claim, tools } = volume;
@@ -265,7 +265,7 @@ async function sendArchive(shell: Shell, sending: Sending, work: OperationContex
 
 export async function emptyVolume(
   shell: Shell,
-  { path, kind }: Writing<MountedVolume>,
+  { path, kind }: WithWritablePath<MountedVolume>,
 ): Promise<void> {
   await outputOf(shell, emptyScript(path, kind));
 }

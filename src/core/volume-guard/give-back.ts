@@ -37,15 +37,19 @@ export const REFUSED = 'ordinal.dev/refused-for';
 const RETURN_MS_MAX = 60_000;
 
 /** Retains the volume of an unexamined PVC. Returns it, or undefined if the PVC has none. */
-export async function holdVolume(client: Client, claim: PersistentVolumeClaim) {
+export async function retainUnexaminedVolume(client: Client, claim: PersistentVolumeClaim) {
   const volume = await volumeOfClaim(client, claim);
   if (!volume || (formerPolicyOf(volume) && isRetained(volume))) return volume;
   const held = `${volume.spec?.persistentVolumeReclaimPolicy ?? 'Retain'} ${uidOf(claim)}`;
   return await patchVolume(client, volume, { annotations: { [HELD]: held }, spec: RETAIN });
 }
 
-/** Undoes `holdVolume`. */
-export async function takeVolume(client: Client, claim: PersistentVolumeClaim, reason: LossReason) {
+/** Undoes `retainUnexaminedVolume`. */
+export async function unretainVolume(
+  client: Client,
+  claim: PersistentVolumeClaim,
+  reason: LossReason,
+) {
   const volume = await volumeOfClaim(client, claim);
   const policy = volume && formerPolicyOf(volume);
   if (policy)
@@ -55,9 +59,12 @@ export async function takeVolume(client: Client, claim: PersistentVolumeClaim, r
     });
 }
 
-/** Deletes the PVC without triggering the reclaim policy. `continueReturn` does the rest. */
-export async function beginReturn(client: Client, claim: PersistentVolumeClaim): Promise<void> {
-  const volume = await holdVolume(client, claim);
+/** Deletes the PVC without triggering the reclaim policy. `continueVolumeReturn` does the rest. */
+export async function beginVolumeReturn(
+  client: Client,
+  claim: PersistentVolumeClaim,
+): Promise<void> {
+  const volume = await retainUnexaminedVolume(client, claim);
   // Leave a volume that was provisioned for this PVC in the Released phase. If it became Available,
   // any other PVC could bind to it.
   if (volume && isProvisioned(claim))
@@ -80,7 +87,7 @@ function formerPolicyOf({ metadata, spec }: PersistentVolume): string | undefine
  * is done. The original reclaim policy is restored last, because a provisioner would delete a
  * Released volume whose policy is Delete.
  */
-export async function continueReturn(client: Client, name: string): Promise<boolean> {
+export async function continueVolumeReturn(client: Client, name: string): Promise<boolean> {
   const volume = await readVolume(client, name);
   if (!volume || !formerPolicyOf(volume)) return true;
   const {
@@ -105,12 +112,12 @@ export async function continueReturn(client: Client, name: string): Promise<bool
 }
 
 async function finishReturn(client: Client, name: string, clock: Clock): Promise<void> {
-  const step = () => continueReturn(client, name).catch(ignoring(isConflict));
+  const step = () => continueVolumeReturn(client, name).catch(ignoring(isConflict));
   await poll(step, Boolean, { clock, timeoutMs: RETURN_MS_MAX });
 }
 
 /** Finishes giving back the volumes that a killed command has left retained. */
-export async function finishReturns(client: Client, clock = systemClock): Promise<void> {
+export async function finishVolumeReturns(client: Client, clock = systemClock): Promise<void> {
   for (const volume of (await listVolumes(client)) ?? []) {
     if (formerPolicyOf(volume) && volume.status?.phase !== 'Bound')
       await finishReturn(client, nameOf(volume), clock).catch(ignoring(isForbidden));
@@ -118,21 +125,21 @@ export async function finishReturns(client: Client, clock = systemClock): Promis
 }
 
 /** Gives back the volume of a PVC that no pod uses any more. Returns a sentence on the result. */
-export async function giveBack(
+export async function returnVolume(
   client: Client,
   claim: PersistentVolumeClaim,
   clock = systemClock,
 ): Promise<string> {
   const name = claim.spec?.volumeName ?? '';
   try {
-    await beginReturn(client, claim);
+    await beginVolumeReturn(client, claim);
   } catch (error) {
-    return leftBoundText(claim, errorMessage(error));
+    return claimLeftBoundText(claim, errorMessage(error));
   }
   await finishReturn(client, name, clock);
   const { spec, status } = (await readVolume(client, name)) ?? {};
   return `PersistentVolume ${name} was given back with its files: it is ${status?.phase}, with the reclaim policy ${spec?.persistentVolumeReclaimPolicy}`;
 }
 
-export const leftBoundText = (claim: PersistentVolumeClaim, cause: string) =>
+export const claimLeftBoundText = (claim: PersistentVolumeClaim, cause: string) =>
   `PVC ${keyOf(claim)} is left, because its volume may have somebody's files (${cause}); delete it only when PersistentVolume ${claim.spec?.volumeName} has the reclaim policy Retain`;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { WritePace } from './write-pace.ts';
+import { WriteThrottle } from './write-pace.ts';
 
 test('SS-549, SS-916: the first change is written at once, the next after its period', () => {
-  const pace = new WritePace((key) => (key === 'large' ? 200 : 50));
+  const pace = new WriteThrottle((key) => (key === 'large' ? 200 : 50));
   expect(pace.waitMs('large', 1_000)).toBe(0);
   for (const key of ['large', 'small']) pace.written(key, 1_000);
   expect([pace.waitMs('large', 1_040), pace.waitMs('small', 1_040)]).toEqual([160, 10]);
@@ -12,7 +12,7 @@ test('SS-549, SS-916: the first change is written at once, the next after its pe
 });
 
 test('a clock that was put back holds nothing up', () => {
-  const pace = new WritePace(() => 50);
+  const pace = new WriteThrottle(() => 50);
   pace.written('a', 1_000);
   expect(pace.waitMs('a', 500)).toBe(0);
 });

@@ -1,7 +1,7 @@
 // Throttles the writes of objects that summarize many pods, such as a set's status or a Service's
 // endpoints. The first change is written immediately, and later ones are batched.
 
-export class WritePace {
+export class WriteThrottle {
   readonly #periodMs: (key: string) => number;
   /** When the object of a key was written last. */
   readonly #writtenMs = new Map<string, number>();

@@ -2,7 +2,7 @@
 import type { Pod } from '../../core/api/generated/types.ts';
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../core/api/meta/object.ts';
-import { complaintIn } from '../../core/workload/plan/log-complaint.ts';
+import { errorLineIn } from '../../core/workload/plan/log-complaint.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 
 /** A terminating pod does not count as ready. */
@@ -19,7 +19,7 @@ export function podProblem(pod: Pod | undefined): string | undefined {
   if (!pod || isTerminating(pod)) return undefined;
   for (const { state, lastState } of pod.status?.containerStatuses ?? []) {
     const end = state?.terminated ?? (state?.waiting && lastState?.terminated);
-    if (end) return `exited with code ${end.exitCode}: ${complaintIn(end.message) ?? end.reason}`;
+    if (end) return `exited with code ${end.exitCode}: ${errorLineIn(end.message) ?? end.reason}`;
     if (state?.waiting?.message) return `can't start: ${state.waiting.message}`;
   }
   const placed = findCondition(pod.status?.conditions, 'PodScheduled');

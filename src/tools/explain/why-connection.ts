@@ -1,6 +1,6 @@
 // Reads the objects needed to decide whether one pod may connect to a Service, a pod or an address.
 import {
-  answering,
+  servingBackends,
   backendsOf,
   SERVICE_NAME_LABEL,
 } from '../../core/api/discovery/slices-of-service.ts';
@@ -145,7 +145,7 @@ async function readService(client: Client, to: ConnectionQuestion['to']): Promis
   ]);
   const backends = backendsOf(slices.items, port.name ?? '');
   // A policy may be why no pod is ready, so unready backends are checked in that case.
-  const asked = answering(backends).length > 0 ? answering(backends) : backends;
+  const asked = servingBackends(backends).length > 0 ? servingBackends(backends) : backends;
   const byName = new Map(near.items.map((pod) => [nameOf(pod), pod]));
   const servers = asked.map(({ address, port: number, endpoint: { targetRef } }) => ({
     address,

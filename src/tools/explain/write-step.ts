@@ -2,7 +2,12 @@
 import { MANIFEST, type Command } from './plan/command.ts';
 import type { WriteStep } from './written.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import { asCalledHere, ordinalCommand, shell, word } from '../../core/shell/printed-commands.ts';
+import {
+  withLocalInvocation,
+  ordinalCommand,
+  shell,
+  word,
+} from '../../core/shell/printed-commands.ts';
 
 export function stepWriter(
   { kubeconfig, context }: ClusterOptions,
@@ -20,5 +25,8 @@ export function stepWriter(
     if (ordinals) return shell.loop(ordinals, ...[command, ...followedBy].map(argvOf));
     return argvOf(command).map(word).join(' ');
   };
-  return ({ how, commands }) => ({ how: asCalledHere(how), commands: commands.map(formatCommand) });
+  return ({ how, commands }) => ({
+    how: withLocalInvocation(how),
+    commands: commands.map(formatCommand),
+  });
 }

@@ -16,10 +16,15 @@ import {
   askedOf,
   heldFieldsOf,
   isOutdated,
-  isStandIn,
+  isPlaceholderFor,
   membersOf,
 } from '../../core/api/ordinal/move-record.ts';
-import { MOVE, MOVER, STANDS_FOR, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
+import {
+  MOVE,
+  MOVE_OWNER_ANNOTATION,
+  STANDS_FOR,
+  type MoveRecord,
+} from '../../core/api/ordinal/move-record.ts';
 import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
 import { gatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
@@ -89,7 +94,7 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   };
   // A changed status is tolerated. Any other change causes a conflict and a new survey.
   const now = await readSet(from, name);
-  const annotations = { [MOVE]: JSON.stringify(record), [MOVER]: options.mover };
+  const annotations = { [MOVE]: JSON.stringify(record), [MOVE_OWNER_ANNOTATION]: options.mover };
   await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
   return true;
 }
@@ -103,7 +108,7 @@ async function makeTwin(
   const shape = shapeOf(set.kind, heldFieldsOf(set), []);
   let twin = survey.target.set;
   if (twin) {
-    const mark = isStandIn(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
+    const mark = isPlaceholderFor(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
     const annotations = { [STANDS_FOR]: mark };
     const spec = { ...patchTo(twin, shape), ...gatePatch(twin, false) };
     twin = await changeSet(to, twin, { annotations, spec });
@@ -117,7 +122,7 @@ async function makeTwin(
     const body = { metadata: { managedFields } };
     if (managedFields) await patchSet(to, twin, { body });
   }
-  if (isStandIn(twin, set) && hasShape(twin, shape)) return twin;
+  if (isPlaceholderFor(twin, set) && hasShape(twin, shape)) return twin;
   throw new OrdinalError(
     'ORD_MOVE_REFUSED',
     `${to.name} did not store ${nameOf(set)} as it was sent`,

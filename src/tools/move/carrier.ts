@@ -4,7 +4,7 @@ import { isTerminating, nameOf, namespacedName, uidOf } from '../../core/api/met
 import { compareQuantities, parseQuantity } from '../../core/api/meta/quantity.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
-import { finishReturns, giveBack } from '../../core/volume-guard/give-back.ts';
+import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/give-back.ts';
 import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/look.ts';
 import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
 import { portable } from '../backup/objects/stored-objects.ts';
@@ -94,7 +94,7 @@ export class Carrier {
       await this.close();
       if (isUnexamined(target))
         this.#options.warn(
-          `in ${site.name}, ${await giveBack(site.client, target, this.#options.clock)}`,
+          `in ${site.name}, ${await returnVolume(site.client, target, this.#options.clock)}`,
         );
       const action = isUnexamined(target)
         ? `remove those files if nobody needs them, or reserve an empty PersistentVolume there with \`${reserveCommand(target)}\`; then run the command again`
@@ -143,7 +143,7 @@ export class Carrier {
     const there = view[to].claims.find((one) => nameOf(one) === name.name);
     const [room, original] = [effectiveSizeOf(claim), view.home.set];
     if (!there) {
-      await finishReturns(site.client, this.#options.clock);
+      await finishVolumeReturns(site.client, this.#options.clock);
       const classes = { known: await classesAt(site), chosen: this.#options.storageClass };
       const wanted = { set: view[to].set, ordinal, room, original, classes };
       await api.create(claimFor(portable(claim) as PersistentVolumeClaim, wanted));

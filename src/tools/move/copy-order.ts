@@ -6,7 +6,7 @@ import type { CopyOrder } from './pod-operations.ts';
 import type { SideView } from './plan/view.ts';
 import {
   claimNamesOf,
-  isAtRest,
+  isOfflineMember,
   podNameOf,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
@@ -21,7 +21,7 @@ export interface CopyRoute {
 export function copyOrderOf({ from, to, record }: CopyRoute, ordinal: number): CopyOrder {
   const names = claimNamesOf(from.set, ordinal, record);
   const pod = from.pods.find((one) => nameOf(one) === podNameOf(from.set, ordinal));
-  const isActive = !isAtRest(record, ordinal);
+  const isActive = !isOfflineMember(record, ordinal);
   return {
     claims: from.claims.filter(
       (claim) => names.includes(nameOf(claim)) && claim.status?.phase !== 'Pending',

@@ -14,9 +14,9 @@ import { originMark } from '../../core/api/ordinal/data-origin.ts';
 import {
   MOVE,
   MOVED_FROM,
-  MOVER,
+  MOVE_OWNER_ANNOTATION,
   STANDS_FOR,
-  standsFor,
+  placeholderReferenceTo,
 } from '../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
@@ -46,7 +46,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   }
   await release(sites.away, away, record);
   if (left === 'away') {
-    await changeSet(sites.away, away.set, { annotations: { [MOVER]: null } });
+    await changeSet(sites.away, away.set, { annotations: { [MOVE_OWNER_ANNOTATION]: null } });
     return await endAtHome(sites.home, home, record);
   }
   await markClaims(sites.away, away, { record, copyOf: null, sources: home.claims });
@@ -54,13 +54,21 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
   await release(sites.home, home, record);
   let arrived = away.set;
   if (annotationOf(arrived, STANDS_FOR) !== undefined) {
-    const annotations = { [MOVER]: null, [STANDS_FOR]: null, [MOVED_FROM]: sites.home.name };
+    const annotations = {
+      [MOVE_OWNER_ANNOTATION]: null,
+      [STANDS_FOR]: null,
+      [MOVED_FROM]: sites.home.name,
+    };
     const spec = patchTo(arrived, record.own);
     arrived = await changeSet(sites.away, arrived, { annotations, spec });
   }
   const managedFields = ownersAfterMove(arrived, home.set, record.heldOwners ?? []);
   await changeSet(sites.away, arrived, { managedFields });
-  const annotations = { [MOVE]: null, [MOVER]: null, [STANDS_FOR]: standsFor(arrived) };
+  const annotations = {
+    [MOVE]: null,
+    [MOVE_OWNER_ANNOTATION]: null,
+    [STANDS_FOR]: placeholderReferenceTo(arrived),
+  };
   await changeSet(sites.home, home.set, { annotations });
 }
 
@@ -72,7 +80,10 @@ export async function endAtHome(site: Site, home: SideView, record: MoveRecord):
   // The field managers are restored in a separate write, because a write that changes a field also
   // takes over its ownership.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
-  await changeSet(site, restored, { annotations: { [MOVE]: null, [MOVER]: null }, managedFields });
+  await changeSet(site, restored, {
+    annotations: { [MOVE]: null, [MOVE_OWNER_ANNOTATION]: null },
+    managedFields,
+  });
 }
 
 async function release(site: Site, side: SideView, record: MoveRecord): Promise<void> {

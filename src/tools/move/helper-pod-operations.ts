@@ -7,7 +7,7 @@ import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import { jobs } from '../../core/api/other-resources.ts';
 import { pods } from '../../core/api/resources.ts';
 import { assert } from '../../core/base/pure/assert.ts';
-import { lookAt } from '../../core/volume-copy/examine-volume.ts';
+import { examineVolumeAt } from '../../core/volume-copy/examine-volume.ts';
 import { type WritablePath, writable } from '../../core/volume-guard/plan/reason.ts';
 import { mountsOf } from '../backup/objects/claim-users.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
@@ -17,7 +17,7 @@ import { encodeFrame, readFrames, type PassResult } from '../../core/volume-copy
 import {
   createHelper,
   mountAll,
-  successOf,
+  outputOrThrow,
   planHelper,
   withHelper,
   mountPathOf,
@@ -148,7 +148,7 @@ async function openCopy(
     let pass: Copy['pass'] | undefined;
     let labelsDropped: Promise<void> | undefined;
     return {
-      look: (claim) => lookAt(receiver, claim, mountPathOf(claims.indexOf(nameOf(claim)))),
+      look: (claim) => examineVolumeAt(receiver, claim, mountPathOf(claims.indexOf(nameOf(claim)))),
       allow(reasons) {
         assert(reasons.length === claims.length, 'each volume has a reason to be overwritten');
         pass = connect(
@@ -219,7 +219,7 @@ function connect(
     const streams = { stdin, onStdout: into(output) };
     const why = await helper
       .exec(agentScript(role, agent, role === 'send' ? VOLUMES : ends.target), streams)
-      .then(successOf)
+      .then(outputOrThrow)
       .then(() => 'the copy program exited', errorMessage);
     const what = role === 'send' ? 'reading' : 'writing';
     throw new OrdinalError('ORD_VOLUME_DATA', `${what} ${ends.claims.join(', ')} failed: ${why}`);

@@ -3,7 +3,7 @@ import { uidOf, nameOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import {
   MOVE,
-  MOVER,
+  MOVE_OWNER_ANNOTATION,
   type MoveRecord,
   MOVED_GATE,
   recordOf,
@@ -69,7 +69,9 @@ test.each<[string, Partial<MoveRecord>]>([
       isEnding: false,
       atHome: 0,
     });
-    await changeSet(site, home, { annotations: { [MOVE]: record, [MOVER]: 'successor' } });
+    await changeSet(site, home, {
+      annotations: { [MOVE]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
+    });
     await site.client.resource(pods).create(placeholderFor(home, 0));
   });
   expect(outcome).toMatchObject({ error: { code: 'ORD_MOVE_BUSY' }, pods: ['web-0'] });
@@ -77,7 +79,7 @@ test.each<[string, Partial<MoveRecord>]>([
 
 test('a command that is suspended while its move is reversed does not begin again', async () => {
   const { error } = await suspendedMove({}, (site, home) =>
-    changeSet(site, home, { annotations: { [MOVE]: null, [MOVER]: null } }),
+    changeSet(site, home, { annotations: { [MOVE]: null, [MOVE_OWNER_ANNOTATION]: null } }),
   );
   expect(error.message).toBe('another command has reversed the move of web');
 });

@@ -29,12 +29,12 @@ import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
   askedOf,
-  isAtRest,
+  isOfflineMember,
   MOVE,
-  MOVER,
+  MOVE_OWNER_ANNOTATION,
   podNameOf,
   type Side,
-  membersAt,
+  membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
 import { patchOfFields, patchTo } from './plan/shape.ts';
@@ -195,7 +195,7 @@ class Mover {
     return undefined;
   }
 
-  #isOurs = (set: AnySet) => annotationOf(set, MOVER) === this.#options.mover;
+  #isOurs = (set: AnySet) => annotationOf(set, MOVE_OWNER_ANNOTATION) === this.#options.mover;
 
   /**
    * Returns true once this command is the only writer: both sets have its mover ID, and the helper
@@ -208,7 +208,9 @@ class Mover {
       if (this.#isOurs(set)) this.#taken.add(uidOf(set));
       else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#request.name);
       else {
-        await changeSet(sites[side], set, { annotations: { [MOVER]: this.#options.mover } });
+        await changeSet(sites[side], set, {
+          annotations: { [MOVE_OWNER_ANNOTATION]: this.#options.mover },
+        });
         this.#taken.add(uidOf(set));
         return false;
       }
@@ -226,7 +228,7 @@ class Mover {
   async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
     const { sites, sets, record, goal } = situation;
     for (const loss of record.losses ?? []) this.#losses.add(loss);
-    this.#endsOppositeMove = record.isEnding === true && membersAt(record, goal).length === 0;
+    this.#endsOppositeMove = record.isEnding === true && membersOnSide(record, goal).length === 0;
     if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([
       readSide(sites.home, sets.home, record.stopped),
@@ -369,7 +371,9 @@ class Mover {
       throw error;
     }
     const { ordinals = [] } = transfer ?? view.record.stopped ?? {};
-    const names = podNames(view, { ordinals: ordinals.filter((one) => !isAtRest(record, one)) });
+    const names = podNames(view, {
+      ordinals: ordinals.filter((one) => !isOfflineMember(record, one)),
+    });
     const tell: MoveOptions['tell'] = (event) => names.length > 0 && this.#options.tell(event);
     if (type === 'stop') tell({ type: 'stops', pods: names });
     else if (type === 'restart') tell({ type: 'stays', pods: names });

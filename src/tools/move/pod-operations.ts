@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim } from '../../core/api/generated/types.ts';
 import type { PassResult } from '../../core/volume-copy/agent/frames.ts';
 import type { Member } from '../../core/volume-copy/plan/member.ts';
-import type { Look } from '../../core/volume-guard/plan/look.ts';
+import type { EmptinessResult } from '../../core/volume-guard/plan/look.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
 import type { Site } from './site.ts';
@@ -24,7 +24,7 @@ export interface CopyOrder {
 
 export interface Copy {
   /** Examines what the volume of this PVC contains on the receiving side. */
-  look(claim: PersistentVolumeClaim): Promise<Look>;
+  look(claim: PersistentVolumeClaim): Promise<EmptinessResult>;
   /**
    * Allows the copy to overwrite the receiving volumes. Call it before the first pass, with a
    * reason for each PVC in the `CopyOrder`.

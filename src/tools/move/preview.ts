@@ -7,7 +7,7 @@ import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
 import {
   heldFieldsOf,
-  membersAt,
+  membersOnSide,
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
@@ -31,7 +31,7 @@ export async function preview(
   if (situation.type === 'under-way') {
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
-    const left = membersAt(record, from);
+    const left = membersOnSide(record, from);
     const side = await readSide(sites[from], sets[from]);
     const to = { site: sites[goal], set: sets[goal] };
     for (const ordinal of left) {

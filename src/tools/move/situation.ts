@@ -5,8 +5,8 @@ import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import {
   annotationOf,
-  isStandIn,
-  membersAt,
+  isPlaceholderFor,
+  membersOnSide,
   MOVE,
   MOVED_FROM,
   recordOf,
@@ -61,7 +61,7 @@ export async function situationOf({ from, to, name, isBack }: MoveRequest): Prom
     if (away && uidOf(away) === record.awayUid) {
       return { type: 'under-way', record, sites, sets: { home, away }, goal };
     }
-    if (goal === 'home' && membersAt(record, 'away').length === 0) {
+    if (goal === 'home' && membersOnSide(record, 'away').length === 0) {
       return { type: 'deserted', set: home, record };
     }
     throw refusal(
@@ -70,7 +70,7 @@ export async function situationOf({ from, to, name, isBack }: MoveRequest): Prom
       'choose that cluster with --to; if its set was deleted, see docs/guides/move.md',
     );
   }
-  if (target && (isStandIn(source, target) || (isBack && !source))) {
+  if (target && (isPlaceholderFor(source, target) || (isBack && !source))) {
     return { type: 'arrived', set: target, left: source };
   }
   // The set in the previous cluster may have been deleted, even by a move that recreates it.

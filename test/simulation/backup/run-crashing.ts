@@ -6,7 +6,7 @@ import { nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { SCRATCH_LABEL } from '../../../src/core/api/ordinal/restore-marks.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { StreamFailure } from '../../../src/core/client/exec-stream.ts';
-import { patientCluster } from '../../../src/core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../src/core/client/patient-cluster.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { readVerifications } from '../../../src/tools/backup/format/verifications.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
@@ -211,7 +211,7 @@ class Run {
     await this.#command(from ? 'undo' : 'restore --abort', {}, async ({ cluster, work }) => {
       const options = { set, inPlace: true, timeoutMs: TIMEOUT_MS, ...work };
       if (from) return await restore(cluster, { ...options, from });
-      return await abortRestores(patientCluster(cluster, work), set, work).catch(
+      return await abortRestores(withOutageRetries(cluster, work), set, work).catch(
         (error: unknown) => {
           if (!errorMessage(error).includes('there is no unfinished restore')) throw error;
         },

@@ -9,7 +9,7 @@ import {
 import { sleep } from '../../../src/core/base/clock.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Random } from '../../../src/core/base/random.ts';
-import { judgeLook } from '../../../src/core/volume-guard/plan/look.ts';
+import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
 import type { Copy, CopyOrder, PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { works } from '../../../src/tools/move/plan/budgets.ts';
 import { isSafe, type CountedFiles } from '../../ledger/data-ledger.ts';
@@ -206,7 +206,7 @@ export class Ledger {
     const copy: Copy = {
       look: async (claim) => {
         const { target } = ends[claims.map(nameOf).indexOf(nameOf(claim))]!;
-        return judgeLook(claim, this.#volumes.get(target) ? 'writes' : undefined);
+        return judgeEmptiness(claim, this.#volumes.get(target) ? 'writes' : undefined);
       },
       allow: () => {},
       pass: async () => {

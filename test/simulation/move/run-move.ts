@@ -15,7 +15,7 @@ import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
-import { judgeLook } from '../../../src/core/volume-guard/plan/look.ts';
+import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { move } from '../../../src/tools/move/move.ts';
 import { works } from '../../../src/tools/move/plan/budgets.ts';
@@ -365,7 +365,7 @@ class Run {
       if (this.#ledger.breaksOneIn > 0) this.#ail();
       const copy = await operations.open(order);
       if (this.#bug === 'overlooks-files')
-        return { ...copy, look: async (claim) => judgeLook(claim, undefined) };
+        return { ...copy, look: async (claim) => judgeEmptiness(claim, undefined) };
       if (this.#bug !== 'skips-last-pass') return copy;
       return { ...copy, pass: async (isLast) => (isLast ? nothing : await copy.pass(false)) };
     };

@@ -4,7 +4,7 @@ import type { CustomResourceDefinition } from '../../../core/api/generated/types
 import { namesOfDefinition } from '../../../core/api/apiextensions/custom-kind.ts';
 import {
   CLEANUP_FINALIZER,
-  settledStatus,
+  desiredCrdStatus,
 } from '../../../core/api/apiextensions/definition-status.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
@@ -98,11 +98,11 @@ async function settleOne(
   const now = formatTime(options.clock.now());
   const decide = (object: KubernetesObject): Change => {
     const current = object as CustomResourceDefinition;
-    const status = settledStatus(current, group, now);
+    const status = desiredCrdStatus(current, group, now);
     if (status === current.status || status === undefined) return { action: 'keep' };
     return { action: 'put', object: { ...current, status } as KubernetesObject };
   };
-  if (settledStatus(definition, group, now) === definition.status) return false;
+  if (desiredCrdStatus(definition, group, now) === definition.status) return false;
   await changeIfExists(options.store, targetOf(definition), decide);
   return true;
 }

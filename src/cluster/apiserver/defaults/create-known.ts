@@ -1,7 +1,7 @@
 // Stores our bundled objects as a POST would, but without validation, which tests have done and
 // which would slow down the start.
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
-import { settledStatus } from '../../../core/api/apiextensions/definition-status.ts';
+import { desiredCrdStatus } from '../../../core/api/apiextensions/definition-status.ts';
 import type { RuleContext } from '../../../core/api/kind-rules.ts';
 import { managedByUpdate } from '../../../core/api/meta/apply/field-manager.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -40,7 +40,7 @@ export async function createBundledObject<T extends KubernetesObject>(
     setManagedFields(object, managedByUpdate(management, { live: undefined, object, manager }));
   }
   rules.prepareForCreate(object, { featureGates, emulatedVersion, now });
-  if (isDefinition(object)) object.status = settledStatus(object, definitionsIn(store), now);
+  if (isDefinition(object)) object.status = desiredCrdStatus(object, definitionsIn(store), now);
   await ensureStored(options, { resource, object, improve: () => undefined });
 }
 

@@ -1,6 +1,6 @@
 // Hooks for the special write and delete behaviour of some kinds. served-kinds.ts assigns them, so
 // that the handlers name no kind.
-import { beginEnd } from '../../../core/api/apiextensions/definition-status.ts';
+import { markCrdTerminating } from '../../../core/api/apiextensions/definition-status.ts';
 import type {
   CustomResourceDefinition,
   Namespace,
@@ -91,7 +91,7 @@ export function beginCrdDeletion(
 ): Change | undefined {
   if (object.metadata.deletionTimestamp !== undefined) return undefined;
   const definition = object as CustomResourceDefinition;
-  return { action: 'put', object: beginEnd(definition, formatTime(clock.now())) };
+  return { action: 'put', object: markCrdTerminating(definition, formatTime(clock.now())) };
 }
 
 export function refuseSystemPriority(name: string): string | undefined {

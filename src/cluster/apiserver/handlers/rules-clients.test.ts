@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigMap, Lease, Secret, Status } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { slotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
+import { fieldSlotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
 import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { TypeRef } from '../../../core/api/meta/type-model.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
@@ -106,7 +106,7 @@ describe('protobuf', () => {
     const stored = builtinResources.filter(({ model }) => builtinTypes.type(model));
     expect(stored.length).toBeGreaterThan(50);
     const empty = [...reached].filter(
-      (name) => slotsOf(name).size === 0 && (builtinTypes.type(name)?.fields.size ?? 0) > 0,
+      (name) => fieldSlotsOf(name).size === 0 && (builtinTypes.type(name)?.fields.size ?? 0) > 0,
     );
     expect(reached.size).toBeGreaterThan(300);
     expect(empty).toEqual([]);

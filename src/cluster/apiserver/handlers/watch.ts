@@ -1,6 +1,6 @@
 // Watches (API-505 … API-514): filters the store's events and converts them to API events.
 import type { Status } from '../../../core/api/generated/types.ts';
-import { zeroMembers } from '../../../core/api/meta/zero-object.ts';
+import { zeroValuedFields } from '../../../core/api/meta/zero-object.ts';
 import { internalError, statusError } from '../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { steadyMs, type Timer } from '../../../core/base/clock.ts';
@@ -134,7 +134,7 @@ class WatchSession {
       ...(annotations === undefined ? {} : { annotations }),
     };
     const { kind, custom, model } = resource;
-    const rest = custom ? {} : zeroMembers(model);
+    const rest = custom ? {} : zeroValuedFields(model);
     const object = { ...rest, apiVersion: groupVersion(resource), kind, metadata };
     return { type: 'BOOKMARK', stored: asSynthesizedObject(object) };
   }

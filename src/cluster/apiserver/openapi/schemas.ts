@@ -10,7 +10,7 @@ import {
   retainKeysFields,
   setLists,
 } from '../../../core/api/meta/merge-keys.ts';
-import { slotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
+import { fieldSlotsOf } from '../../../core/api/meta/protobuf/field-numbers.ts';
 import type { FieldModel, ObjectType, Scalar, TypeRef } from '../../../core/api/meta/type-model.ts';
 import { fieldText, type TypeDocs } from '../type-docs.ts';
 import { enumValues } from './enum-values.ts';
@@ -88,7 +88,10 @@ function fieldSchema(owner: string, field: FieldModel, docs: TypeDocs): Schema {
 /** The position of a field in upstream's type: its fields are numbered in that order. */
 function fieldOrder(type: string): (field: string) => number {
   const numbers = new Map(
-    [...slotsOf(type)].map(([number, slot]) => [slot.form === 'field' ? slot.name : '', number]),
+    [...fieldSlotsOf(type)].map(([number, slot]) => [
+      slot.form === 'field' ? slot.name : '',
+      number,
+    ]),
   );
   return (field) => numbers.get(field) ?? 0;
 }

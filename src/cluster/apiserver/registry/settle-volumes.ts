@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
-import { isOurs } from '../../../core/api/storage/volume-disk.ts';
+import { isLocallyProvisioned } from '../../../core/api/storage/volume-disk.ts';
 import { changeIfExists, listObjects } from './object-store.ts';
 import type { Store } from '../../storage/store.ts';
 
@@ -29,7 +29,7 @@ export async function relocateVolumes(options: RelocateVolumesOptions): Promise<
   if (!unpackVolume) return;
   for (const volume of listObjects(store, persistentVolumes, '')) {
     const { path, fsType } = volume.spec?.local ?? {};
-    if (path === undefined || fsType === undefined || !isOurs(volume)) continue;
+    if (path === undefined || fsType === undefined || !isLocallyProvisioned(volume)) continue;
     if (await unpackVolume(path)) await change(store, volume, (current) => onDirectory(current));
   }
 }
@@ -64,7 +64,9 @@ async function change(
 /** The volumes directory in which the local provisioner created the volume. */
 function placeOf(volume: PersistentVolume): string | undefined {
   const path = volume.spec?.local?.path ?? '';
-  return isOurs(volume) && path.endsWith(`/${nameOf(volume)}`) ? dirname(path) : undefined;
+  return isLocallyProvisioned(volume) && path.endsWith(`/${nameOf(volume)}`)
+    ? dirname(path)
+    : undefined;
 }
 
 /**

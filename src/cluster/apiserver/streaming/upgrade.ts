@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import { WEBHOOK_LINE_PROTOCOL } from '../../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_PROTOCOL } from '../../../core/base/webhook-line.ts';
 import type { WebhookTunnelResponse } from '../api-request.ts';
 import type { Dispatcher, LongRunning } from '../dispatcher.ts';
 import { createExchange, type Exchange } from '../wire/exchange.ts';
@@ -96,7 +96,7 @@ async function serveWebhookLine(
   context: StreamingContext,
 ): Promise<void> {
   const { createWebSocketStream } = await import('ws');
-  const webSocket = await acceptWebSocket(connection, WEBHOOK_LINE_PROTOCOL, context);
+  const webSocket = await acceptWebSocket(connection, WEBHOOK_TUNNEL_PROTOCOL, context);
   const line = createWebSocketStream(webSocket).on('error', () => {});
   // Destroy an unused tunnel when its WebSocket closes, because a stream that nobody reads does not
   // end by itself.

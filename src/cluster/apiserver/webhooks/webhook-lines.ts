@@ -1,7 +1,7 @@
 // The reverse tunnels (lines) that operators in development keep open for webhook calls.
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
-import { WEBHOOK_LINE_DOMAIN } from '../../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_DOMAIN } from '../../../core/base/webhook-line.ts';
 import type { OutsideDialer } from '../dialers.ts';
 
 export interface WebhookTunnels {
@@ -45,8 +45,8 @@ export function createWebhookTunnels(clock: Clock, dialOutside?: OutsideDialer):
       line.once('close', () => free.delete(line));
     },
     dial: (host, port) =>
-      host.endsWith(WEBHOOK_LINE_DOMAIN)
-        ? () => take(host.slice(0, -WEBHOOK_LINE_DOMAIN.length))
+      host.endsWith(WEBHOOK_TUNNEL_DOMAIN)
+        ? () => take(host.slice(0, -WEBHOOK_TUNNEL_DOMAIN.length))
         : dialOutside?.(host, port),
   };
 }

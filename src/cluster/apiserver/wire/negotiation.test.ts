@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { errorFormat, mediaType, negotiate, parseAccept } from './negotiation.ts';
 import { warningHeaders } from './reply.ts';
-import { encodeYaml, encodeYamlInTurns } from '../../../core/archive/yaml-writer.ts';
+import { encodeYaml, encodeYamlYielding } from '../../../core/archive/yaml-writer.ts';
 
 const TABLE = 'as=Table;v=v1;g=meta.k8s.io';
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
@@ -116,7 +116,7 @@ point:
 test('API-105: lists in YAML are written item by item, to the same text', async () => {
   const items = [{ b: ['x', { c: 1 }], a: 'long '.repeat(40) }, {}, { t: 'two\nlines' }];
   for (const value of [{ kind: 'List', items, y: [1] }, { items: [] }, { kind: 'a' }]) {
-    expect(await encodeYamlInTurns(value)).toBe(encodeYaml(value));
+    expect(await encodeYamlYielding(value)).toBe(encodeYaml(value));
   }
 });
 

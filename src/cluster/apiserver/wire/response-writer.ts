@@ -56,8 +56,8 @@ export function wantsPretty(query: URLSearchParams, userAgent: string): boolean 
 /** Encodes a value that has no stored bytes in the negotiated format. */
 async function encodeValue(value: object, context: ResponseContext): Promise<string> {
   if (context.representation.format === 'yaml') {
-    const { encodeYamlInTurns } = await import('../../../core/archive/yaml-writer.ts');
-    return encodeYamlInTurns(value);
+    const { encodeYamlYielding } = await import('../../../core/archive/yaml-writer.ts');
+    return encodeYamlYielding(value);
   }
   return `${jsonText(value, context.pretty ? 2 : 0)}\n`;
 }

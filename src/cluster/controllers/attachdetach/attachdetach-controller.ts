@@ -19,7 +19,7 @@ import {
   persistentVolumes,
   pods,
 } from '../../../core/api/resources.ts';
-import { attachedAs } from '../../../core/api/storage/cloud-disk.ts';
+import { attachmentIdentityOf } from '../../../core/api/storage/cloud-disk.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type {
   Controller,
@@ -173,7 +173,7 @@ function podsOf(name: string, { volumes, claims, pods: podInformer }: Informers)
 
 function subscribe(informers: Informers, controller: Controller): (() => void)[] {
   const onVolume = (volume: PersistentVolume) => {
-    if (attachedAs(volume)) controller.enqueue(nameOf(volume));
+    if (attachmentIdentityOf(volume)) controller.enqueue(nameOf(volume));
   };
   const onNamed = (name: string | undefined) => {
     const volume = name ? informers.volumes.lister.get({ name }) : undefined;

@@ -1,11 +1,11 @@
 // Resets the DisruptionTarget condition of a pod that was not deleted within two minutes.
 import type { Pod, PodCondition } from '../../../core/api/generated/types.ts';
-import { BY_NODE } from '../../../core/api/core/node/node-shutdown.ts';
+import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
 import { findCondition, setCondition } from '../../../core/api/meta/conditions.ts';
 import { isTerminating, keyOf, splitKey } from '../../../core/api/meta/object.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
-import { formatTime, liesAhead, parseTime } from '../../../core/base/pure/time.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
@@ -30,7 +30,7 @@ export function createStaleDisruptions(
       const dueMs = pod && staleAtMs(pod);
       if (pod === undefined || dueMs === undefined) return {};
       const nowMs = clock.now();
-      if (dueMs > nowMs && !liesAhead(dueMs - TIMEOUT_MS, nowMs))
+      if (dueMs > nowMs && !isFutureTime(dueMs - TIMEOUT_MS, nowMs))
         return { requeueAfterMs: dueMs - nowMs };
       const condition: PodCondition = {
         type: 'DisruptionTarget',
@@ -49,7 +49,7 @@ function staleAtMs(pod: Pod): number | undefined {
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget');
   const { phase } = pod.status ?? {};
   // A condition from the kubelet never becomes stale, because termination may take any time.
-  if (condition?.status !== 'True' || condition.reason === BY_NODE) return undefined;
+  if (condition?.status !== 'True' || condition.reason === TERMINATION_BY_KUBELET) return undefined;
   if (isTerminating(pod) || phase === 'Succeeded' || phase === 'Failed') return undefined;
   return (parseTime(condition.lastTransitionTime) ?? 0) + TIMEOUT_MS;
 }

@@ -12,7 +12,7 @@ import type {
 } from '../../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
 import { parsedLabels } from '../../../core/workload/plan/selector.ts';
-import { WritePace } from '../../../core/workload/write-pace.ts';
+import { WriteThrottle } from '../../../core/workload/write-pace.ts';
 import { endpointFingerprint } from './plan/service-endpoints.ts';
 
 export interface ServicePods {
@@ -194,7 +194,7 @@ export function createServicePods(
   { periodMsMax }: { periodMsMax: number },
 ): ServicePods {
   const selection = selectionOf(informers);
-  const pace = new WritePace((key) => {
+  const pace = new WriteThrottle((key) => {
     const { size = 0 } = selection.podsOf(key) ?? {};
     return Math.min(Math.max(size * PERIOD_MS_PER_POD, PERIOD_MS_MIN), periodMsMax);
   });

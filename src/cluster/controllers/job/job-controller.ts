@@ -18,7 +18,7 @@ import type { Informer } from '../../../core/client/informer.ts';
 import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
 import { findDependents, ownerOf, watchDependents } from '../../../core/workload/dependents.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
-import { endOf } from '../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../core/workload/plan/job-end.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createPodControl } from '../../../core/workload/pod-control.ts';
 import { isTracked } from './plan/job-pod.ts';
@@ -55,7 +55,7 @@ export function createJobController(context: ControllerContext): Runnable {
       writes.assertSeen(key);
       const job = owners.lister.get(splitKey(key));
       if (job && isManagedElsewhere(job)) return;
-      if (job && !endOf(job)) return await syncJob(job, sync);
+      if (job && !finalJobCondition(job)) return await syncJob(job, sync);
       writes.forget(key);
       sync.failures.delete(key);
     },

@@ -15,7 +15,7 @@ import type { EventRecorder, ReconcileResult } from '../../../core/client/contro
 import type { Dependents } from '../../../core/workload/dependents.ts';
 import { claimDependents } from '../../../core/workload/ownership.ts';
 import type { OwnWrites } from '../../../core/workload/own-writes.ts';
-import { endOf } from '../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../core/workload/plan/job-end.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import type { PodControl } from '../../../core/workload/pod-control.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';
@@ -172,7 +172,7 @@ async function finish(
   const counted = countedStatus(job.status ?? {}, left);
   const status = endedStatus(withSucceeded(counted, accounts), accounts, context.clock.now());
   const ended = await writeStatus(job, status, context);
-  if (outcome && endOf(ended)) tellEnd(ended, outcome, context);
+  if (outcome && finalJobCondition(ended)) tellEnd(ended, outcome, context);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
@@ -201,5 +201,5 @@ const OWN_NAME = 'kubernetes.io/job-controller';
 
 /** True if the Job's own controller will remove the finalizers of its pods. */
 export function managesPodFinalizers(job: Job | undefined): boolean {
-  return job !== undefined && (isManagedElsewhere(job) || !endOf(job));
+  return job !== undefined && (isManagedElsewhere(job) || !finalJobCondition(job));
 }

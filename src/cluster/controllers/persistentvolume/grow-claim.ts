@@ -1,7 +1,11 @@
 // Expands the volume of a bound PVC, or records in its status why that is not possible.
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { hasOwnDisk, isBlock, isOurs } from '../../../core/api/storage/volume-disk.ts';
+import {
+  hasOwnDisk,
+  isBlock,
+  isLocallyProvisioned,
+} from '../../../core/api/storage/volume-disk.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import {
@@ -30,7 +34,7 @@ export async function growClaim(
   { store, events, backend, clock }: ProvisionContext,
 ): Promise<number | undefined> {
   const storage = grownSize(claim);
-  if (!isOurs(volume)) {
+  if (!isLocallyProvisioned(volume)) {
     const message = 'waiting for an external controller to expand this PVC';
     if (storage) events.tell(claim, { type: 'Normal', reason: 'ExternalExpanding', message });
     return undefined;

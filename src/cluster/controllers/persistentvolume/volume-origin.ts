@@ -6,7 +6,7 @@ import { parseQuantityToNumber } from '../../../core/api/meta/quantity.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { volumeModeOf } from '../../../core/api/storage/match-volume.ts';
 import {
-  isOurs,
+  isLocallyProvisioned,
   LOCAL_PROVISIONER,
   omitsUnchangedSince,
 } from '../../../core/api/storage/volume-disk.ts';
@@ -89,7 +89,7 @@ async function fromClaim(
   const source = await store.liveClaim({ namespace: namespaceOf(claim), name });
   if (source.status?.phase !== 'Bound') throw new OriginError(`claim ${name} is not bound`);
   const volume = await store.liveVolume(source.spec?.volumeName ?? '');
-  if (!isOurs(volume)) throw new OriginError('its volume belongs to another driver');
+  if (!isLocallyProvisioned(volume)) throw new OriginError('its volume belongs to another driver');
   const storage = volume.spec?.capacity?.['storage'] ?? '0';
   requireRoom(claim, parseQuantityToNumber(storage), `PVC ${name}`);
   if (volumeModeOf(claim) !== volumeModeOf(source)) {

@@ -27,7 +27,7 @@ import {
 } from '../../../core/workload/dependents.ts';
 import { claimDependents } from '../../../core/workload/ownership.ts';
 import { OwnWrites } from '../../../core/workload/own-writes.ts';
-import { isActive, isGoing } from '../../../core/workload/plan/pod-state.ts';
+import { isActive, isStillTerminating } from '../../../core/workload/plan/pod-state.ts';
 import { podFromTemplate } from '../../../core/workload/plan/pod-template.ts';
 import { createPodControl, type PodControl } from '../../../core/workload/pod-control.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';
@@ -146,7 +146,7 @@ async function ownedPods(
     onAdopted: (pod) => writes.record(owner, pod),
   });
   const isOwn = (pod: Pod) => isControlledBy(pod, owner);
-  return { active, terminating: candidates.filter((pod) => isGoing(pod) && isOwn(pod)) };
+  return { active, terminating: candidates.filter((pod) => isStillTerminating(pod) && isOwn(pod)) };
 }
 
 /** Creates or deletes pods, and returns the error, if any. */

@@ -16,7 +16,7 @@ import type {
   SnapshotReference,
   VolumeSnapshotClass,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
-import { isOurs, LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
+import { isLocallyProvisioned, LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
@@ -141,8 +141,9 @@ async function begin<T extends AnySnapshot, C extends AnyContent>(
   const sources = await kind.sourcesOf(snapshot, store);
   if ('missing' in sources) return await fail(look, sources.missing);
   const { claims, volumes } = sources;
-  if (!volumes.some(isOurs)) return {};
-  if (!volumes.every(isOurs)) return await fail(look, 'its volumes belong to several drivers');
+  if (!volumes.some(isLocallyProvisioned)) return {};
+  if (!volumes.every(isLocallyProvisioned))
+    return await fail(look, 'its volumes belong to several drivers');
   const classes = await store.list(kind.classes);
   const snapshotClass = classOf(kind.namesOf(snapshot).className, classes);
   if (!snapshotClass) return await fail(look, `its ${kind.classes.kind} does not exist`);

@@ -2,7 +2,7 @@
 import {
   breakageState,
   NOT_RUNNING,
-  refusal,
+  refusedFaultAnnotation,
   type Breakage,
   type Breakable,
   type BreakageState,
@@ -44,9 +44,9 @@ export function nextFaultAnnotation(
 ): string | null | undefined {
   if (!state) return undefined;
   if (sinceMs === undefined) return state.phase === 'mending' ? null : undefined;
-  if (failure !== undefined) return refusal(failure);
+  if (failure !== undefined) return refusedFaultAnnotation(failure);
   if (isBroken) return state.phase === 'asked' ? formatMicroTime(sinceMs) : undefined;
   // No container is frozen. Refuse a new request, or clear an earlier fault whose containers have
   // since restarted.
-  return state.phase === 'asked' ? refusal(NOT_RUNNING) : null;
+  return state.phase === 'asked' ? refusedFaultAnnotation(NOT_RUNNING) : null;
 }

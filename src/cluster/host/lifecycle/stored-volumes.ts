@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
-import { isOurs } from '../../../core/api/storage/volume-disk.ts';
+import { isLocallyProvisioned } from '../../../core/api/storage/volume-disk.ts';
 import { listObjects } from '../../apiserver/registry/object-store.ts';
 import { createDiskStore } from '../../storage/disk-store.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
@@ -28,7 +28,7 @@ async function readVolumes(directory: DataDirectory): Promise<PersistentVolume[]
   const store = createDiskStore({ directory: directory.store, identities: lockIdentities });
   await store.start();
   try {
-    return listObjects(store, persistentVolumes, '').filter(isOurs);
+    return listObjects(store, persistentVolumes, '').filter(isLocallyProvisioned);
   } finally {
     await store.stop();
   }

@@ -3,7 +3,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { inNetwork, isLoopback } from '../../../core/api/meta/ip-address.ts';
-import { STAND_IN_NETWORK } from '../../../core/api/multicluster/stand-ins.ts';
+import { NAT_NETWORK } from '../../../core/api/multicluster/stand-ins.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { systemRandom } from '../../../core/base/random.ts';
@@ -152,12 +152,12 @@ function resolvingBy(zone: () => Zone, domain: string): ResolveOptions {
 }
 
 function linksBy(dialers: ReturnType<typeof podDialers>, nodeAddress: string) {
-  let networks = [STAND_IN_NETWORK];
+  let networks = [NAT_NETWORK];
   return {
     nodeAddress,
     dialLinkListener: () => dialers.dial(OWN_NAMESPACE, LINK_LISTENER.port, LINK_LISTENER.address),
     isLinked: (address: string) => networks.some((one) => inNetwork(address, one)),
-    set: (linked: readonly string[]) => void (networks = [STAND_IN_NETWORK, ...linked]),
+    set: (linked: readonly string[]) => void (networks = [NAT_NETWORK, ...linked]),
   };
 }
 

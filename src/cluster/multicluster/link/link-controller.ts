@@ -1,7 +1,7 @@
 // Keeps a tunnel for each link, reports its state on the link's Secret, and provides the cluster
 // set that these tunnels form.
 import type { Duplex } from 'node:stream';
-import { carriedOver } from '../../../core/api/core/node/pod-network.ts';
+import { translateAddress } from '../../../core/api/core/node/pod-network.ts';
 import type { Secret } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, splitKey } from '../../../core/api/meta/object.ts';
@@ -15,7 +15,10 @@ import { clusterIdOf, LINK_SECRETS, readLink } from '../../../core/api/multiclus
 import type { Link } from '../../../core/api/multicluster/link-secret.ts';
 import { STATE_ANNOTATION, tunnelStateOf } from '../../../core/api/multicluster/link-tunnel.ts';
 import type { LinkTunnel } from '../../../core/api/multicluster/link-tunnel.ts';
-import { placeLinkedPods, type LinkedPods } from '../../../core/api/multicluster/stand-ins.ts';
+import {
+  assignLinkedPodNetworks,
+  type LinkedPods,
+} from '../../../core/api/multicluster/stand-ins.ts';
 import { secrets } from '../../../core/api/resources.ts';
 import type { Timer } from '../../../core/base/clock.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
@@ -137,7 +140,8 @@ export class LinkController implements ClusterSet, Runnable {
   }
 
   #openFlow(flow: Flow): Promise<Duplex> {
-    const there = ({ pods }: Kept) => pods && carriedOver(flow.address, pods.knownAs, pods.network);
+    const there = ({ pods }: Kept) =>
+      pods && translateAddress(flow.address, pods.knownAs, pods.network);
     const kept = [...this.#kept.values()].find(there);
     return this.#openBy(kept, { ...flow, address: (kept && there(kept)) ?? '' });
   }
@@ -183,7 +187,7 @@ export class LinkController implements ClusterSet, Runnable {
       },
       admit: (flow) => {
         const { pods } = kept;
-        const source = pods && carriedOver(flow.source, pods.network, pods.knownAs);
+        const source = pods && translateAddress(flow.source, pods.network, pods.knownAs);
         return source === undefined ? 'unknown' : this.#admit({ ...flow, source });
       },
     });
@@ -219,7 +223,7 @@ export class LinkController implements ClusterSet, Runnable {
     const networks = [...this.#kept.values()].flatMap(({ number, podNetwork }) =>
       podNetwork === undefined ? [] : [[number, podNetwork] as const],
     );
-    const placed = placeLinkedPods(carrier.podNetwork, new Map(networks));
+    const placed = assignLinkedPodNetworks(carrier.podNetwork, new Map(networks));
     carrier.setLinked([...placed.values()].map(({ knownAs }) => knownAs));
     for (const [key, kept] of this.#kept) {
       const pods = placed.get(kept.number);

@@ -5,7 +5,7 @@ import type {
   PodSpec,
   PodStatus,
 } from '../../../core/api/generated/types.ts';
-import { BY_NODE } from '../../../core/api/core/node/node-shutdown.ts';
+import { TERMINATION_BY_KUBELET } from '../../../core/api/core/node/node-shutdown.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { hasStarted } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
@@ -120,7 +120,7 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
   }
   if (input.eviction !== undefined) {
     const message = input.eviction;
-    verdicts.push(['DisruptionTarget', { ...TRUE, reason: BY_NODE, message }]);
+    verdicts.push(['DisruptionTarget', { ...TRUE, reason: TERMINATION_BY_KUBELET, message }]);
   }
   const types = new Set([...OWN_CONDITIONS, ...verdicts.map(([type]) => type)]);
   const ours = verdicts.map(([type, verdict]): PodCondition => {

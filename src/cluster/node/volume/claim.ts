@@ -9,7 +9,11 @@ import type {
 import { matchesNodeSelector } from '../../../core/api/core/node/node-affinity.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isExclusiveDisk } from '../../../core/api/storage/cloud-disk.ts';
-import { hasOwnDisk, isBlock, isOurs } from '../../../core/api/storage/volume-disk.ts';
+import {
+  hasOwnDisk,
+  isBlock,
+  isLocallyProvisioned,
+} from '../../../core/api/storage/volume-disk.ts';
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../core/api/storage/volume-disk.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
@@ -137,7 +141,7 @@ async function provideVolume(
     const isWritable = await disks.attach(local.path, local.fsType ?? '', uidOf(pod), empty);
     return { path: local.path, ownable: isWritable };
   }
-  const onNode = isOurs(volume) ? undefined : (local ?? hostPath)?.path;
+  const onNode = isLocallyProvisioned(volume) ? undefined : (local ?? hostPath)?.path;
   const mounted = onNode && mountedPath(onNode, sources.mounts);
   if (mounted) {
     // The directory is the user's, so its ownership is not changed.
@@ -170,7 +174,7 @@ async function localDevice(
   user: { podUid: string; readOnly: boolean },
 ): Promise<string> {
   const path = volume.spec?.local?.path ?? '';
-  if (!isOurs(volume)) {
+  if (!isLocallyProvisioned(volume)) {
     await prepareHostPath(path, 'BlockDevice');
     return path;
   }

@@ -20,7 +20,7 @@ const namespaceObject: CelVariable = {
 };
 
 /** The variables and result types that an expression may use. */
-export interface Speaking {
+export interface ExpressionEnvironment {
   /** The types that the result may have. Default: any. */
   readonly returns?: readonly string[];
   /** The types of `variables`. Default: all names, of any type. */
@@ -35,7 +35,7 @@ export interface Speaking {
   readonly mutates?: boolean;
 }
 
-function authorizers(which: Speaking['authorizer']): Record<string, CelVariable> {
+function authorizers(which: ExpressionEnvironment['authorizer']): Record<string, CelVariable> {
   if (which === 'none') return {};
   const authorizer: CelVariable = { type: AUTHORIZER };
   if (which === 'user') return { authorizer };
@@ -43,7 +43,10 @@ function authorizers(which: Speaking['authorizer']): Record<string, CelVariable>
 }
 
 /** Compiles an expression. If that fails, `error` is the message that upstream would return. */
-export function compileInAdmission(text: string, speaking: Speaking = {}): Compilation {
+export function compileInAdmission(
+  text: string,
+  speaking: ExpressionEnvironment = {},
+): Compilation {
   const { returns, variables, object = 'dyn', authorizer = 'all', mutates = true } = speaking;
   const params = 'params' in speaking ? speaking.params : 'dyn';
   return compileExpression(text, {

@@ -112,7 +112,7 @@ function approvalCondition(definition: CustomResourceDefinition): Condition[] {
 }
 
 /** The desired status of a CRD. Returns the current status object if nothing changes. */
-export function settledStatus(
+export function desiredCrdStatus(
   definition: CustomResourceDefinition,
   group: readonly CustomResourceDefinition[],
   now: string,
@@ -134,7 +134,7 @@ export function settledStatus(
 }
 
 /** Marks a CRD as Terminating, and adds the cleanup finalizer. */
-export function beginEnd(
+export function markCrdTerminating(
   definition: CustomResourceDefinition,
   now: string,
 ): CustomResourceDefinition {

@@ -38,7 +38,7 @@ export class Findings {
 }
 
 /** The location of a value, for error messages and for the field of a cause. */
-export interface Where {
+export interface ValueLocation {
   /** Path within what is validated: `spec.l[0]`; the empty string for the whole. */
   readonly path: string;
   /** Put before the path in causes: `status`. */
@@ -46,7 +46,7 @@ export interface Where {
 }
 
 /** The field of a cause. */
-export function fieldOf({ path, base }: Where): string {
+export function fieldOf({ path, base }: ValueLocation): string {
   const own = path.startsWith('.') ? path.slice(1) : path;
   if (own === '') return base === '' ? NO_PATH : base;
   return base === '' ? own : `${base}.${own}`;
@@ -54,7 +54,7 @@ export function fieldOf({ path, base }: Where): string {
 
 export function wrongType(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { expected, value }: { expected: string; value: string },
 ): void {
   const text = `${where.path} in body must be of type ${expected}: ${JSON.stringify(value)}`;
@@ -62,9 +62,9 @@ export function wrongType(
 }
 
 /** Reports a violation with a message of the form `<path> in body should …`. */
-export function shouldBe(
+export function reportViolation(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, what }: { value: unknown; what: string },
 ): void {
   const text = `${where.path} in body ${what}`;
@@ -72,28 +72,36 @@ export function shouldBe(
 }
 
 /** Reports a `multipleOf` that is not positive. */
-export function badFactor(findings: Findings, where: Where, factor: number): void {
+export function reportBadMultipleOf(
+  findings: Findings,
+  where: ValueLocation,
+  factor: number,
+): void {
   const text = `factor MultipleOf declared for ${where.path} must be positive: ${factor}`;
   findings.add(text, invalidValue(fieldOf(where), factor, text));
 }
 
 /** Reports an error that upstream does not attach to a specific field. */
-export function unplaced(findings: Findings, { base }: Where, text: string): void {
+export function reportWithoutField(
+  findings: Findings,
+  { base }: ValueLocation,
+  text: string,
+): void {
   findings.add(text, invalidValue(base === '' ? NO_PATH : base, '', text));
 }
 
-export function missing(findings: Findings, where: Where): void {
+export function missing(findings: Findings, where: ValueLocation): void {
   findings.add(`${where.path} in body is required`, required(fieldOf(where)));
 }
 
-export function tooLongText(findings: Findings, where: Where, limit: number): void {
+export function tooLongText(findings: Findings, where: ValueLocation, limit: number): void {
   const text = `${where.path} in body should be at most ${limit} chars long`;
   findings.add(text, tooLong(fieldOf(where), limit));
 }
 
 export function tooManyOf(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { actual, limit, what }: { actual: number; limit: number; what: 'items' | 'properties' },
 ): void {
   const text = `${where.path} in body should have at most ${limit} ${what}`;
@@ -102,7 +110,7 @@ export function tooManyOf(
 
 export function notInEnum(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, values }: { value: unknown; values: readonly unknown[] },
 ): void {
   const texts = values.map((item) => (typeof item === 'string' ? item : jsonText(item)));

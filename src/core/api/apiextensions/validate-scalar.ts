@@ -2,8 +2,14 @@
 import { isNumber } from '../meta/object.ts';
 import type { Json } from '../meta/object.ts';
 import { compilePattern } from '../meta/pattern.ts';
-import { badFactor, shouldBe, tooLongText, unplaced, wrongType } from './findings.ts';
-import type { Findings, Where } from './findings.ts';
+import {
+  reportBadMultipleOf,
+  reportViolation,
+  tooLongText,
+  reportWithoutField,
+  wrongType,
+} from './findings.ts';
+import type { Findings, ValueLocation } from './findings.ts';
 import { isKnownFormat, stringFormat } from './formats.ts';
 import { isIntOrString } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
@@ -49,7 +55,7 @@ function formatOfValue(value: Json): string {
 /** True when the value has the type. */
 export function checkType(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, schema }: Check<Json>,
 ): boolean {
   const types = typesOf(schema);
@@ -76,7 +82,7 @@ export function checkType(
  */
 export function checkString(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, schema }: Check<string>,
 ): void {
   checkText(findings, where, { value, schema });
@@ -86,14 +92,18 @@ export function checkString(
   }
 }
 
-function checkText(findings: Findings, where: Where, { value, schema }: Check<string>): void {
+function checkText(
+  findings: Findings,
+  where: ValueLocation,
+  { value, schema }: Check<string>,
+): void {
   const { maxLength, minLength, pattern = '' } = schema;
   const length = maxLength === undefined && minLength === undefined ? 0 : Array.from(value).length;
   if (maxLength !== undefined && length > maxLength) tooLongText(findings, where, maxLength);
   else if (minLength !== undefined && length < minLength) {
-    shouldBe(findings, where, { value, what: `should be at least ${minLength} chars long` });
+    reportViolation(findings, where, { value, what: `should be at least ${minLength} chars long` });
   } else if (pattern !== '' && !compilePattern(pattern).test(value)) {
-    shouldBe(findings, where, { value, what: `should match '${pattern}'` });
+    reportViolation(findings, where, { value, what: `should match '${pattern}'` });
   }
 }
 
@@ -103,24 +113,28 @@ const INT32_MAX = 2 ** 31 - 1;
 /** Validates a number against the range of its format, `multipleOf`, `maximum` and `minimum`. */
 export function checkNumber(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, schema }: Check<number | bigint>,
 ): void {
   const { type, format } = schema;
   const isTooBig = format === 'int32' && (value < INT32_MIN || value > INT32_MAX);
   if (type === 'integer' && (isTooBig || !isInteger(value))) {
     const form = format ? ` with format ${format}` : ' (default format)';
-    unplaced(findings, where, `Checked value must be of type integer${form} in ${where.path}`);
+    reportWithoutField(
+      findings,
+      where,
+      `Checked value must be of type integer${form} in ${where.path}`,
+    );
   }
   const { multipleOf, maximum, minimum, exclusiveMaximum, exclusiveMinimum } = schema;
   if (multipleOf !== undefined) checkMultiple(findings, where, { value, multipleOf });
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum)) {
     const relation = exclusiveMaximum ? 'less than' : 'less than or equal to';
-    shouldBe(findings, where, { value, what: `should be ${relation} ${maximum}` });
+    reportViolation(findings, where, { value, what: `should be ${relation} ${maximum}` });
   }
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum)) {
     const relation = exclusiveMinimum ? 'greater than' : 'greater than or equal to';
-    shouldBe(findings, where, { value, what: `should be ${relation} ${minimum}` });
+    reportViolation(findings, where, { value, what: `should be ${relation} ${minimum}` });
   }
   findings.matches += 1;
 }
@@ -128,17 +142,17 @@ export function checkNumber(
 /** As upstream, the factor is truncated for integers, and a nearly integral quotient passes. */
 function checkMultiple(
   findings: Findings,
-  where: Where,
+  where: ValueLocation,
   { value, multipleOf }: { value: number | bigint; multipleOf: number },
 ): void {
   const factor = isInteger(value) ? Math.trunc(multipleOf) : multipleOf;
   if (typeof value === 'bigint' && factor > 0) {
     if (value % BigInt(factor) === 0n) return;
-    return shouldBe(findings, where, { value, what: `should be a multiple of ${factor}` });
+    return reportViolation(findings, where, { value, what: `should be a multiple of ${factor}` });
   }
   const quotient = factor < 1 ? (1 / factor) * Number(value) : Number(value) / factor;
-  if (factor <= 0) badFactor(findings, where, factor);
+  if (factor <= 0) reportBadMultipleOf(findings, where, factor);
   else if (Math.abs(quotient - Math.round(quotient)) >= 1e-9) {
-    shouldBe(findings, where, { value, what: `should be a multiple of ${factor}` });
+    reportViolation(findings, where, { value, what: `should be a multiple of ${factor}` });
   }
 }

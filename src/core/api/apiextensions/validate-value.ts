@@ -11,11 +11,11 @@ import {
   Findings,
   missing,
   notInEnum,
-  shouldBe,
+  reportViolation,
   tooManyOf,
-  unplaced,
+  reportWithoutField,
 } from './findings.ts';
-import type { Where } from './findings.ts';
+import type { ValueLocation } from './findings.ts';
 import { jsonEqual } from '../meta/json-equal.ts';
 import { checkNumber, checkString, checkType } from './validate-scalar.ts';
 import { additionalSchema, itemsOf, propertyOf } from './structural-schema.ts';
@@ -61,7 +61,7 @@ export function validateValue(
   }
 }
 
-interface Place extends Where {
+interface Place extends ValueLocation {
   readonly pair: Correlation | undefined;
   readonly work: StepBudget;
 }
@@ -141,7 +141,7 @@ function checkItems(findings: Findings, place: Place, { value, schema }: Check<J
   const { minItems, maxItems } = schema;
   if (minItems !== undefined && value.length < minItems) {
     const what = `should have at least ${minItems} items`;
-    shouldBe(findings, place, { value: value.length, what });
+    reportViolation(findings, place, { value: value.length, what });
   }
   if (maxItems !== undefined && value.length > maxItems) {
     tooManyOf(findings, place, { actual: value.length, limit: maxItems, what: 'items' });
@@ -180,7 +180,7 @@ function checkMembers(findings: Findings, place: Place, { value, schema }: Check
 function forbidMember(findings: Findings, { path, base }: Place, name: string): void {
   const where = { path: path === '' ? '' : path, base };
   const text = `${path}.${name} in body is a forbidden property`;
-  shouldBe(findings, where, { value: name, what: text.slice(`${path} in body `.length) });
+  reportViolation(findings, where, { value: name, what: text.slice(`${path} in body `.length) });
 }
 
 function checkMemberCount(
@@ -191,7 +191,7 @@ function checkMemberCount(
   const actual = Object.keys(value).length;
   if (minProperties !== undefined && actual < minProperties) {
     const what = `should have at least ${minProperties} properties`;
-    shouldBe(findings, place, { value: actual, what });
+    reportViolation(findings, place, { value: actual, what });
   }
   if (maxProperties !== undefined && actual > maxProperties) {
     tooManyOf(findings, place, { actual, limit: maxProperties, what: 'properties' });
@@ -219,7 +219,8 @@ function combine(findings: Findings, place: Place, { value, schema }: Check<Json
   if (anyOf.length > 0) {
     const results = tries(anyOf);
     const valid = results.find(({ isValid }) => isValid);
-    if (!valid) unplaced(findings, place, `${quoted} must validate at least one schema (anyOf)`);
+    if (!valid)
+      reportWithoutField(findings, place, `${quoted} must validate at least one schema (anyOf)`);
     findings.merge(valid ?? best(results));
   }
   if (oneOf.length > 0) {
@@ -227,7 +228,7 @@ function combine(findings: Findings, place: Place, { value, schema }: Check<Json
     const count = results.filter(({ isValid }) => isValid).length;
     const found = count === 0 ? 'Found none valid' : `Found ${count} valid alternatives`;
     const text = `${quoted} must validate one and only one schema (oneOf). ${found}`;
-    if (count !== 1) unplaced(findings, place, text);
+    if (count !== 1) reportWithoutField(findings, place, text);
     if (count === 0) findings.merge(best(results));
   }
   if (allOf.length > 0) {
@@ -236,10 +237,10 @@ function combine(findings: Findings, place: Place, { value, schema }: Check<Json
     const count = results.filter(({ isValid }) => isValid).length;
     const none = count === 0 ? '. None validated' : '';
     const text = `${quoted} must validate all the schemas (allOf)${none}`;
-    if (count !== results.length) unplaced(findings, place, text);
+    if (count !== results.length) reportWithoutField(findings, place, text);
   }
   if (not && validateAt(value, not, below).isValid) {
-    unplaced(findings, place, `${quoted} must not validate the schema (not)`);
+    reportWithoutField(findings, place, `${quoted} must not validate the schema (not)`);
   }
   findings.matches += 1;
 }

@@ -19,7 +19,7 @@ import {
   required,
   tooLong,
   tooMany,
-  wrongWhole,
+  invalidWithoutValue,
 } from '../meta/field-errors.ts';
 import { goQuote } from '../meta/go-quote.ts';
 import { parseIndexes } from './index-list.ts';
@@ -70,11 +70,13 @@ function validateFailureRule(spec: JobSpec, rule: PodFailurePolicyRule, path: Fi
   }
   if (onExitCodes && onPodConditions.length > 0) {
     causes.push(
-      wrongWhole(path, 'specifying both OnExitCodes and OnPodConditions is not supported'),
+      invalidWithoutValue(path, 'specifying both OnExitCodes and OnPodConditions is not supported'),
     );
   }
   if (!onExitCodes && onPodConditions.length === 0) {
-    causes.push(wrongWhole(path, 'specifying one of OnExitCodes and OnPodConditions is required'));
+    causes.push(
+      invalidWithoutValue(path, 'specifying one of OnExitCodes and OnPodConditions is required'),
+    );
   }
   return causes;
 }

@@ -5,7 +5,13 @@ import { nonNegative } from '../core/field-rules.ts';
 import type { Causes } from '../core/field-rules.ts';
 import type { Job, JobStatus } from '../generated/types.ts';
 import { isConditionTrue } from '../meta/conditions.ts';
-import { duplicate, fieldPath, invalidValue, required, wrongWhole } from '../meta/field-errors.ts';
+import {
+  duplicate,
+  fieldPath,
+  invalidValue,
+  required,
+  invalidWithoutValue,
+} from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 import type { StatusCause } from '../meta/status-error.ts';
 import { commonIndex, parseIndexes } from './index-list.ts';
@@ -53,7 +59,7 @@ function has({ conditions }: JobStatus, type: string): boolean {
 }
 
 function wrongConditions(message: string): StatusCause {
-  return wrongWhole(CONDITIONS, message);
+  return invalidWithoutValue(CONDITIONS, message);
 }
 
 function validateUncounted({ uncountedTerminatedPods }: JobStatus): Causes {

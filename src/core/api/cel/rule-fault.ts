@@ -1,6 +1,12 @@
 // The texts of failed rules (API-1010).
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
-import { duplicate, forbidden, invalidValue, required, wrongWhole } from '../meta/field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  invalidValue,
+  required,
+  invalidWithoutValue,
+} from '../meta/field-errors.ts';
 import type { Json } from '../meta/object.ts';
 
 /** How a rule appears in upstream's errors. */
@@ -40,6 +46,6 @@ export function failedRule(
     case 'FieldValueDuplicate':
       return duplicate(field, isWhole ? '' : value);
     default:
-      return isWhole ? wrongWhole(field, detail) : invalidValue(field, value, detail);
+      return isWhole ? invalidWithoutValue(field, detail) : invalidValue(field, value, detail);
   }
 }

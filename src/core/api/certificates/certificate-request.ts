@@ -1,7 +1,7 @@
 // Parses a PKCS #10 request from the base64-encoded PEM in `spec.request` of a
 // CertificateSigningRequest.
 import { createPublicKey, verify } from 'node:crypto';
-import { contextTag, DER, partAt, partsOf, readDer, readOid, type DerValue } from './der.ts';
+import { contextTag, DER, requirePart, partsOf, readDer, readOid, type DerValue } from './der.ts';
 
 export interface CertificateRequest {
   /** The subject in DER, exactly as it appears in the request. */
@@ -58,12 +58,14 @@ const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map([
 export function parseCertificateRequest(base64: string): CertificateRequest {
   const der = pemContent(Buffer.from(base64, 'base64').toString('latin1'));
   const request = partsOf(expectSequence(readDer(der)));
-  const body = partAt(request, 0, DER.sequence);
-  const algorithm = readOid(partAt(partsOf(partAt(request, 1, DER.sequence)), 0, DER.oid));
-  const signature = partAt(request, 2, DER.bitString).content.subarray(1);
+  const body = requirePart(request, 0, DER.sequence);
+  const algorithm = readOid(
+    requirePart(partsOf(requirePart(request, 1, DER.sequence)), 0, DER.oid),
+  );
+  const signature = requirePart(request, 2, DER.bitString).content.subarray(1);
   const parts = partsOf(body);
-  const subject = partAt(parts, 1, DER.sequence);
-  const publicKey = partAt(parts, 2, DER.sequence).raw;
+  const subject = requirePart(parts, 1, DER.sequence);
+  const publicKey = requirePart(parts, 2, DER.sequence).raw;
   const alternativeNames = findAlternativeNames(parts[3]);
   const names = alternativeNames ? partsOf(expectSequence(readDer(alternativeNames))) : [];
   const namesOf = (kind: keyof typeof NAME_TAG) =>
@@ -94,7 +96,7 @@ function pemContent(text: string): Buffer {
 }
 
 function expectSequence(value: DerValue): DerValue {
-  return partAt([value], 0, DER.sequence);
+  return requirePart([value], 0, DER.sequence);
 }
 
 /**
@@ -105,7 +107,7 @@ function attributesOf(name: DerValue, oid: string): string[] {
   return partsOf(name)
     .flatMap(partsOf)
     .map(partsOf)
-    .filter((pair) => readOid(partAt(pair, 0, DER.oid)) === oid)
+    .filter((pair) => readOid(requirePart(pair, 0, DER.oid)) === oid)
     .map((pair) => pair[1]?.content.toString() ?? '');
 }
 
@@ -114,7 +116,7 @@ function findAlternativeNames(attributes: DerValue | undefined): Buffer | undefi
     const [oid, values] = partsOf(attribute);
     if (!oid || !values || readOid(oid) !== EXTENSION_REQUEST) continue;
     for (const extension of partsOf(values).flatMap(partsOf).map(partsOf)) {
-      if (readOid(partAt(extension, 0, DER.oid)) !== ALTERNATIVE_NAMES) continue;
+      if (readOid(requirePart(extension, 0, DER.oid)) !== ALTERNATIVE_NAMES) continue;
       return extension.at(-1)?.content;
     }
   }

@@ -43,7 +43,7 @@ export function partsOf({ content }: DerValue): DerValue[] {
 }
 
 /** Returns the part at `index`. Throws Error unless it has the given tag. */
-export function partAt(parts: readonly DerValue[], index: number, tag: number): DerValue {
+export function requirePart(parts: readonly DerValue[], index: number, tag: number): DerValue {
   const part = parts[index];
   if (part?.tag !== tag) throw new Error("asn1: structure error: tags don't match");
   return part;

@@ -37,7 +37,7 @@ const VERDICTS: readonly string[] = ['Approved', 'Denied', 'Failed'];
 const STATUSES: readonly string[] = ['False', 'True', 'Unknown'];
 
 /** What a write may change beyond the metadata. */
-export interface Changeable {
+export interface MutableParts {
   readonly verdict: boolean;
   readonly certificate: boolean;
 }
@@ -69,7 +69,7 @@ export function validateSigningRequest(
 export function validateSigningRequestUpdate(
   object: CertificateSigningRequest,
   old: CertificateSigningRequest,
-  changeable: Changeable,
+  changeable: MutableParts,
 ): Causes {
   const causes: StatusCause[] = [];
   addAll(causes, validateSigningRequest(object, old));

@@ -49,7 +49,7 @@ export function backendsOf(slices: readonly EndpointSlice[], portName: string): 
 /**
  * The backends that get traffic: the ready ones, or else those that are terminating but serving.
  */
-export function answering(backends: readonly Backend[]): Backend[] {
+export function servingBackends(backends: readonly Backend[]): Backend[] {
   const ready = backends.filter(({ endpoint }) => isReady(endpoint));
   return ready.length > 0 ? ready : backends.filter(({ endpoint }) => isEnding(endpoint));
 }

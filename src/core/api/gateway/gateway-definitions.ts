@@ -30,7 +30,7 @@ import {
   ownGroup,
   port,
   referenceTo,
-  upTo,
+  boundedList,
   whole,
   withDefault,
   withRules,
@@ -82,7 +82,7 @@ function namespacesFrom(usual: string, ...others: string[]): Schema {
   return withDefault(object({ from, selector }), { from: usual });
 }
 
-const routeKinds = upTo(8, object({ group: ownGroup, kind: text }, 'kind'));
+const routeKinds = boundedList(8, object({ group: ownGroup, kind: text }, 'kind'));
 const secret = object(referenceTo('Secret'), 'name');
 const listener = withRules(
   object(
@@ -93,7 +93,7 @@ const listener = withRules(
       protocol: name,
       tls: object({
         mode: withDefault(oneOf('Terminate', 'Passthrough'), 'Terminate'),
-        certificateRefs: upTo(64, secret),
+        certificateRefs: boundedList(64, secret),
         options: textMap,
       }),
       allowedRoutes: withDefault(
@@ -121,7 +121,7 @@ const clientCheck = object({
     'caCertificateRefs',
   ),
 });
-const addresses = upTo(16, object({ type: withDefault(text, 'IPAddress'), value: text }));
+const addresses = boundedList(16, object({ type: withDefault(text, 'IPAddress'), value: text }));
 const listenerStatus = object(
   { name, attachedRoutes: whole(0), supportedKinds: routeKinds, conditions },
   'name',
@@ -133,7 +133,7 @@ const gateway = object(
     spec: object(
       {
         gatewayClassName: name,
-        listeners: keyedBy('name', { ...upTo(64, listener), minItems: 1 }),
+        listeners: keyedBy('name', { ...boundedList(64, listener), minItems: 1 }),
         addresses,
         allowedListeners: object({ namespaces: namespacesFrom('None', 'Same', 'All', 'Selector') }),
         infrastructure: object({
@@ -159,7 +159,7 @@ const gateway = object(
       {
         addresses,
         attachedListenerSets: whole(0),
-        listeners: keyedBy('name', upTo(64, listenerStatus)),
+        listeners: keyedBy('name', boundedList(64, listenerStatus)),
       },
       'Accepted',
       'Programmed',
@@ -171,7 +171,7 @@ const gateway = object(
 const from = object({ group: text, kind: text, namespace: name }, 'group', 'kind', 'namespace');
 const to = object({ group: text, kind: text, name }, 'group', 'kind');
 const grant = object(
-  { spec: object({ from: upTo(16, from), to: upTo(16, to) }, 'from', 'to') },
+  { spec: object({ from: boundedList(16, from), to: boundedList(16, to) }, 'from', 'to') },
   'spec',
 );
 

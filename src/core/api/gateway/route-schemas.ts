@@ -11,7 +11,7 @@ import {
   oneOf,
   port,
   referenceTo,
-  upTo,
+  boundedList,
   whole,
   withDefault,
   withRules,
@@ -25,9 +25,9 @@ const duration: Schema = { ...text, pattern: '^([0-9]{1,5}(h|m|s|ms)){1,4}$' };
 const matchType = withDefault(oneOf('Exact', 'RegularExpression'), 'Exact');
 
 const byName = (more: Readonly<Record<string, Schema>>) =>
-  keyedBy('name', upTo(16, object({ name: headerName, value, ...more }, 'name', 'value')));
+  keyedBy('name', boundedList(16, object({ name: headerName, value, ...more }, 'name', 'value')));
 const valueMatches = byName({ type: matchType });
-const headerModifier = object({ set: byName({}), add: byName({}), remove: upTo(16, text) });
+const headerModifier = object({ set: byName({}), add: byName({}), remove: boundedList(16, text) });
 
 /** A discriminated union: only the field that matches `type` is set. */
 function union(fields: Readonly<Record<string, readonly [type: string, schema: Schema]>>): Schema {
@@ -104,12 +104,12 @@ const grpcMatch = object({
 });
 
 function rulesWith(filter: Schema, more: Readonly<Record<string, Schema>>): Schema {
-  const filters = upTo(16, filter);
+  const filters = boundedList(16, filter);
   const weight = withDefault(whole(0, 1_000_000), 1);
   const backend = withRules(object({ ...service, weight, filters }, 'name'), {
     'a Service needs a port': "self.group != '' || self.kind != 'Service' || has(self.port)",
   });
-  return upTo(16, object({ name, filters, backendRefs: upTo(16, backend), ...more }));
+  return boundedList(16, object({ name, filters, backendRefs: boundedList(16, backend), ...more }));
 }
 
 const parentRef = object(
@@ -126,14 +126,18 @@ const parent = object(
 const routeWith = (rules: Schema) =>
   object(
     {
-      spec: object({ parentRefs: upTo(32, parentRef), hostnames: upTo(16, hostname), rules }),
-      status: object({ parents: upTo(32, parent) }, 'parents'),
+      spec: object({
+        parentRefs: boundedList(32, parentRef),
+        hostnames: boundedList(16, hostname),
+        rules,
+      }),
+      status: object({ parents: boundedList(32, parent) }, 'parents'),
     },
     'spec',
   );
 
 const httpRules = rulesWith(httpFilter, {
-  matches: withDefault(upTo(64, httpMatch), [{ path: ANY_PATH }]),
+  matches: withDefault(boundedList(64, httpMatch), [{ path: ANY_PATH }]),
   timeouts: object({ request: duration, backendRequest: duration }),
 });
 
@@ -141,5 +145,5 @@ export const httpRouteSchema = routeWith(
   withDefault(httpRules, [{ matches: [{ path: ANY_PATH }] }]),
 );
 export const grpcRouteSchema = routeWith(
-  rulesWith(union(commonFilters), { matches: upTo(64, grpcMatch) }),
+  rulesWith(union(commonFilters), { matches: boundedList(64, grpcMatch) }),
 );

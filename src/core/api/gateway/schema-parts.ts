@@ -14,7 +14,10 @@ export const whole = (minimum: number, maximum?: number): Schema => ({
   ...(maximum === undefined ? {} : { maximum }),
 });
 /** A bounded list. The bound also limits the estimated cost of CEL rules. */
-export const upTo = (maxItems: number, items: Schema): Schema => ({ ...list(items), maxItems });
+export const boundedList = (maxItems: number, items: Schema): Schema => ({
+  ...list(items),
+  maxItems,
+});
 export const keyedBy = (key: string, schema: Schema): Schema => ({
   ...schema,
   'x-kubernetes-list-type': 'map',
@@ -57,4 +60,4 @@ const condition = object(
   'message',
   'lastTransitionTime',
 );
-export const conditions = keyedBy('type', upTo(8, condition));
+export const conditions = keyedBy('type', boundedList(8, condition));

@@ -11,7 +11,7 @@ import {
   type ValuePath,
 } from './decode-context.ts';
 import { decodeQuantity, scalarDecoders, zeroValues, type Decoder } from './decode-scalar.ts';
-import { alwaysPresent, holdsQuantity, omitsZero, zeroCounts } from './go-shape.ts';
+import { alwaysPresent, holdsQuantity, omitsZero, isPointerField } from './go-shape.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from './object.ts';
 import { COMPLAINTS_MAX, membersIfDuplicate, type Member } from './parse-json.ts';
 import { builtinTypes, type FieldModel, type ObjectType } from './type-model.ts';
@@ -153,7 +153,7 @@ function buildField(owner: string, field: FieldModel, model: TypeModel): FieldDe
   const isPlain = type.form === 'scalar' && !['int-or-string', 'any'].includes(type.scalar);
   const isCollection = type.form === 'list' || type.form === 'map';
   const always = alwaysPresent(owner).find(([present]) => present === name);
-  const stays = zeroCounts(owner, name) || always !== undefined;
+  const stays = isPointerField(owner, name) || always !== undefined;
   const dropsZero = !required && !stays && (isPlain || isCollection);
   // Upstream stores an empty list as nil, so a field that is always serialized becomes null.
   const isNull = type.form === 'list' && always?.[1] === null;

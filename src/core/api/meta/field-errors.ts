@@ -128,7 +128,7 @@ export function invalidValue(path: FieldLike, value: unknown, detail: string): S
 }
 
 /** Like `invalidValue`, but omits the value because it is too large to print. */
-export function wrongWhole(path: FieldLike, detail: string): StatusCause {
+export function invalidWithoutValue(path: FieldLike, detail: string): StatusCause {
   return cause('FieldValueInvalid', path, ['Invalid value', detail]);
 }
 

@@ -15,7 +15,7 @@ const always = new Map(Object.entries(table.always as unknown as Record<string, 
  * True for an optional scalar that is a pointer in Go, so that its zero value differs from an
  * absent field.
  */
-export function zeroCounts(type: string, field: string): boolean {
+export function isPointerField(type: string, field: string): boolean {
   return pointers.has(`${type}.${field}`);
 }
 

@@ -1,7 +1,7 @@
 // Numbers that may be given as a percentage of the whole.
 
 /** Resolves an integer or a percentage of `total`. */
-export function shareOf(
+export function resolveIntOrPercent(
   value: number | string | undefined,
   total: number,
   round: 'up' | 'down',
@@ -13,7 +13,7 @@ export function shareOf(
 
 /** Returns how many of `members` must be ready, given an OrdinalSet's `minAvailable`. */
 export function quorumSize(asked: number | string | undefined, members: number): number {
-  if (asked !== 'Majority') return shareOf(asked, members, 'up');
+  if (asked !== 'Majority') return resolveIntOrPercent(asked, members, 'up');
   // With two members, a majority is both of them, which would block every update. So at least one
   // member may always be down.
   return Math.max(0, Math.min(Math.floor(members / 2) + 1, members - 1));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { zeroMembers } from './zero-object.ts';
+import { zeroValuedFields } from './zero-object.ts';
 
 test.each([
   ['ConfigMap', {}],
@@ -17,5 +17,5 @@ test.each([
     },
   ],
 ])('API-509: an empty %s has the zero values that Go serializes', (type, members) => {
-  expect(zeroMembers(type)).toEqual(members);
+  expect(zeroValuedFields(type)).toEqual(members);
 });

@@ -21,7 +21,7 @@ const NULLS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the zero-valued fields of a built-in type, other than its kind and metadata. */
-export function zeroMembers(type: string): JsonObject {
+export function zeroValuedFields(type: string): JsonObject {
   const { metadata: _, ...members } = decodeObject({}, { type }).object;
   for (const path of NULLS[type] ?? []) setNull(members, path.split('.'));
   return members;

@@ -1,5 +1,12 @@
 // The CRDs of the Multi-Cluster Services API. Applying the upstream CRDs replaces ours.
-import { conditions, keyedBy, oneOf, port, upTo, withDefault } from '../gateway/schema-parts.ts';
+import {
+  conditions,
+  keyedBy,
+  oneOf,
+  port,
+  boundedList,
+  withDefault,
+} from '../gateway/schema-parts.ts';
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import { definitionOf, list, object, text, textMap } from '../snapshot/definition-parts.ts';
 import { serviceExports, serviceImports } from './service-resources.ts';
@@ -13,8 +20,8 @@ const importSpec = object(
     ports: list(
       object({ name: text, protocol: withDefault(text, 'TCP'), appProtocol: text, port }, 'port'),
     ),
-    ips: upTo(2, text),
-    ipFamilies: upTo(2, text),
+    ips: boundedList(2, text),
+    ipFamilies: boundedList(2, text),
     sessionAffinity: text,
     sessionAffinityConfig: object({ clientIP: object({ timeoutSeconds: { type: 'integer' } }) }),
   },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { carriedOver, isPodNetwork } from '../core/node/pod-network.ts';
-import { placeLinkedPods } from './stand-ins.ts';
+import { translateAddress, isPodNetwork } from '../core/node/pod-network.ts';
+import { assignLinkedPodNetworks } from './stand-ins.ts';
 
 test("a linked pod network keeps its addresses, unless it overlaps ours or an earlier link's", () => {
   const networks = new Map([
@@ -8,7 +8,7 @@ test("a linked pod network keeps its addresses, unless it overlaps ours or an ea
     [1, '10.244.0.0/16'],
     [2, '10.245.0.0/16'],
   ]);
-  const placed = placeLinkedPods('10.244.0.0/16', networks);
+  const placed = assignLinkedPodNetworks('10.244.0.0/16', networks);
   expect([1, 2, 4].map((number) => placed.get(number)?.knownAs)).toEqual([
     '242.1.0.0/16',
     '10.245.0.0/16',
@@ -18,7 +18,7 @@ test("a linked pod network keeps its addresses, unless it overlaps ours or an ea
 
 test('carriedOver() translates only valid addresses inside the source network', () => {
   const addresses = ['10.24.1.7', '10.244.1.7', '10.24.1', '10.24.1.7.1', '10.24.1.x'];
-  const carried = addresses.map((one) => carriedOver(one, '10.24.0.0/16', '242.3.0.0/16'));
+  const carried = addresses.map((one) => translateAddress(one, '10.24.0.0/16', '242.3.0.0/16'));
   expect(carried).toEqual(['242.3.1.7', undefined, undefined, undefined, undefined]);
 });
 

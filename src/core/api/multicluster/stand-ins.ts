@@ -2,7 +2,7 @@
 // (stand-ins): 10.244.1.7 behind link number 3 is 242.3.1.7.
 
 /** The range of the NAT addresses. It is reserved, so it cannot shadow a real address. */
-export const STAND_IN_NETWORK = '242.0.0.0/8';
+export const NAT_NETWORK = '242.0.0.0/8';
 export const LINK_NUMBER_MAX = 254;
 
 /** The pod network behind a link. */
@@ -19,7 +19,7 @@ export interface LinkedPods {
  * Decides which linked pod networks need NAT addresses: those equal to our `own` network or to that
  * of a link with a lower number. `networks` is keyed by link number.
  */
-export function placeLinkedPods(
+export function assignLinkedPodNetworks(
   own: string,
   networks: ReadonlyMap<number, string>,
 ): Map<number, LinkedPods> {

@@ -42,15 +42,15 @@ export const selectedBreakages = (flags: BreakageFlags): Breakage[] =>
 
 export const breakageAnnotation = (breakage: Breakage): string => `break.ordinal.dev/${breakage}`;
 
-export const ASKED = 'asked';
-export const MENDING = 'mending';
+export const FAULT_REQUESTED = 'asked';
+export const FAULT_HEALING = 'mending';
 const REFUSED = 'refused: ';
 /**
  * The reason for refusing a fault because the pod is not running. Other refusals mean that the
  * cluster does not support the fault.
  */
 export const NOT_RUNNING = 'none of its containers is running';
-export const refusal = (why: string): string => `${REFUSED}${why}`;
+export const refusedFaultAnnotation = (why: string): string => `${REFUSED}${why}`;
 
 export interface BreakageState {
   readonly breakage: Breakage;
@@ -69,7 +69,7 @@ export interface Breakable {
 export function breakageState(object: Breakable, breakage: Breakage): BreakageState | undefined {
   const text = object.metadata.annotations?.[breakageAnnotation(breakage)];
   if (text === undefined) return undefined;
-  if (text === MENDING) return { breakage, phase: 'mending' };
+  if (text === FAULT_HEALING) return { breakage, phase: 'mending' };
   if (text.startsWith(REFUSED)) {
     return { breakage, phase: 'refused', refusal: text.slice(REFUSED.length) };
   }

@@ -13,7 +13,7 @@ export const MOVE = 'ordinal.dev/move';
  * The annotation on both sets that identifies the one command that may write to them. Another
  * command takes over by changing it on both sets.
  */
-export const MOVER = 'ordinal.dev/mover';
+export const MOVE_OWNER_ANNOTATION = 'ordinal.dev/mover';
 /**
  * The annotation on an empty placeholder set. It holds the UID of the set that runs the members,
  * and a hash of that set's spec.
@@ -37,7 +37,7 @@ export const hasMovedGate = (spec: PodSpec | undefined) =>
  * The spec fields that a move overrides in both the source and the target set. When the move ends,
  * the set that keeps the members gets the original values back.
  */
-export const HELD_FIELDS = [
+export const OVERRIDDEN_FIELDS = [
   'replicas',
   'ordinals',
   'persistentVolumeClaimRetentionPolicy',
@@ -46,9 +46,9 @@ export const HELD_FIELDS = [
   'paused',
 ] as const;
 
-export type HeldFields = Pick<AnySetSpec, (typeof HELD_FIELDS)[number]>;
+export type OverriddenFields = Pick<AnySetSpec, (typeof OVERRIDDEN_FIELDS)[number]>;
 
-/** A hash for each field of the spec, except for HELD_FIELDS. */
+/** A hash for each field of the spec, except for OVERRIDDEN_FIELDS. */
 export type SpecHashes = Readonly<Record<string, string>>;
 
 /** The progress of a move. Records that version 0.1.0 wrote lack `heldOwners` and `specs`. */
@@ -58,7 +58,7 @@ export interface MoveRecord {
   /** The UID of the set in the other cluster. */
   readonly awayUid: string;
   /** The values of the held fields before the move. */
-  readonly own: HeldFields;
+  readonly own: OverriddenFields;
   /** The field managers of the held fields before the move. */
   readonly heldOwners?: readonly ManagedFieldsEntry[];
   /**
@@ -107,8 +107,8 @@ export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | u
   }
 }
 
-export function heldFieldsOf({ spec }: AnySet): HeldFields {
-  const given = HELD_FIELDS.filter((field) => spec?.[field] !== undefined);
+export function heldFieldsOf({ spec }: AnySet): OverriddenFields {
+  const given = OVERRIDDEN_FIELDS.filter((field) => spec?.[field] !== undefined);
   return Object.fromEntries(given.map((field) => [field, spec?.[field]]));
 }
 
@@ -119,24 +119,26 @@ export function membersOf({ own: { replicas, ordinals } }: WithOwn): number[] {
   return ordinalsOf({ spec: { replicas, ordinals } } as AnySet);
 }
 
-export const isAtRest = ({ own }: WithOwn, ordinal: number) =>
+export const isOfflineMember = ({ own }: WithOwn, ordinal: number) =>
   rangeWith(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
 
 /** The members whose data are on this side. */
-export function membersAt(record: MoveRecord, side: Side): number[] {
+export function membersOnSide(record: MoveRecord, side: Side): number[] {
   const members = membersOf(record);
   return side === 'home' ? members.slice(0, record.atHome) : members.slice(record.atHome);
 }
 
 /** The members on this side that should have a pod. */
-export function runningAt(record: MoveRecord, side: Side): number[] {
+export function runningOnSide(record: MoveRecord, side: Side): number[] {
   const isStopped = (ordinal: number) => record.stopped?.ordinals.includes(ordinal);
-  return membersAt(record, side).filter((one) => !isAtRest(record, one) && !isStopped(one));
+  return membersOnSide(record, side).filter(
+    (one) => !isOfflineMember(record, one) && !isStopped(one),
+  );
 }
 
 /** The ordinals for which the set's spec requires a pod. */
 export function askedOf(set: AnySet): number[] {
-  return ordinalsOf(set).filter((ordinal) => !isAtRest({ own: heldFieldsOf(set) }, ordinal));
+  return ordinalsOf(set).filter((ordinal) => !isOfflineMember({ own: heldFieldsOf(set) }, ordinal));
 }
 
 export const podNameOf = (set: AnySet, ordinal: number) => `${nameOf(set)}-${ordinal}`;
@@ -153,13 +155,13 @@ export function claimNamesOf(
 }
 
 /** The value of the STANDS_FOR annotation that refers to this set. */
-export function standsFor(set: AnySet): string {
-  const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
+export function placeholderReferenceTo(set: AnySet): string {
+  const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
   return `${uidOf(set)} ${fnv32(JSON.stringify(rest)).toString(16)}`;
 }
 
-export const isStandIn = (empty: AnySet | undefined, set: AnySet) =>
+export const isPlaceholderFor = (empty: AnySet | undefined, set: AnySet) =>
   annotationOf(empty, STANDS_FOR)?.split(' ')[0] === uidOf(set);
 
 /**
@@ -168,5 +170,5 @@ export const isStandIn = (empty: AnySet | undefined, set: AnySet) =>
  */
 export function isOutdated(empty: AnySet, set: AnySet): boolean {
   const mark = annotationOf(empty, STANDS_FOR) ?? '';
-  return mark.includes(' ') && mark !== standsFor(set);
+  return mark.includes(' ') && mark !== placeholderReferenceTo(set);
 }

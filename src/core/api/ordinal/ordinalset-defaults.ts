@@ -12,7 +12,7 @@ import { ownOrdinals, ownRollingUpdate, ownSpec, valuesOf } from './ordinalset-f
 const unreadable = new WeakMap<AnySet, string>();
 
 /** Why a set could not be defaulted: a field that the CRD does not check failed to decode. */
-export function faultOfForm(set: AnySet): string | undefined {
+export function decodeErrorOf(set: AnySet): string | undefined {
   return unreadable.get(set);
 }
 

@@ -9,7 +9,7 @@ import { type FieldPath, fieldPath } from '../meta/field-errors.ts';
 import type { Json } from '../meta/object.ts';
 import type { AnySet, AnySetOverride, AnySetSpec, OrdinalRange } from './any-set.ts';
 import { clusterFaults } from './cluster-validation.ts';
-import { faultOfForm } from './ordinalset-defaults.ts';
+import { decodeErrorOf } from './ordinalset-defaults.ts';
 import { memberClaims, memberTemplate } from './overrides.ts';
 import { parseRange } from './ordinal-ranges.ts';
 import { limitFaults } from './set-limits.ts';
@@ -22,7 +22,7 @@ export function faultsOf(set: AnySet): string[] {
   const { spec } = set;
   const exceeded = limitFaults(set);
   if (exceeded.length > 0 || set.kind === 'StatefulSet') return exceeded;
-  const fault = faultOfForm(set);
+  const fault = decodeErrorOf(set);
   if (fault !== undefined) return [fault];
   if (!spec) return ['spec: Required value'];
   const causes = validateStatefulSetSpec(spec as StatefulSetSpec, { allowRecreate: true });

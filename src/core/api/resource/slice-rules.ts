@@ -9,7 +9,7 @@ import type {
 } from '../generated/types.ts';
 import type { Causes } from '../core/field-rules.ts';
 import { immutable, nonNegative, positive } from '../core/field-rules.ts';
-import { internalTerm } from '../core/node/node-selector-validation.ts';
+import { asInternalGoTerm } from '../core/node/node-selector-validation.ts';
 import { validateMetadataUpdate } from '../core/object-meta-validation.ts';
 import { validateDriverName } from '../core/volume/volume-validation.ts';
 import { addAll } from '../meta/add-all.ts';
@@ -107,7 +107,7 @@ function validateNodes(spec: ResourceSliceSpec): Causes {
   if (spec.nodeSelector && terms.length !== 1) {
     const path = SPEC.child('nodeSelector', 'nodeSelectorTerms');
     const message = 'must have exactly one node selector term';
-    causes.push(invalidValue(path, terms.map(internalTerm), message));
+    causes.push(invalidValue(path, terms.map(asInternalGoTerm), message));
   }
   const chosen = chosenNodes(spec);
   const ways = '`nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection`';

@@ -36,7 +36,7 @@ export const reference = object({
 });
 
 /** Adds a CEL rule and its failure message to a schema. */
-export const checked = (schema: Schema, rule: string, message: string): Schema => ({
+export const withCelRule = (schema: Schema, rule: string, message: string): Schema => ({
   ...schema,
   'x-kubernetes-validations': [{ rule, message }],
 });
@@ -46,7 +46,7 @@ export function sourceOf(choices: Readonly<Record<string, Schema>>): Schema {
   const [one = '', other = ''] = Object.keys(choices);
   const fixed = Object.entries(choices).map(([name, schema]) => [
     name,
-    checked(schema, 'self == oldSelf', `${name} is immutable`),
+    withCelRule(schema, 'self == oldSelf', `${name} is immutable`),
   ]);
   const kept = (name: string) => ({
     rule: `!has(oldSelf.${name}) || has(self.${name})`,

@@ -1,7 +1,7 @@
 // The CRDs of the group snapshot kinds.
 import type { CustomResourceDefinition } from '../generated/types.ts';
 import {
-  checked,
+  withCelRule,
   definitionOf,
   failure,
   flag,
@@ -23,7 +23,7 @@ import {
 } from './group-snapshot-resources.ts';
 
 const fixed = (name: string, schema: Schema, verb = 'is') =>
-  checked(schema, 'self == oldSelf', `${name} ${verb} immutable once set`);
+  withCelRule(schema, 'self == oldSelf', `${name} ${verb} immutable once set`);
 
 const requirement = object({ key: text, operator: text, values: list(text) }, 'key', 'operator');
 const selector = object({ matchLabels: textMap, matchExpressions: list(requirement) });
@@ -34,7 +34,7 @@ const snapshot = object(
     spec: object(
       {
         source: sourceOf({ selector, volumeGroupSnapshotContentName: text }),
-        [className]: checked(
+        [className]: withCelRule(
           text,
           'size(self) > 0',
           `${className} must not be the empty string when set`,

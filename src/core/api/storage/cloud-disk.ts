@@ -3,7 +3,7 @@
 import type { PersistentVolume, StorageClass } from '../generated/types.ts';
 import { nameOf } from '../meta/object.ts';
 import type { CsiIdentity } from './csi-volume.ts';
-import { isOurs } from './volume-disk.ts';
+import { isLocallyProvisioned } from './volume-disk.ts';
 
 /** On a PersistentVolume: the parameter `type` of its StorageClass. */
 export const DISK_TYPE = 'ordinal.dev/disk-type';
@@ -14,7 +14,7 @@ export function isCloudClass({ parameters }: StorageClass): boolean {
 }
 
 export function isCloudDisk(volume: PersistentVolume): boolean {
-  return isOurs(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD;
+  return isLocallyProvisioned(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD;
 }
 
 /**
@@ -32,6 +32,8 @@ export function cloudIdentity(volumeName: string): CsiIdentity {
 }
 
 /** Undefined for a volume that is never attached. */
-export function attachedAs(volume: PersistentVolume | undefined): CsiIdentity | undefined {
+export function attachmentIdentityOf(
+  volume: PersistentVolume | undefined,
+): CsiIdentity | undefined {
   return volume && isExclusiveDisk(volume) ? cloudIdentity(nameOf(volume)) : volume?.spec?.csi;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PersistentVolume, PersistentVolumeClaim } from '../generated/types.ts';
 import { nameOf } from '../meta/object.ts';
-import { findMatchingVolume, isReservedFor, misfitOf } from './match-volume.ts';
+import { findMatchingVolume, isReservedFor, volumeMismatchOf } from './match-volume.ts';
 
 function buildVolume(name: string, spec: PersistentVolume['spec'] = {}): PersistentVolume {
   return {
@@ -140,5 +140,5 @@ it.each([
   ['access', { accessModes: ['ReadOnlyMany'] }],
   [undefined, {}],
 ])('SS-867: a volume that a PVC names is refused with the reason: %s', (misfit, spec) => {
-  expect(misfitOf(buildVolume('a', spec), buildClaim())).toBe(misfit);
+  expect(volumeMismatchOf(buildVolume('a', spec), buildClaim())).toBe(misfit);
 });

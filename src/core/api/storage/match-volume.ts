@@ -19,13 +19,13 @@ export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeC
   return (reference.uid ?? '') === '' || reference.uid === uidOf(claim);
 }
 
-export type Misfit = 'size' | 'mode' | 'attributes' | 'class' | 'access';
+export type VolumeMismatch = 'size' | 'mode' | 'attributes' | 'class' | 'access';
 
 /** Why the volume cannot satisfy the PVC, even if it is pre-bound; undefined if it can. */
-export function misfitOf(
+export function volumeMismatchOf(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,
-): Misfit | undefined {
+): VolumeMismatch | undefined {
   if (compareQuantities(capacityOf(volume), requestOf(claim)) < 0) return 'size';
   if (classOf(volume) !== classOf(claim)) return 'class';
   if (volumeModeOf(volume) !== volumeModeOf(claim)) return 'mode';

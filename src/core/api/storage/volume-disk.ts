@@ -30,7 +30,7 @@ export function omitsUnchangedSince(metadata: ObjectMeta | undefined): number | 
  * Copies the snapshot's OMIT_UNCHANGED_SINCE annotation, if it has one, into the metadata of an
  * object that is derived from the snapshot.
  */
-export function withOmissionOf(snapshot: ObjectMeta, metadata: ObjectMeta): ObjectMeta {
+export function withOmissionAnnotation(snapshot: ObjectMeta, metadata: ObjectMeta): ObjectMeta {
   const since = omitsUnchangedSince(snapshot);
   if (since === undefined) return metadata;
   return {
@@ -40,7 +40,7 @@ export function withOmissionOf(snapshot: ObjectMeta, metadata: ObjectMeta): Obje
 }
 
 /** True when this machine made the volume and may remove it. */
-export function isOurs({ metadata }: PersistentVolume): boolean {
+export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata.annotations?.[PROVISIONED_BY] === LOCAL_PROVISIONER;
 }
 
@@ -51,7 +51,9 @@ export function isBlock({ spec }: PersistentVolume | PersistentVolumeClaim): boo
 
 /** True if the volume has a disk image. Other local volumes are directories on the host. */
 export function hasOwnDisk(volume: PersistentVolume): boolean {
-  return isOurs(volume) && (isBlock(volume) || volume.spec?.local?.fsType !== undefined);
+  return (
+    isLocallyProvisioned(volume) && (isBlock(volume) || volume.spec?.local?.fsType !== undefined)
+  );
 }
 
 /**

@@ -33,6 +33,6 @@ const AHEAD_MS_MAX = 60_000;
  * True for a time in the future, which was recorded before the clock was set back. Callers should
  * not wait for it.
  */
-export function liesAhead(ms: number, nowMs: number): boolean {
+export function isFutureTime(ms: number, nowMs: number): boolean {
   return ms > nowMs + AHEAD_MS_MAX;
 }

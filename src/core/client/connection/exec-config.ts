@@ -14,7 +14,7 @@ const CLUSTER_FIELDS = [
   'proxy-url',
 ];
 
-interface Surroundings {
+interface ExecConfigContext {
   /** Relative commands start from the folder of the kubeconfig. */
   readonly folder: string;
   readonly cluster: Readonly<Record<string, unknown>>;
@@ -23,7 +23,7 @@ interface Surroundings {
 }
 
 /** Throws OrdinalError `ORD_KUBECONFIG`. */
-export function readExecConfig(exec: unknown, surroundings: Surroundings): ExecConfig {
+export function readExecConfig(exec: unknown, surroundings: ExecConfigContext): ExecConfig {
   if (!isJsonObject(exec)) throw fault('is not a mapping');
   const { apiVersion, command, interactiveMode } = exec;
   if (typeof apiVersion !== 'string' || !VERSIONS.includes(apiVersion)) {
@@ -42,7 +42,7 @@ export function readExecConfig(exec: unknown, surroundings: Surroundings): ExecC
   };
 }
 
-function specOf(exec: JsonObject, { cluster, ca }: Surroundings): object {
+function specOf(exec: JsonObject, { cluster, ca }: ExecConfigContext): object {
   if (exec['provideClusterInfo'] !== true) return { interactive: false };
   const known = Object.fromEntries(
     CLUSTER_FIELDS.flatMap((name) => (cluster[name] === undefined ? [] : [[name, cluster[name]]])),

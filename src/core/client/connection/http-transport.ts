@@ -17,7 +17,7 @@ import type { RequestHeaders } from './impersonation.ts';
 import { LineSplitter } from './line-splitter.ts';
 import { ListParser } from './list-parser.ts';
 import { proxyFor, type Environment } from './proxy.ts';
-import { agentSource, type ClientIdentity } from './renewed-agent.ts';
+import { renewableAgent, type ClientIdentity } from './renewed-agent.ts';
 import type { Transport, TransportRequest, WatchEvent, WatchHandler } from '../transport.ts';
 import type { WatchStream } from '../transport.ts';
 
@@ -82,7 +82,7 @@ function createSender(options: HttpTransportOptions) {
   }
   const base = new URL(options.server);
   const create = (identity?: ClientIdentity) => createAgent({ ...options, ...identity });
-  const agents = agentSource(create, options.identity);
+  const agents = renewableAgent(create, options.identity);
 
   const dispatch = async (request: TransportRequest, isWatch: boolean): Promise<Response> => {
     const { signal } = request;

@@ -8,7 +8,7 @@ import { parse, YAMLParseError } from 'yaml';
 import { isJsonObject } from '../../api/meta/object.ts';
 import { decodePemFile, decodeText } from '../../api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError, systemErrorCode } from '../../base/errors.ts';
-import { isGivenText } from '../../base/given-text.ts';
+import { isInlineContent } from '../../base/given-text.ts';
 import { readExecConfig } from './exec-config.ts';
 import { execCredentials, type ExecTools } from './exec-credential.ts';
 import type { HttpConnection } from './http-transport.ts';
@@ -119,7 +119,7 @@ function readFiles(paths: readonly string[]): Kubeconfig {
   for (const path of paths) {
     const document = parseYaml(path);
     config.currentContext ||= text({ folder: '', fields: document }, 'current-context') ?? '';
-    const folder = isGivenText(path) ? resolve() : dirname(resolve(path));
+    const folder = isInlineContent(path) ? resolve() : dirname(resolve(path));
     collect(config.contexts, document['contexts'], { field: 'context', folder });
     collect(config.clusters, document['clusters'], { field: 'cluster', folder });
     collect(config.users, document['users'], { field: 'user', folder });
@@ -128,11 +128,11 @@ function readFiles(paths: readonly string[]): Kubeconfig {
 }
 
 /** Names a kubeconfig in errors, without showing inline text. */
-const nameOf = (path: string) => (isGivenText(path) ? 'the given text' : path);
+const nameOf = (path: string) => (isInlineContent(path) ? 'the given text' : path);
 
 function parseYaml(path: string): Record<string, unknown> {
   const name = nameOf(path);
-  const content = isGivenText(path) ? Buffer.from(path) : readKubeconfig(path);
+  const content = isInlineContent(path) ? Buffer.from(path) : readKubeconfig(path);
   try {
     const document: unknown = parse(decodeFile(content, name)) ?? {};
     if (isJsonObject(document)) return document;

@@ -8,7 +8,7 @@ export interface ClientIdentity {
   readonly key: string | Buffer;
 }
 
-export interface AgentSource {
+export interface RenewableAgent {
   /** The agent for a new request. */
   get(): Promise<Dispatcher>;
   /** Ends all connections. */
@@ -19,10 +19,10 @@ export interface AgentSource {
  * Creates an agent on the first request, and a new agent whenever `renewed` returns a new identity.
  * Requests in flight may finish on the old agent's connections.
  */
-export function agentSource(
+export function renewableAgent(
   create: (identity?: ClientIdentity) => Promise<Dispatcher>,
   renewed: (() => Promise<ClientIdentity | undefined>) | undefined,
-): AgentSource {
+): RenewableAgent {
   const agents = new Set<Promise<Dispatcher>>();
   let agent: Promise<Dispatcher> | undefined;
   let identity: ClientIdentity | undefined;

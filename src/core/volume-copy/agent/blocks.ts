@@ -1,7 +1,7 @@
 // Files are compared block by block, by hashes: only blocks that differ are sent.
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { constants, lstatSync, openSync, readSync } from 'node:fs';
-import { READ_PLAINLY } from './volumes.ts';
+import { SAFE_READ_FLAGS } from './volumes.ts';
 
 /**
  * The block size. Larger blocks would send more data for one changed database page, and smaller
@@ -37,7 +37,7 @@ export function hashOf(block: Buffer, key: Buffer): string {
  */
 export function openToRead(place: Buffer): number {
   const direct = lstatSync(place).isBlockDevice() ? constants.O_DIRECT : 0;
-  return openSync(place, READ_PLAINLY | direct);
+  return openSync(place, SAFE_READ_FLAGS | direct);
 }
 
 export type BlockReader = (descriptor: number, size: number | undefined) => Generator<Buffer>;

@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { STORAGE_ENTRIES } from '../../volume-guard/plan/storage-entries.ts';
 import type { Entry } from './frames.ts';
-import { scan, scanOrder, type Found } from './scan.ts';
-import { paired, Spool } from './spool.ts';
-import { placeOf } from './volumes.ts';
+import { scan, scanOrder, type ScannedEntry } from './scan.ts';
+import { joinSorted, Spool } from './spool.ts';
+import { absolutePathOf } from './volumes.ts';
 
 /** The receiver's entry at a path. `stamp` and `inode` are those of the source file. */
-export interface Sent extends Entry, Partial<Pick<Found, 'inode' | 'stamp' | 'hasOtherNames'>> {
+export interface SentEntry
+  extends Entry, Partial<Pick<ScannedEntry, 'inode' | 'stamp' | 'hasOtherNames'>> {
   readonly hashes?: readonly string[] | undefined;
   /**
    * True if the stamp is reliable, meaning that an unchanged stamp proves that the file has not
@@ -19,9 +20,9 @@ export interface Sent extends Entry, Partial<Pick<Found, 'inode' | 'stamp' | 'ha
 
 export interface Row {
   readonly path: string;
-  readonly sent?: Sent | undefined;
+  readonly sent?: SentEntry | undefined;
   /** The sender's entry for the path. Present only if the path still has to be sent. */
-  readonly found?: Omit<Found, 'path'> | undefined;
+  readonly found?: Omit<ScannedEntry, 'path'> | undefined;
   /** When the file's current stamp was first seen. */
   readonly sinceMs?: number | undefined;
 }
@@ -31,9 +32,13 @@ export interface Comparison {
   readonly rows: Spool<Row>;
   /** Paths that only the receiver has. */
   readonly gone: Spool<string>;
-  readonly renames: readonly { readonly from: string; readonly to: string; readonly sent: Sent }[];
+  readonly renames: readonly {
+    readonly from: string;
+    readonly to: string;
+    readonly sent: SentEntry;
+  }[];
   /**
-   * A digest of all paths and stamps. `stampsOf` returns the same digest as long as no file
+   * A digest of all paths and stamps. `fileStampsDigest` returns the same digest as long as no file
    * changes.
    */
   readonly stamps: string;
@@ -50,11 +55,11 @@ const RENAMES_MAX = 50_000;
  * Lists the files to copy. Sockets are skipped, because the program that listens on one recreates
  * it.
  */
-function* copiedFiles(base: string): Generator<Found, void> {
+function* copiedFiles(base: string): Generator<ScannedEntry, void> {
   for (const found of scan(base)) if (found.type !== 'socket') yield found;
 }
 
-export function stampsOf(base: string): string {
+export function fileStampsDigest(base: string): string {
   const stamps = createHash('sha256');
   for (const { path, stamp } of copiedFiles(base)) stamps.update(`${path}\0${stamp}\0`);
   return stamps.digest('hex');
@@ -62,9 +67,9 @@ export function stampsOf(base: string): string {
 
 export function compare(base: string, before: Spool<Row>, nowMs: () => number): Comparison {
   const [rows, gone, stamps] = [new Spool<Row>(), new Spool<string>(), createHash('sha256')];
-  const [oldNames, newNames] = [new Map<string, [string, Sent]>(), new Map<string, string>()];
+  const [oldNames, newNames] = [new Map<string, [string, SentEntry]>(), new Map<string, string>()];
   const isWorthRenaming = ({ type, size }: Entry) => type === 'file' && size >= RENAMED_BYTES_MIN;
-  for (const [entry, row] of paired([copiedFiles(base), before.drain()], scanOrder)) {
+  for (const [entry, row] of joinSorted([copiedFiles(base), before.drain()], scanOrder)) {
     const sent = row?.sent;
     const isSameFile = entry?.type === 'file' && entry.inode === sent?.inode;
     if (row && sent?.inode && !isSameFile && isWorthRenaming(sent) && oldNames.size < RENAMES_MAX) {
@@ -75,7 +80,7 @@ export function compare(base: string, before: Spool<Row>, nowMs: () => number): 
       // removed, unless the sender's volume has a top-level entry of the same name.
       const top = row.path.split('/', 2);
       const isOfStorage =
-        STORAGE_ENTRIES.includes(top[1] ?? '') && !existsSync(placeOf(base, top.join('/')));
+        STORAGE_ENTRIES.includes(top[1] ?? '') && !existsSync(absolutePathOf(base, top.join('/')));
       if (sent && !isOfStorage) gone.push(row.path);
       continue;
     }

@@ -25,7 +25,14 @@ import type { Frame, Message, Send } from './frames.ts';
 import { scan } from './scan.ts';
 import { inBatches } from './spool.ts';
 import { startUnpacking, withAttributes, type Unpacking } from './tar.ts';
-import { BATCH_FILES, bytesOf, flush, parentOf, placeOf, unlessGone } from './volumes.ts';
+import {
+  BATCH_FILES,
+  bytesOf,
+  flush,
+  parentOf,
+  absolutePathOf,
+  ignoreVanishedFile,
+} from './volumes.ts';
 
 const PAGE_BYTES = 4096;
 const DIRTY_MAX = 4 * BATCH_FILES;
@@ -63,7 +70,7 @@ async function tellWhatIsThere(base: string, send: Send): Promise<void> {
       const entry = marked.has(path) ? { ...plain, type: 'packed' as const } : plain;
       const hashes: string[] = [];
       if (entry.type === 'file' || entry.type === 'raw') {
-        const descriptor = openToRead(placeOf(base, path));
+        const descriptor = openToRead(absolutePathOf(base, path));
         const size = entry.type === 'raw' ? undefined : entry.size;
         for (const block of readBlocks(descriptor, size)) hashes.push(hashOf(block, key));
         closeSync(descriptor);
@@ -106,7 +113,7 @@ class Receiver {
 
   #flush(): void {
     const isFlushable = (path: string) => {
-      const stats = unlessGone(() => lstatSync(placeOf(this.#base, path)));
+      const stats = ignoreVanishedFile(() => lstatSync(absolutePathOf(this.#base, path)));
       return !path.includes('/') || stats?.isFile() || stats?.isDirectory();
     };
     flush(this.#base, [...this.#dirty].filter(isFlushable));
@@ -131,8 +138,8 @@ class Receiver {
   }
 
   #unlock(path: string): void {
-    const place = placeOf(this.#base, path);
-    const stats = unlessGone(() => lstatSync(place));
+    const place = absolutePathOf(this.#base, path);
+    const stats = ignoreVanishedFile(() => lstatSync(place));
     if (stats && (stats.mode & OWNER_WRITES) === 0) chmodSync(place, stats.mode | OWNER_WRITES);
   }
 
@@ -143,15 +150,15 @@ class Receiver {
 
   #change(message: Message): void {
     if (!('path' in message)) return;
-    const place = placeOf(this.#base, message.path);
+    const place = absolutePathOf(this.#base, message.path);
     this.#touch(message.path);
     if (message.op === 'remove') this.#remove(message.path);
     else if (message.op === 'directory') mkdirSync(place, 0o700);
     else if (message.op === 'symlink') symlinkSync(bytesOf(message.to), place);
-    else if (message.op === 'link') linkSync(placeOf(this.#base, message.to), place);
+    else if (message.op === 'link') linkSync(absolutePathOf(this.#base, message.to), place);
     else if (message.op === 'stat') this.#setStatIfAllowed(place, message);
     else if (message.op === 'rename') {
-      renameSync(place, placeOf(this.#base, message.to));
+      renameSync(place, absolutePathOf(this.#base, message.to));
       this.#touch(message.to);
     } else if (message.op === 'open') {
       const { O_WRONLY, O_CREAT, O_NOFOLLOW } = constants;
@@ -162,8 +169,8 @@ class Receiver {
 
   /** In some versions of Node.js, `rmSync` fails on names that are not valid UTF-8. */
   #remove(path: string): void {
-    const place = placeOf(this.#base, path);
-    const stats = unlessGone(() => lstatSync(place));
+    const place = absolutePathOf(this.#base, path);
+    const stats = ignoreVanishedFile(() => lstatSync(place));
     if (!stats) return;
     if (!stats.isDirectory()) return unlinkSync(place);
     this.#unlock(path);

@@ -2,9 +2,9 @@
 import { lstatSync, opendirSync, readdirSync, readlinkSync, type BigIntStats } from 'node:fs';
 import type { Entry } from './frames.ts';
 import { sortedNames } from './spool.ts';
-import { placeOf, unlessGone, volumeOf } from './volumes.ts';
+import { absolutePathOf, ignoreVanishedFile, volumeOf } from './volumes.ts';
 
-export interface Found extends Entry {
+export interface ScannedEntry extends Entry {
   readonly path: string;
   /** Identifies the file. It is the same for all hard links to that file. */
   readonly inode: string;
@@ -20,24 +20,24 @@ export interface Found extends Entry {
 /** Sorts as `scan` does: a directory comes directly before its contents. */
 export const scanOrder = ({ path }: { path: string }) => path.replaceAll('/', '\0');
 
-export function* scan(base: string): Generator<Found, void> {
+export function* scan(base: string): Generator<ScannedEntry, void> {
   /**
    * By inode, the first path of each hard-linked file whose other links have not been visited yet.
    */
   const firstNames = new Map<string, { path: string; namesLeft: number }>();
-  const asLink = (entry: Found, names: number): Found => {
+  const asLink = (entry: ScannedEntry, names: number): ScannedEntry => {
     const first = firstNames.get(entry.inode);
     if (!first) firstNames.set(entry.inode, { path: entry.path, namesLeft: names - 1 });
     else if (--first.namesLeft === 0) firstNames.delete(entry.inode);
     return first ? { ...entry, type: 'link', to: first.path } : { ...entry, hasOtherNames: true };
   };
-  function* visit(path: string): Generator<Found, void> {
-    const place = placeOf(base, path);
-    const stats = unlessGone(() => lstatSync(place, { bigint: true }));
+  function* visit(path: string): Generator<ScannedEntry, void> {
+    const place = absolutePathOf(base, path);
+    const stats = ignoreVanishedFile(() => lstatSync(place, { bigint: true }));
     if (!stats) return;
     const entry = entryOf(path, stats);
     if (entry.type === 'symlink') {
-      const to = unlessGone(() => readlinkSync(place, 'latin1'));
+      const to = ignoreVanishedFile(() => readlinkSync(place, 'latin1'));
       if (to !== undefined) yield { ...entry, to };
     } else if (entry.type === 'file' && stats.nlink > 1) yield asLink(entry, Number(stats.nlink));
     else yield entry;
@@ -55,11 +55,11 @@ function* namesIn(place: Buffer): Generator<string> {
   // Read names as bytes. On a file system that reports no entry types, Node.js looks up each entry
   // by name, and that needs the name's exact bytes.
   const options = { encoding: 'buffer' as BufferEncoding, bufferSize: 256 };
-  const directory = unlessGone(() => opendirSync(place, options));
+  const directory = ignoreVanishedFile(() => opendirSync(place, options));
   if (!directory) return;
   try {
     for (;;) {
-      const entry = unlessGone(() => directory.readSync());
+      const entry = ignoreVanishedFile(() => directory.readSync());
       if (!entry) return;
       yield (entry.name as unknown as Buffer).toString('latin1');
     }
@@ -70,7 +70,7 @@ function* namesIn(place: Buffer): Generator<string> {
 
 export const inodeOf = (path: string, { ino }: BigIntStats) => `${volumeOf(path)} ${ino}`;
 
-function entryOf(path: string, stats: BigIntStats): Found {
+function entryOf(path: string, stats: BigIntStats): ScannedEntry {
   const { mode, uid, gid, mtimeNs, ctimeNs, size, blocks, ino } = stats;
   return {
     path,

@@ -1,6 +1,6 @@
 // The sender of a copy. It gets the receiver's file list once and then updates its own copy of that
 // list, so each pass is one stream of changes without round trips.
-import { compare, stampsOf, type Row } from './comparison.ts';
+import { compare, fileStampsDigest, type Row } from './comparison.ts';
 import type { Frame, Send } from './frames.ts';
 import { SendingPass, SETTLE_MS } from './sending-pass.ts';
 import { Spool } from './spool.ts';
@@ -35,7 +35,7 @@ export async function runSender(frames: AsyncIterable<Frame>, options: SenderOpt
       const pass = new SendingPass({ ...options, key, isLast });
       rows = await pass.run(comparison);
       await send({ op: 'flush' });
-      const isQuiet = isLast && stampsOf(base) === comparison.stamps;
+      const isQuiet = isLast && fileStampsDigest(base) === comparison.stamps;
       const { totalBytes, sentBytes } = pass;
       await send({ op: 'end', result: { totalBytes, sentBytes, isQuiet } });
     }

@@ -3,12 +3,19 @@ import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, statfsSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
-import type { Comparison, Row, Sent } from './comparison.ts';
+import type { Comparison, Row, SentEntry } from './comparison.ts';
 import type { Entry, Send } from './frames.ts';
-import { inodeOf, type Found } from './scan.ts';
+import { inodeOf, type ScannedEntry } from './scan.ts';
 import { inBatches, Spool } from './spool.ts';
 import { pack, withAttributes } from './tar.ts';
-import { BATCH_FILES, flush, parentOf, placeOf, unlessGone, volumeOf } from './volumes.ts';
+import {
+  BATCH_FILES,
+  flush,
+  parentOf,
+  absolutePathOf,
+  ignoreVanishedFile,
+  volumeOf,
+} from './volumes.ts';
 
 /**
  * How long before a file is read its stamp must have been seen to count as reliable. Two writes in
@@ -32,11 +39,11 @@ interface PassOptions {
   readonly isLast: boolean;
 }
 
-type File = Omit<Found, 'path'>;
+type File = Omit<ScannedEntry, 'path'>;
 
 /** A row while it is being sent. */
 interface Item extends Row {
-  sent?: Sent | undefined;
+  sent?: SentEntry | undefined;
   found?: File | undefined;
   isSure?: true | undefined;
 }
@@ -56,7 +63,7 @@ export class SendingPass {
    * Renamed files, by their new path. The receiver keeps each under a temporary name until the pass
    * reaches the new path, because the old path may be reused or removed before then.
    */
-  readonly #arriving = new Map<string, { readonly from: string; readonly sent: Sent }>();
+  readonly #arriving = new Map<string, { readonly from: string; readonly sent: SentEntry }>();
   readonly #vacated = new Set<string>();
   /** Directories from which the receiver has removed something before the first batch. */
   readonly #emptied = new Set<string>();
@@ -138,7 +145,9 @@ export class SendingPass {
     const untilMs = nowMs() - SETTLE_MS;
     const old = items.filter(({ found, sinceMs }) => found!.type !== 'raw' && sinceMs! <= untilMs);
     const volumes = [...new Set(old.map(({ path }) => volumeOf(path)))];
-    const reliable = volumes.filter((path) => statfsSync(placeOf(base, path)).type !== TMPFS);
+    const reliable = volumes.filter(
+      (path) => statfsSync(absolutePathOf(base, path)).type !== TMPFS,
+    );
     const settled = old.filter(({ path }) => reliable.includes(volumeOf(path)));
     flush(base, settled.filter(({ found }) => found!.type === 'file').map(pathOf));
     for (const item of settled) item.isSure = true;
@@ -196,7 +205,9 @@ export class SendingPass {
   }
 
   async #sendFile(item: Item, found: File): Promise<void> {
-    const descriptor = unlessGone(() => openToRead(placeOf(this.#options.base, item.path)));
+    const descriptor = ignoreVanishedFile(() =>
+      openToRead(absolutePathOf(this.#options.base, item.path)),
+    );
     if (descriptor === undefined) return;
     try {
       const isSame = inodeOf(item.path, fstatSync(descriptor, { bigint: true })) === found.inode;
@@ -265,7 +276,7 @@ function noteSent(item: Item, found: File, hashes?: readonly string[]): void {
   item.found = undefined;
 }
 
-function sizeOf({ type, size = 0, hashes = [] }: Partial<Sent> = {}): number {
+function sizeOf({ type, size = 0, hashes = [] }: Partial<SentEntry> = {}): number {
   if (type === 'raw') return hashes.length * BLOCK_BYTES;
   return type === 'file' || type === 'packed' ? size : 0;
 }

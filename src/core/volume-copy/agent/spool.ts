@@ -39,7 +39,7 @@ export function* inBatches<T>(items: Iterable<T>, size: number): Generator<T[]> 
 }
 
 /** Joins two lists that are sorted by their keys. Items with the same key form a pair. */
-export function* paired<A, B>(
+export function* joinSorted<A, B>(
   [lefts, rights]: readonly [Iterator<A, void>, Iterator<B, void>],
   keyOf: (item: A | B) => string,
 ): Generator<[A, B | undefined] | [undefined, B], void> {
@@ -74,5 +74,5 @@ export function sortedNames(
 }
 
 function* merged(...runs: [Generator<string, void>, Generator<string, void>]) {
-  for (const [left, right] of paired(runs, (name) => name)) yield left ?? right;
+  for (const [left, right] of joinSorted(runs, (name) => name)) yield left ?? right;
 }

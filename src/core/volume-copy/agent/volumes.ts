@@ -5,13 +5,13 @@ import { closeSync, constants, fsyncSync, openSync } from 'node:fs';
 import { systemErrorCode } from '../../base/errors.ts';
 
 export const bytesOf = (path: string) => Buffer.from(path, 'latin1');
-export const placeOf = (base: string, path: string) =>
+export const absolutePathOf = (base: string, path: string) =>
   Buffer.concat([Buffer.from(`${base}/`), bytesOf(path)]);
 export const volumeOf = (path: string) => path.split('/', 1)[0] ?? '';
 export const parentOf = (path: string) => path.slice(0, Math.max(path.lastIndexOf('/'), 0));
 
 /** Returns undefined if the running application has removed or replaced the file. */
-export function unlessGone<T>(look: () => T): T | undefined {
+export function ignoreVanishedFile<T>(look: () => T): T | undefined {
   try {
     return look();
   } catch (error) {
@@ -26,7 +26,7 @@ export const BATCH_FILES = 5000;
 /** For more files, flushing the whole file system is faster. */
 const SINGLE_FLUSHES_MAX = 500;
 
-export const READ_PLAINLY = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+export const SAFE_READ_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** Returns when these files and directories are on the disk. */
 export function flush(base: string, paths: readonly string[]): void {
@@ -38,7 +38,9 @@ export function flush(base: string, paths: readonly string[]): void {
     // After `sync -f`, only top-level paths still need fsync. They may be raw devices, for which
     // `sync -f` flushes only the file system that contains the device node.
     if (paths.length > SINGLE_FLUSHES_MAX && path.includes('/')) continue;
-    const descriptor = unlessGone(() => openSync(placeOf(base, path), READ_PLAINLY));
+    const descriptor = ignoreVanishedFile(() =>
+      openSync(absolutePathOf(base, path), SAFE_READ_FLAGS),
+    );
     if (descriptor === undefined) continue;
     try {
       fsyncSync(descriptor);

@@ -11,7 +11,7 @@ import type {
 import { helperResources, type NamespaceLimits } from './helper-resources.ts';
 import { dataContainerOf, type Member, type UserIds } from './member.ts';
 import { PLACED_AS_MEMBER, placementOf, schedulingLabelsOf } from './placement.ts';
-import { termAgainstSuccessor, type Placement } from './placement.ts';
+import { termAgainstReplacementPod, type Placement } from './placement.ts';
 import {
   AZURE_IDENTITY_LABELS,
   NO_MESH_ANNOTATIONS,
@@ -120,7 +120,7 @@ export function temporaryLabelsOf({
 
 function withBlocking(spec: Partial<PodSpec>, request: HelperPodRequest): Partial<PodSpec> {
   if (!request.blocks) return spec;
-  const required = request.blocks.map(termAgainstSuccessor);
+  const required = request.blocks.map(termAgainstReplacementPod);
   const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: required };
   return { ...spec, affinity: { ...spec.affinity, podAntiAffinity } };
 }

@@ -18,7 +18,7 @@ export const PLACED_AS_MEMBER = 'ordinal.dev/placed-as-member';
  * The label on a member's pod that is about to be stopped. The pod that replaces it does not have
  * the label.
  */
-export const OUTGOING = 'ordinal.dev/outgoing';
+export const OUTGOING_LABEL = 'ordinal.dev/outgoing';
 
 const SPREAD_KEYS = ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'];
 
@@ -113,8 +113,8 @@ function keysOf({ labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: 
  * An anti-affinity term that keeps the member's next pod off every node while the helper runs.
  * Unlike a finalizer, it stops blocking as soon as the helper is removed.
  */
-export function termAgainstSuccessor(selector: LabelSelector): PodAffinityTerm {
-  const isNew = { key: OUTGOING, operator: 'DoesNotExist' };
+export function termAgainstReplacementPod(selector: LabelSelector): PodAffinityTerm {
+  const isNew = { key: OUTGOING_LABEL, operator: 'DoesNotExist' };
   const labelSelector = {
     ...selector,
     matchExpressions: [...(selector.matchExpressions ?? []), isNew],

@@ -3,8 +3,8 @@
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 import { namespacedName, keyOf } from '../../api/meta/object.ts';
 import { isBlock } from '../../api/storage/volume-disk.ts';
-import { type SeenEmpty, isProvisioned } from './reason.ts';
-import { dataEntries, noneNamed } from './storage-entries.ts';
+import { type EmptinessProof, isProvisioned } from './reason.ts';
+import { dataEntries, findExcludeNames } from './storage-entries.ts';
 
 const NAMES_MAX = 5;
 const FOUND = 'ordinal-found:';
@@ -21,7 +21,7 @@ const OF_JUICEFS = ['.accesslog', '.stats', '.config', '.trash', '.oplog', '.oph
  * taken for an empty one.
  */
 const lookAtFiles = (path: string) => `set --
-[ -f ${path}/.accesslog ] && [ -f ${path}/.stats ] && set -- ${noneNamed(OF_JUICEFS)}
+[ -f ${path}/.accesslog ] && [ -f ${path}/.stats ] && set -- ${findExcludeNames(OF_JUICEFS)}
 found=$({ cd ${path} && ${dataEntries('.')} "$@" || echo '${UNREADABLE}'; } 2>&1 | head -n ${NAMES_MAX}) || exit`;
 
 /**
@@ -43,11 +43,11 @@ if [ $(part 0 16 | used) -gt 1044000 ] && [ $(part 0 16 | used) -lt 1045000 ]; t
 elif [ $(samples | used) -eq 0 ]; then found=; fi`;
 
 /** Succeeds only if the volume of this PVC, mounted at `path`, is empty. */
-export const lookScript = (claim: PersistentVolumeClaim, path: string) => `export LC_ALL=C
+export const emptinessScript = (claim: PersistentVolumeClaim, path: string) => `export LC_ALL=C
 ${isBlock(claim) ? lookAtDevice(path) : lookAtFiles(path)}
 [ -z "$found" ] || { printf '%s\\n' "${FOUND}$found"; exit 1; }`;
 
-export interface SeenData {
+export interface NonEmptyVolume {
   readonly is: 'data';
   /**
    * The text for messages: the names of some of the volume's files, or why the volume cannot be
@@ -57,24 +57,32 @@ export interface SeenData {
   readonly isReadable: boolean;
 }
 
-export type Look = SeenEmpty | SeenData;
+export type EmptinessResult = EmptinessProof | NonEmptyVolume;
 
 /** `failure` is the output of a script that has not succeeded. */
-export function judgeLook(claim: PersistentVolumeClaim, failure: string | undefined): Look {
+export function judgeEmptiness(
+  claim: PersistentVolumeClaim,
+  failure: string | undefined,
+): EmptinessResult {
   // A newly provisioned disk that reads as random bytes counts as empty, because that is how the
   // unwritten blocks of an encrypted disk look.
   const isNewDisk = failure?.trim() === FOUND + NOISE && isProvisioned(claim);
-  if (failure === undefined || isNewDisk) return { is: 'empty' } as SeenEmpty;
-  const text = hasLooked(failure) ? failure.slice(FOUND.length) : `${UNREADABLE}: ${failure}`;
+  if (failure === undefined || isNewDisk) return { is: 'empty' } as EmptinessProof;
+  const text = isConclusiveFailure(failure)
+    ? failure.slice(FOUND.length)
+    : `${UNREADABLE}: ${failure}`;
   const lines = text.trim().split('\n').slice(0, NAMES_MAX);
   const names = lines.map((line) => line.replace(/^\.\//, '').replaceAll(/\p{Cc}/gu, '?'));
   return { is: 'data', found: names.join(', '), isReadable: !text.includes(UNREADABLE) };
 }
 
 /** False if the script failed before it could tell whether the volume is empty. */
-export const hasLooked = (failure: string) => failure.startsWith(FOUND);
+export const isConclusiveFailure = (failure: string) => failure.startsWith(FOUND);
 
-export const notEmptyText = (claim: PersistentVolumeClaim, { found }: Pick<SeenData, 'found'>) =>
+export const notEmptyText = (
+  claim: PersistentVolumeClaim,
+  { found }: Pick<NonEmptyVolume, 'found'>,
+) =>
   `PVC ${keyOf(claim)} was bound to PersistentVolume ${claim.spec?.volumeName}, which is not empty (${found}), so nothing was written to it`;
 
 /** The command that makes a PVC of this name bind to a chosen volume. */

@@ -9,13 +9,13 @@ declare const guarded: unique symbol;
  * Proof that a volume is empty. Only this module creates such a value, after examining the volume
  * or for a PVC that has none.
  */
-export interface SeenEmpty {
+export interface EmptinessProof {
   readonly is: 'empty';
   readonly [guarded]: true;
 }
 
 export type LossReason =
-  | SeenEmpty
+  | EmptinessProof
   /** The volume holds only data that this operation has written. */
   | { readonly is: 'own-copy'; readonly of: string }
   | { readonly is: 'stored'; readonly at: string }
@@ -49,7 +49,7 @@ export const reclaimedBy = (policy: string, _reason: LossReason) => ({
  * volume.
  */
 export const neverBound = ({ spec }: PersistentVolumeClaim) =>
-  spec?.volumeName ? undefined : ({ is: 'empty' } as SeenEmpty);
+  spec?.volumeName ? undefined : ({ is: 'empty' } as EmptinessProof);
 
 /**
  * The annotation that a new PVC has until its volume was verified to be empty. The value names the

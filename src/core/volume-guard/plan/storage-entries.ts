@@ -26,9 +26,9 @@ export const STORAGE_ENTRIES: readonly string[] = [
 ];
 
 /** The `find` tests that exclude entries with these names. */
-export const noneNamed = (names: readonly string[]) =>
+export const findExcludeNames = (names: readonly string[]) =>
   names.map((name) => `! -name '${name}'`).join(' ');
 
 /** A `find` command that lists the root directory of a volume, without `STORAGE_ENTRIES`. */
 export const dataEntries = (path: string) =>
-  `find ${path} -mindepth 1 -maxdepth 1 ${noneNamed(STORAGE_ENTRIES)}`;
+  `find ${path} -mindepth 1 -maxdepth 1 ${findExcludeNames(STORAGE_ENTRIES)}`;

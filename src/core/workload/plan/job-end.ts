@@ -3,7 +3,7 @@ import type { Job, JobCondition } from '../../api/generated/types.ts';
 import { isConditionTrue } from '../../api/meta/conditions.ts';
 
 /** The condition `Complete` or `Failed`; undefined while the job is not over. */
-export function endOf({ status }: Job): JobCondition | undefined {
+export function finalJobCondition({ status }: Job): JobCondition | undefined {
   return status?.conditions?.find(
     ({ type }) => /^(Complete|Failed)$/.test(type) && isConditionTrue(status.conditions, type),
   );

@@ -9,7 +9,7 @@ const ROUTINE = /^(TRACE|DEBUG|INFO|WARN)\b|"s":"[DIW]\d?"/;
 const COMPLAINT_LENGTH_MAX = 600;
 
 /** Finds the error in a log. Indented lines are skipped as stack frames. */
-export function complaintIn(log = ''): string | undefined {
+export function errorLineIn(log = ''): string | undefined {
   const lines = log.split('\n').filter((line) => /^\S/.test(line));
   const complaints = lines.filter((line) => /exception|error|invalid|fatal/i.test(line));
   const serious = complaints.filter((line) => !ROUTINE.test(line));

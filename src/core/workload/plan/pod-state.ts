@@ -2,7 +2,7 @@
 // of the rules).
 import type { Pod } from '../../api/generated/types.ts';
 import { isTerminating } from '../../api/meta/object.ts';
-import { liesAhead, parseTime } from '../../base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../base/pure/time.ts';
 
 /** True if the pod has a phase, which every pod that is read from the API has. */
 export function isCreated(pod: Pod): boolean {
@@ -45,7 +45,7 @@ export function isAvailableSince(
 ): boolean {
   if (!isReady || minReadySeconds === 0) return isReady;
   if (readySinceMs === undefined) return false;
-  return readySinceMs + minReadySeconds * 1000 <= nowMs || liesAhead(readySinceMs, nowMs);
+  return readySinceMs + minReadySeconds * 1000 <= nowMs || isFutureTime(readySinceMs, nowMs);
 }
 
 /** True if the pod has been ready for minReadySeconds, regardless of its phase. */
@@ -63,7 +63,7 @@ export function availableInMs(
 ): number | undefined {
   const sinceMs = parseTime(readyCondition(pod)?.lastTransitionTime);
   if (sinceMs === undefined || minReadySeconds === 0) return undefined;
-  if (liesAhead(sinceMs, nowMs)) return undefined;
+  if (isFutureTime(sinceMs, nowMs)) return undefined;
   const remainingMs = sinceMs + minReadySeconds * 1000 - nowMs;
   return remainingMs > 0 ? remainingMs : undefined;
 }
@@ -74,7 +74,7 @@ export function isActive(pod: Pod): boolean {
 }
 
 /** Marked for deletion and still running. */
-export function isGoing(pod: Pod): boolean {
+export function isStillTerminating(pod: Pod): boolean {
   return !isTerminal(pod) && isTerminating(pod);
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/generated/types.ts';
-import { nextProbation, type Probation, worksFromMs } from './working-pods.ts';
+import { nextStabilityState, type StabilityState, worksFromMs } from './working-pods.ts';
 
 function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0): Pod {
   const ready = state === 'up';
@@ -17,9 +17,9 @@ function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0
 
 /** The observations are 20 seconds apart. */
 function statesAfter(looks: Pod[][], isComplete = true) {
-  let probation: Probation | undefined;
+  let probation: StabilityState | undefined;
   return looks.map((pods, index) => {
-    probation = nextProbation(probation, { pods, isComplete, nowMs: index * 20_000 });
+    probation = nextStabilityState(probation, { pods, isComplete, nowMs: index * 20_000 });
     return probation.state;
   });
 }

@@ -40,7 +40,7 @@ export function worksFromMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
 }
 
 /** The state that a command accumulates while it polls the pods, timed by its own clock. */
-export interface Probation {
+export interface StabilityState {
   /**
    * `ready` becomes `works` once the pods have stayed ready for long enough. `crashing` means that
    * further waiting is pointless.
@@ -59,7 +59,7 @@ export interface Probation {
   readonly excusedRestarts: ReadonlyMap<string, number>;
 }
 
-export interface Look {
+export interface PodsObservation {
   readonly pods: readonly Pod[];
   /** False while something else is missing, such as a further pod or a leader. */
   readonly isComplete: boolean;
@@ -67,7 +67,10 @@ export interface Look {
   readonly minReadyMs?: number | undefined;
 }
 
-export function nextProbation(before: Probation | undefined, look: Look): Probation {
+export function nextStabilityState(
+  before: StabilityState | undefined,
+  look: PodsObservation,
+): StabilityState {
   const { pods, nowMs, minReadyMs = MIN_READY_MS } = look;
   const down = pods.filter((pod) => !isUp(pod));
   const excusedRestarts =

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import type { Server } from 'node:net';
 import { sleep, type Clock } from '../../../core/base/clock.ts';
-import { WEBHOOK_LINE_PATH, WEBHOOK_LINE_PROTOCOL } from '../../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_PATH, WEBHOOK_TUNNEL_PROTOCOL } from '../../../core/base/webhook-line.ts';
 import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
 import { openSocket } from '../../../core/client/connection/open-socket.ts';
 
@@ -41,9 +41,9 @@ interface Line {
 }
 
 async function openLine(server: Server, { name, connection, signal }: LineOptions): Promise<Line> {
-  const url = `${connection.server.replace(/\/$/, '')}${WEBHOOK_LINE_PATH}${name}`;
+  const url = `${connection.server.replace(/\/$/, '')}${WEBHOOK_TUNNEL_PATH}${name}`;
   const { createWebSocketStream } = await import('ws');
-  const socket = await openSocket(connection, url, WEBHOOK_LINE_PROTOCOL);
+  const socket = await openSocket(connection, url, WEBHOOK_TUNNEL_PROTOCOL);
   const stream = createWebSocketStream(socket).on('error', () => {});
   const close = () => socket.terminate();
   if (signal.aborted) close();

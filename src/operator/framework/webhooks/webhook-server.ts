@@ -9,7 +9,7 @@ import { secrets } from '../../../core/api/resources.ts';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
-import { WEBHOOK_LINE_DOMAIN } from '../../../core/base/webhook-line.ts';
+import { WEBHOOK_TUNNEL_DOMAIN } from '../../../core/base/webhook-line.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
 import type { OperatorDefinition } from '../define-operator.ts';
@@ -131,7 +131,7 @@ class WebhookServer {
     setMaxListeners(0, signal);
     try {
       await keepLines(this.#server, { name, connection: place.over, clock, signal });
-      return `https://${name}${WEBHOOK_LINE_DOMAIN}`;
+      return `https://${name}${WEBHOOK_TUNNEL_DOMAIN}`;
     } catch (error) {
       logger.warn('webhooks listen on the loopback address; a remote cluster needs --webhook-url', {
         error: errorMessage(error),

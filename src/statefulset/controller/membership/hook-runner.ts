@@ -7,7 +7,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { formatTime, liesAhead, parseTime } from '../../../core/base/pure/time.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import type { RunInPod } from '../../../core/workload/run-hook.ts';
@@ -121,7 +121,8 @@ export class HookRunner {
   async #noteFailure(set: AnySet, pod: Pod, message: string): Promise<void> {
     const nowMs = this.#options.clock.now();
     const lastMs = parseTime(pod.metadata.annotations?.[LEAVE_FAILED]?.split(' ')[0]) ?? 0;
-    const isRecent = lastMs > 0 && nowMs - lastMs < FAILURE_EVERY_MS && !liesAhead(lastMs, nowMs);
+    const isRecent =
+      lastMs > 0 && nowMs - lastMs < FAILURE_EVERY_MS && !isFutureTime(lastMs, nowMs);
     if (isRecent || leaveFailure(pod) === message) return;
     await this.#mark(set, pod, { [LEAVE_FAILED]: `${formatTime(nowMs)} ${message}` });
   }

@@ -1,5 +1,5 @@
 // Turns the decision of step 3 (update-outdated.ts) into its tasks and waits.
-import { shareOf } from '../../../core/api/meta/share.ts';
+import { resolveIntOrPercent } from '../../../core/api/meta/share.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { staleClaim } from './claim-changes.ts';
 import { indexFrom, type FoundMembers } from './find-members.ts';
@@ -30,7 +30,7 @@ export const hasUpdateBudget = ({ set, options }: Snapshot) =>
 /** SS-451: an absent value is 1, percentages round down, and the result is at least 1. */
 export function maxUnavailableOf(set: AnySet): number {
   const value = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  return Math.max(shareOf(value, desiredOrdinals(set).count, 'down'), 1);
+  return Math.max(resolveIntOrPercent(value, desiredOrdinals(set).count, 'down'), 1);
 }
 
 export function updateStep(

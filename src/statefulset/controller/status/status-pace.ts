@@ -2,7 +2,7 @@
 // because the API server is the bottleneck when many change at once.
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
-import { WritePace } from '../../../core/workload/write-pace.ts';
+import { WriteThrottle } from '../../../core/workload/write-pace.ts';
 import { onlyCountsDiffer } from '../plan/status.ts';
 
 /**
@@ -15,7 +15,7 @@ const PERIODS_MAX = 10;
 
 export class StatusPace {
   readonly #periodMs: number;
-  readonly #pace = new WritePace(() => this.#sharedPeriodMs());
+  readonly #pace = new WriteThrottle(() => this.#sharedPeriodMs());
   /** The time of each busy set's last status write, oldest first. */
   readonly #busy = new Map<string, number>();
 

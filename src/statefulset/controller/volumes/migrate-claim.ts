@@ -18,11 +18,15 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { admitHelper, type Admission } from '../../../core/volume-copy/admission.ts';
 import { userOf } from '../../../core/volume-copy/plan/member.ts';
-import { beginReturn, takeVolume, holdVolume } from '../../../core/volume-guard/give-back.ts';
+import {
+  beginVolumeReturn,
+  unretainVolume,
+  retainUnexaminedVolume,
+} from '../../../core/volume-guard/give-back.ts';
 import { deleteClaim } from '../../../core/volume-guard/guard.ts';
 import {
-  judgeLook,
-  hasLooked,
+  judgeEmptiness,
+  isConclusiveFailure,
   reserveCommand,
   notEmptyText,
 } from '../../../core/volume-guard/plan/look.ts';
@@ -147,15 +151,15 @@ async function examine(
 ): Promise<void> {
   const { client, set, events } = context;
   const claims = client.resource(persistentVolumeClaims);
-  await holdVolume(client, next);
+  await retainUnexaminedVolume(client, next);
   const progress = await runHelper(client, request, next);
   const failure = 'reason' in progress ? progress.reason : undefined;
-  if (failure !== undefined && !hasLooked(failure))
+  if (failure !== undefined && !isConclusiveFailure(failure))
     return events.migration(nameOf(migration.claim), new Error(`pod ${request.name}: ${failure}`));
   if (neverBound(next) || (failure === undefined && progress.state !== 'succeeded')) return;
-  const look = judgeLook(next, failure);
+  const look = judgeEmptiness(next, failure);
   if (look.is === 'empty') {
-    await takeVolume(client, next, look);
+    await unretainVolume(client, next, look);
     const { [UNEXAMINED]: _mark, ...annotations } = next.metadata.annotations ?? {};
     record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
     return await removeHelper(client, migration);
@@ -164,7 +168,7 @@ async function examine(
   const refusal = `${set.metadata.generation} ${next.spec?.volumeName} ${look.found}`;
   const annotations = { ...old.metadata.annotations, [REFUSAL]: refusal };
   record(context, await claims.update({ ...old, metadata: { ...old.metadata, annotations } }));
-  await beginReturn(client, next);
+  await beginVolumeReturn(client, next);
   await removeHelper(client, migration);
 }
 
@@ -268,7 +272,7 @@ async function abandon(
   const copied = copiedVolumes(next);
   if (copied) await restorePolicy(client, copied.from, claim);
   if (!isUnexamined(next) || isTerminating(next)) return await removeClaim(client, next, OWN_COPY);
-  await beginReturn(client, next);
+  await beginVolumeReturn(client, next);
   if (neverBound(next)) return;
   const left = `it was cancelled before PersistentVolume ${next.spec?.volumeName} was seen to be empty, so that volume is retained`;
   events.migration(nameOf(claim), new Error(left));

@@ -18,7 +18,7 @@ import { CHECK_COPY, copyScript } from '../../../core/volume-copy/copy-scripts.t
 import { dropMemberLabels } from '../../../core/volume-copy/member-labels.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
-import { lookScript } from '../../../core/volume-guard/plan/look.ts';
+import { emptinessScript } from '../../../core/volume-guard/plan/look.ts';
 import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { nextName } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
@@ -44,7 +44,7 @@ export function copierOf(migration: ClaimMigration, next?: PersistentVolumeClaim
   const [step, script] =
     next && !isUnexamined(next)
       ? ['copy', copyScript(writable('/new', OWN_COPY))]
-      : ['look', lookScript(migration.claim, '/new')];
+      : ['look', emptinessScript(migration.claim, '/new')];
   const { claim, member, otherClaims, image } = migration;
   const name = nextName(nameOf(claim));
   const ids = /^(\d{1,10}):(\d{1,10})?$/.exec(next?.metadata.annotations?.[RUNS_AS] ?? '');

@@ -6,7 +6,7 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { continueReturn } from '../../../core/volume-guard/give-back.ts';
+import { continueVolumeReturn } from '../../../core/volume-guard/give-back.ts';
 import { patchVolume, RETAIN } from '../../../core/volume-guard/guard.ts';
 import { reclaimedBy } from '../../../core/volume-guard/plan/reason.ts';
 
@@ -88,5 +88,5 @@ export async function returnVolume(
 ): Promise<void> {
   const volume = await read(client, name);
   if (volume && (!volume.spec?.claimRef || namesClaim(volume, next)))
-    await continueReturn(client, name);
+    await continueVolumeReturn(client, name);
 }

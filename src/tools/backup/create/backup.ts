@@ -3,7 +3,7 @@ import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import { patientCluster } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -24,7 +24,7 @@ import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSetName, readSubject, setKeyOf } from '../objects/set-name.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { writeBackup, type BackupContent } from './write-backup.ts';
-import { startingAgain } from '../../../core/volume-copy/start-again.ts';
+import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
@@ -70,8 +70,8 @@ export async function backup(given: OpenCluster, options: BackupOptions): Promis
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of the two' });
   }
   const work = withoutRepeatedWarnings(operationContextOf(options));
-  const cluster = patientCluster(given, operationContextOf(options));
-  return await startingAgain(work, (attempt) => backUpOnce(cluster, options, attempt));
+  const cluster = withOutageRetries(given, operationContextOf(options));
+  return await retryIfHelperLost(work, (attempt) => backUpOnce(cluster, options, attempt));
 }
 
 async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: OperationContext) {

@@ -17,7 +17,7 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { Helper } from '../../../core/volume-copy/helper-job.ts';
 import { MANAGED_BY, BACKUP_MANAGER } from '../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { leftBoundText } from '../../../core/volume-guard/give-back.ts';
+import { claimLeftBoundText } from '../../../core/volume-guard/give-back.ts';
 import { keepVolume } from '../../../core/volume-guard/guard.ts';
 import { neverBound, isProvisioned, deletedWith } from '../../../core/volume-guard/plan/reason.ts';
 import { isOfBackup } from '../objects/stored-objects.ts';
@@ -109,7 +109,7 @@ async function removeKeepers(
   for (const name of new Set([...names, ...items.filter(isOfBackup).filter(isLeft).map(nameOf)])) {
     const claim = items.find((one) => nameOf(one) === name);
     if (claim && !neverBound(claim) && !isProvisioned(claim)) {
-      warn(leftBoundText(claim, `Job ${name}${KEEPER} keeps it`));
+      warn(claimLeftBoundText(claim, `Job ${name}${KEEPER} keeps it`));
       continue;
     }
     await client

@@ -16,7 +16,7 @@ import {
   isDefaultClass,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import {
-  isOurs,
+  isLocallyProvisioned,
   LOCAL_PROVISIONER,
   STORAGE_PROVISIONER,
 } from '../../../core/api/storage/volume-disk.ts';
@@ -90,7 +90,10 @@ async function driverOfVolume(client: Client, { spec }: PersistentVolumeClaim) {
     .resource(persistentVolumes)
     .get({ name: spec?.volumeName ?? '' })
     .catch(ignoring(isHidden));
-  return volume && (isOurs(volume) ? LOCAL_PROVISIONER : (volume.spec?.csi?.driver ?? NO_DRIVER));
+  return (
+    volume &&
+    (isLocallyProvisioned(volume) ? LOCAL_PROVISIONER : (volume.spec?.csi?.driver ?? NO_DRIVER))
+  );
 }
 
 /** The default class of the driver, or else its first one. */

@@ -27,12 +27,12 @@ import {
 import {
   LOCAL_PROVISIONER,
   OMIT_UNCHANGED_SINCE,
-  withOmissionOf,
+  withOmissionAnnotation,
 } from '../../../core/api/storage/volume-disk.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { stopRetaining } from './retained-copies.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
@@ -283,7 +283,7 @@ async function untilReady<T extends AnySnapshot>(
     isReported = true;
     return undefined;
   };
-  return await untilSeen(look, {
+  return await pollUntilDefined(look, {
     signal,
     timeoutMs,
     isEager: true,
@@ -316,7 +316,7 @@ export function copyOf(
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: withOmissionOf(snapshot.metadata, metadata),
+    metadata: withOmissionAnnotation(snapshot.metadata, metadata),
     spec: {
       accessModes: [accessMode],
       ...(storageClassName === undefined ? {} : { storageClassName }),

@@ -7,7 +7,7 @@ import { podDisruptionBudgets } from '../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { untilSeen, poll } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined, poll } from '../../../core/client/until-seen.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
@@ -88,7 +88,7 @@ export async function stoppableDeployments(
       work.warn(`stopping ${title}, because the volumes cannot be copied while they are in use`);
       onStop();
       await evictAll(cluster, { title, pods }, work);
-      await untilSeen(isStopped, { ...waiting, what: `the pods of ${title} have stopped` });
+      await pollUntilDefined(isStopped, { ...waiting, what: `the pods of ${title} have stopped` });
     },
     async checkStillStopped() {
       if (await isStopped()) return;
@@ -102,7 +102,11 @@ export async function stoppableDeployments(
           deployments.every((one) => readyCount(one, pods) >= readyCount(one, present)) || undefined
         );
       };
-      await untilSeen(isBack, { ...waiting, signal, what: `the pods of ${title} are ready again` });
+      await pollUntilDefined(isBack, {
+        ...waiting,
+        signal,
+        what: `the pods of ${title} are ready again`,
+      });
     },
   };
 }
@@ -165,6 +169,6 @@ async function evictAll(
       throw cannotStop(title, obstacle);
     };
     const what = `pod ${nameOf(pod)} may be stopped`;
-    await untilSeen(attempt, { signal: work.signal, timeoutMs: timeoutOf(work), what });
+    await pollUntilDefined(attempt, { signal: work.signal, timeoutMs: timeoutOf(work), what });
   }
 }

@@ -17,9 +17,9 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { OUTAGE_MS_MAX } from '../../../core/client/outage.ts';
-import { untilSeen, poll } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined, poll } from '../../../core/client/until-seen.ts';
 import { POD_NAME_LABEL, type Member } from '../../../core/volume-copy/plan/member.ts';
-import { OUTGOING } from '../../../core/volume-copy/plan/placement.ts';
+import { OUTGOING_LABEL } from '../../../core/volume-copy/plan/placement.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
@@ -72,7 +72,7 @@ export interface Stoppable {
 
 export async function markOutgoing({ client }: OpenCluster, pod: Pod, isOutgoing: boolean) {
   const { namespace = '', name = '', uid } = pod.metadata;
-  const body = { metadata: { uid, labels: { [OUTGOING]: isOutgoing ? 'true' : null } } };
+  const body = { metadata: { uid, labels: { [OUTGOING_LABEL]: isOutgoing ? 'true' : null } } };
   const api = client.resource(pods);
   const present = await api.get({ namespace, name }).catch(ignoring(isNotFound));
   if (present?.metadata.uid !== uid) return;
@@ -129,7 +129,7 @@ export function stoppableMember(
         onStop();
       }
       const isGone = async () => (isOutgoing(await read()) ? undefined : true);
-      await untilSeen(isGone, { ...waiting, what: `pod ${member.name} has stopped` });
+      await pollUntilDefined(isGone, { ...waiting, what: `pod ${member.name} has stopped` });
       await checkStillStopped();
     },
     checkStillStopped,
@@ -145,7 +145,11 @@ export function stoppableMember(
         }
         return pod && isUp(pod) ? true : undefined;
       };
-      await untilSeen(isBack, { ...waiting, signal, what: `pod ${member.name} is ready again` });
+      await pollUntilDefined(isBack, {
+        ...waiting,
+        signal,
+        what: `pod ${member.name} is ready again`,
+      });
     },
   };
 }
@@ -229,7 +233,7 @@ async function evict(
     return undefined;
   };
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), reason: () => obstacle };
-  await untilSeen(attempt, { ...waiting, what: `pod ${name} may be stopped` });
+  await pollUntilDefined(attempt, { ...waiting, what: `pod ${name} may be stopped` });
   if (leads) leadership.expectSuccessor();
 }
 

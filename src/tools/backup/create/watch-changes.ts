@@ -1,6 +1,6 @@
 // Finds out whether anything writes to the volumes that a helper pod has mounted.
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { pruning } from '../../../core/volume-copy/archive-scripts.ts';
+import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
@@ -17,7 +17,7 @@ export async function watchChanges(shell: Shell, claims: readonly PersistentVolu
   const since = Number(await outputOf(shell, `sleep 1; date +%s && ${flush} && sleep 1`));
   const listings = claims.map(
     (claim, index) =>
-      `cd ${mountPathOf(index)} && find . -xdev ${pruning(excludedPaths(claim))} -exec stat -c %Z {} +`,
+      `cd ${mountPathOf(index)} && find . -xdev ${findPruneExpression(excludedPaths(claim))} -exec stat -c %Z {} +`,
   );
   const latest = `{ ${listings.join('; ')}; } 2>/dev/null | sort -n | tail -n 1`;
   return async () => !(Number.parseInt(await outputOf(shell, latest)) < since);

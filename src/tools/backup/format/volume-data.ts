@@ -5,7 +5,7 @@ import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
-import type { Writing } from '../../../core/volume-copy/volume-archive.ts';
+import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { Visit } from '../files/visit-archive.ts';
@@ -105,7 +105,7 @@ export interface VolumeTarget {
   /** Reads all of the volume, and writes nothing. */
   check(volume: VolumeFiles): Promise<void>;
   /** Fills an empty volume. `checkUnused` runs before a broken attempt is repeated. */
-  fill(destination: Writing<Destination>, checkUnused: () => Promise<void>): Promise<void>;
+  fill(destination: WithWritablePath<Destination>, checkUnused: () => Promise<void>): Promise<void>;
   /** Checks that the data can be read, fits and may be written. The volume may be in use. */
   planReplacement(destination: Destination): Promise<PlannedReplacement>;
 }

@@ -14,7 +14,7 @@ import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { RESTORED_INVALID } from '../../../core/api/ordinal/mistakes-policy.ts';
 import { controllerRevisions, statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import type { LeftOut } from '../format/backup-format.ts';
 import { isOfOddObject, titleOf } from './stored-objects.ts';
 import { markedIfInvalid } from './invalid-sets.ts';
@@ -141,7 +141,7 @@ export function withoutMembers(earlier: AnySet): AnySet {
 export async function resumeRollout(client: Client, set: AnySet, signal?: AbortSignal) {
   const api = client.resource(set.kind === 'OrdinalSet' ? ordinalSets : statefulSets);
   const name = namespacedName(set);
-  await untilSeen(async () => (await api.get(name)).status?.currentRevision || undefined, {
+  await pollUntilDefined(async () => (await api.get(name)).status?.currentRevision || undefined, {
     what: `the controller has recorded the old revision of ${titleOf(set)}`,
     timeoutMs: FIRST_STATUS_MS_MAX,
     ...(signal && { signal }),

@@ -7,7 +7,7 @@ import { emptyScript } from '../../../core/volume-copy/archive-scripts.ts';
 import { checkWritable, reportStorageEntries } from '../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { ownersWarning, listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import type { Writing } from '../../../core/volume-copy/volume-archive.ts';
+import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { writable } from '../../../core/volume-guard/plan/reason.ts';
 import { damaged, type BackupInfo, type VolumeFiles } from '../format/backup-format.ts';
@@ -123,7 +123,7 @@ function targetOf(connection: Connection, work: OperationContext): VolumeTarget 
  */
 async function write(
   { shell, resticIn, snapshotOf, judge }: Connection,
-  { volume, path, claim, mayEmpty }: Writing<Destination> & { readonly mayEmpty: boolean },
+  { volume, path, claim, mayEmpty }: WithWritablePath<Destination> & { readonly mayEmpty: boolean },
   work: OperationContext,
 ): Promise<void> {
   const [restic, snapshot] = [resticIn(shell), snapshotOf(volume)];

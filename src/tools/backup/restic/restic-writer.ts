@@ -6,8 +6,8 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { pruning, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
-import { mountPathOf, outputOf, successOf } from '../../../core/volume-copy/helper-job.ts';
+import { findPruneExpression, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import { mountPathOf, outputOf, outputOrThrow } from '../../../core/volume-copy/helper-job.ts';
 import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
@@ -203,7 +203,7 @@ export class ResticWriter implements VolumeWriter {
     const last =
       this.#lastPasses.get(keyOf(claim)) ?? stored.findLast(({ of }) => of === identityOf(claim));
     const outcome = await runScript(shell, surveyScript(path, excluded, last?.doubt));
-    successOf(outcome);
+    outputOrThrow(outcome);
     const survey = parseSurvey(outcome.stdout.toString('latin1'));
     if (!survey)
       throw new OrdinalError(
@@ -324,7 +324,7 @@ export class ResticWriter implements VolumeWriter {
  * skips.
  */
 const standInScript = (path: string, excluded: readonly string[]) =>
-  `cd ${path} && entries=$(find . -mindepth 1 -maxdepth 1 ${pruning(excluded)} -print) || exit
+  `cd ${path} && entries=$(find . -mindepth 1 -maxdepth 1 ${findPruneExpression(excluded)} -print) || exit
 [ -n "$entries" ] || { empty=$(mktemp -d) && mkdir "$empty/lost+found" && echo "$empty"; }`;
 
 const identityOf = (claim: PersistentVolumeClaim) => sha256(uidOf(claim)).slice(0, 16);

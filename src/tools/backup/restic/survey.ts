@@ -1,6 +1,6 @@
 // Looks at the files of a volume inside the helper pod, and reports only a summary. It works with
 // BusyBox, which restic's image has. Pure.
-import { pruning } from '../../../core/volume-copy/archive-scripts.ts';
+import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
 import { WRITTEN_ONCE } from '../../catalog/plan/file-names.ts';
 import { ContentsCounter } from '../create/volume-contents.ts';
 import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
@@ -34,7 +34,7 @@ export function surveyScript(path: string, excluded: readonly string[], doubt?: 
   const [from, to] = doubt ?? [1, 0];
   return `export LC_ALL=C; cd ${path} || exit
 stat -c 'root %a %u %g' . && stat -f -c 'type %t' . || exit
-find . -xdev ${pruning(excluded)} -exec stat -c '%f %Z %Y %b %h %u %g %n//' {} + 2>/dev/null | awk '
+find . -xdev ${findPruneExpression(excluded)} -exec stat -c '%f %Z %Y %b %h %u %g %n//' {} + 2>/dev/null | awk '
   $6 > 0 { owners[$6 " " $7]++ }
   $1 !~ /^8/ || $5 < 1 { blocks += $4; next }
   { blocks += $4 / $5 }

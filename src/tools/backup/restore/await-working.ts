@@ -11,12 +11,12 @@ import { poll } from '../../../core/client/until-seen.ts';
 import { dataContainerOf } from '../../../core/volume-copy/plan/member.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { type OperationContext, timeoutOf } from '../../../core/volume-copy/operation-context.ts';
-import { complaintIn } from '../../../core/workload/plan/log-complaint.ts';
+import { errorLineIn } from '../../../core/workload/plan/log-complaint.ts';
 import {
   isUp,
   MIN_READY_MS,
-  nextProbation,
-  type Probation,
+  nextStabilityState,
+  type StabilityState,
 } from '../../../core/workload/plan/working-pods.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { SetName } from '../objects/set-name.ts';
@@ -43,7 +43,7 @@ export async function awaitWorking(
   const { minReadyMs = MIN_READY_MS, signal } = work;
   const deadlineMs = steadyMs(systemClock) + timeoutOf(work);
   const report = obstacleReporter(work);
-  let probation: Probation | undefined;
+  let probation: StabilityState | undefined;
   const look = async () => {
     const expected = await find(await listPods(client, subject.namespace));
     const pods = expected.filter((one) => typeof one !== 'string');
@@ -53,7 +53,7 @@ export async function awaitWorking(
       ...(await ownerObstacles(client, subject)),
     ].join('; ');
     const nowMs = steadyMs(systemClock);
-    probation = nextProbation(probation, { pods, isComplete: !obstacles, nowMs, minReadyMs });
+    probation = nextStabilityState(probation, { pods, isComplete: !obstacles, nowMs, minReadyMs });
     const { state, sinceMs } = probation;
     if (state === 'ready' && sinceMs === nowMs)
       work.warn(`the pods are ready; checking that they stay so for ${humanDuration(minReadyMs)}`);
@@ -113,7 +113,7 @@ function stateOf(pod: Pod): string {
     const ended = state?.terminated ?? lastState?.terminated;
     if (ready || ended?.exitCode === 0) continue;
     if (ended)
-      return `has a container ${name} that exited with ${ended.exitCode} ${complaintIn(ended.message) ?? ''}`.trim();
+      return `has a container ${name} that exited with ${ended.exitCode} ${errorLineIn(ended.message) ?? ''}`.trim();
     if (state?.waiting?.message) return `cannot start ${name}: ${state.waiting.message}`;
   }
   const cause = conditions.find(({ status, message }) => status === 'False' && message)?.message;

@@ -4,7 +4,7 @@ import { keyOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { hasKeptData } from '../../../core/api/ordinal/restore-marks.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { patientCluster } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -28,7 +28,7 @@ import { restoreObjects } from './objects/restore-objects.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../objects/set-objects.ts';
-import { startingAgain } from '../../../core/volume-copy/start-again.ts';
+import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { awaitOperators, readOperated } from './operators/await-operators.ts';
 import { withoutExcluded, type Exclusions } from './objects/excluded-objects.ts';
 import { finishedJobsOf } from '../objects/stored-jobs.ts';
@@ -74,7 +74,7 @@ export interface RestoreResult {
  */
 export async function restore(given: OpenCluster, options: RestoreOptions): Promise<RestoreResult> {
   const work = operationContextOf(options);
-  const cluster = patientCluster(given, work);
+  const cluster = withOutageRetries(given, work);
   const opened = await openForRestore(cluster, options);
   const { claims, ...result } = await restoreAsAsked(cluster, opened, work);
   await checkStillThere(cluster.client, claims, result.member && result.backup);
@@ -112,7 +112,7 @@ async function restoreAsAsked(
   }
   if (set && ordinal !== undefined) {
     const own = setOfMember(backup, set, ordinal);
-    const { name, claims } = await startingAgain(work, (attempt) =>
+    const { name, claims } = await retryIfHelperLost(work, (attempt) =>
       restoreMember(cluster, { backup, set: own, ordinal, options }, attempt),
     );
     return { ...inPlace, claims, member: name };
@@ -122,7 +122,7 @@ async function restoreAsAsked(
   for (const part of parts) {
     try {
       results.push(
-        await startingAgain(work, (attempt) =>
+        await retryIfHelperLost(work, (attempt) =>
           restorePart(cluster, { backup: part, set, options }, attempt),
         ),
       );

@@ -4,7 +4,7 @@ import { basename, dirname, extname, resolve } from 'node:path';
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import type { Patience } from '../../../core/client/outage.ts';
+import type { OutageOptions } from '../../../core/client/outage.ts';
 import { isBackupName } from '../format/backup-format.ts';
 import type { BackupPlace } from './backup-place.ts';
 import { folderPlace } from './folder-place.ts';
@@ -62,7 +62,7 @@ export function isFolder(words: string): boolean {
 async function openBucket(
   words: string,
   environment: Environment,
-  patience?: Patience,
+  patience?: OutageOptions,
 ): Promise<OpenPlace> {
   // Bucket names are matched loosely: Google allows `_`, Backblaze allows capitals, and Ceph uses
   // `tenant:bucket`.

@@ -7,7 +7,7 @@ import { jobs } from '../../../core/api/other-resources.ts';
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import { STAGING } from '../../../core/volume-copy/archive-scripts.ts';
 import {
   planHelper,
@@ -99,7 +99,7 @@ async function onceEnded(
     }
     return restores;
   };
-  return await untilSeen(look, {
+  return await pollUntilDefined(look, {
     what: 'the restore has ended',
     timeoutMs: timeoutOf(work),
     signal: work.signal,

@@ -12,7 +12,7 @@ import { endpointSlices, pods } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import { createHelper, type Helper } from '../../../core/volume-copy/helper-job.ts';
 import type { Member } from '../../../core/volume-copy/plan/member.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
@@ -202,7 +202,10 @@ async function addressOf(client: Client, namespace: string, { owner }: Helper): 
     const [pod] = (await client.resource(pods).list({ namespace, labelSelector })).items;
     return /^[\da-f.:]+$/.exec(pod?.status?.podIP ?? '')?.[0];
   };
-  return await untilSeen(look, { what: 'the test pod has an address', timeoutMs: POLICY_MS_MAX });
+  return await pollUntilDefined(look, {
+    what: 'the test pod has an address',
+    timeoutMs: POLICY_MS_MAX,
+  });
 }
 
 /** The listener ends with its pod. */
@@ -236,5 +239,5 @@ async function becomes(
   const look = async () => ((await isSo()) && (isOpen || (await isSo()))) || undefined;
   const isTimeout = (error: unknown) => (error as OrdinalError).code === 'ORD_TIMEOUT';
   const waiting = { what: 'the network has settled', timeoutMs: POLICY_MS_MAX, signal };
-  return (await untilSeen(look, waiting).catch(ignoring(isTimeout))) === true;
+  return (await pollUntilDefined(look, waiting).catch(ignoring(isTimeout))) === true;
 }

@@ -42,7 +42,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { untilSeen } from '../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import {
   BACKUP_MANAGER,
   createLeasedJob,
@@ -182,7 +182,7 @@ async function takeLock(client: Client, namespace: string, work: OperationContex
   // The Job has no pod, but its template has to be valid.
   const template = { spec: { containers: [{ name: 'lock', image: 'none' }] } };
   const request = { namespace, name: LOCK, template, parallelism: 0 };
-  return await untilSeen(
+  return await pollUntilDefined(
     () => createLeasedJob(client, request, work).catch(ignoring(isAlreadyExists)),
     {
       what: `no other verification uses namespace ${namespace}`,
@@ -259,7 +259,7 @@ async function emptyNamespace(
     };
     const reason = () => `${left.map(titleOf).join(', ')} must be deleted`;
     const what = `the scratch namespace ${namespace} is empty`;
-    await untilSeen(look, { what, reason, timeoutMs: CLEANUP_MS_MAX });
+    await pollUntilDefined(look, { what, reason, timeoutMs: CLEANUP_MS_MAX });
   }
 }
 
@@ -300,7 +300,7 @@ async function removeNamespace(
   try {
     await deleteNamespace(client, name, TRIAL_COPY);
     // `look` never returns a value, so the wait ends when it throws NotFound.
-    await untilSeen(look, waiting);
+    await pollUntilDefined(look, waiting);
   } catch (error) {
     if (!isNotFound(error)) warn(`the empty namespace ${name} is left: ${errorMessage(error)}`);
   }

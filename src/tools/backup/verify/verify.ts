@@ -3,9 +3,9 @@ import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { keyOf, nameOf, namespacedName } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { patientCluster } from '../../../core/client/patient-cluster.ts';
+import { withOutageRetries } from '../../../core/client/patient-cluster.ts';
 import { findCustomKind } from '../../../core/client/served-kinds.ts';
-import { startingAgain } from '../../../core/volume-copy/start-again.ts';
+import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -87,7 +87,7 @@ export async function verifyBackup(
     throw new OrdinalError('ORD_VERIFY', '--run-in needs a command', { action: 'add --run' });
   const report: VerifyResult = { result: 'inconclusive', members: [], volumes: 0, notExamined: [] };
   try {
-    await verifyAndStore(patientCluster(cluster, operationContextOf(options)), options, {
+    await verifyAndStore(withOutageRetries(cluster, operationContextOf(options)), options, {
       report,
       failedClaims: [],
     });
@@ -129,7 +129,7 @@ async function verifyAndStore(cluster: OpenCluster, options: VerifyOptions, find
   };
   const attempt = (own: OperationContext) =>
     examine(cluster, { ...options, backup, original: set, findings }, own);
-  await startingAgain(work, attempt).catch(async (error: unknown) => {
+  await retryIfHelperLost(work, attempt).catch(async (error: unknown) => {
     if (isDamage(error)) {
       const { file = '' } = [error, error.cause].find((one) => one instanceof DamagedBackup) ?? {};
       const claims = backup.volumes

@@ -10,7 +10,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { counted } from '../../../core/base/pure/text.ts';
-import { endOf } from '../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../core/workload/plan/working-pods.ts';
 import { howItEnded, lastLinesOf } from './explain-crash.ts';
@@ -180,7 +180,7 @@ function doneWith({ metadata, spec, status = {} }: Workload): number | undefined
 }
 
 function tellJob(before: types.Job | undefined, job: types.Job): Change[] {
-  const end = before && endOf(before) ? undefined : endOf(job);
+  const end = before && finalJobCondition(before) ? undefined : finalJobCondition(job);
   return [
     ...when(end?.type === 'Complete', 'Complete', 'is complete'),
     ...when(end?.type === 'Failed', 'Failed', `has failed: ${end?.message}`, true),

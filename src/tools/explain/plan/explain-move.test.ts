@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MOVE, MOVER, STANDS_FOR } from '../../../core/api/ordinal/move-record.ts';
+import { MOVE, MOVE_OWNER_ANNOTATION, STANDS_FOR } from '../../../core/api/ordinal/move-record.ts';
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
 import { buildFacts } from './facts.fixture.ts';
@@ -19,7 +19,7 @@ test('the source of a move names the stopped member and the command that resumes
 });
 
 test.each([
-  ['MoveUnderWay', { [STANDS_FOR]: 'a', [MOVER]: 'm' }],
+  ['MoveUnderWay', { [STANDS_FOR]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
   ['Moved', { [STANDS_FOR]: 'a' }],
   ['MoveDamaged', { [MOVE]: '{' }],
 ])('other sets of a move report %s', (reason, annotations) => {

@@ -4,9 +4,9 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
   askedOf,
-  membersAt,
+  membersOnSide,
   MOVE,
-  MOVER,
+  MOVE_OWNER_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 import {
   podNameOf,
@@ -28,7 +28,7 @@ export function explainMove(set: AnySet): Reason | undefined {
   }
   if (record) return explainSource(set, record);
   if (annotationOf(set, STANDS_FOR) === undefined) return undefined;
-  if (annotationOf(set, MOVER) !== undefined) {
+  if (annotationOf(set, MOVE_OWNER_ANNOTATION) !== undefined) {
     return makeReason('MoveUnderWay', {
       message: 'a move to this cluster is under way; the other members are in the source cluster',
       opens: 'if `ordinal move` is no longer running, run it again in the source cluster',
@@ -46,7 +46,7 @@ export function explainMove(set: AnySet): Reason | undefined {
 
 function explainSource(set: AnySet, record: MoveRecord): Reason {
   const pods = (ordinals: readonly number[]) => listed(ordinals.map((one) => podNameOf(set, one)));
-  const moved = membersAt(record, 'away');
+  const moved = membersOnSide(record, 'away');
   const facts = [
     `a move to ${record.to} is under way`,
     moved.length > 0 && `moved so far: ${pods(moved)}`,

@@ -1,6 +1,6 @@
 // Forecasts a manifest's effect on a set: the changed fields, the affected pods in order, and the
 // cost in time and availability.
-import { shareOf } from '../../../core/api/meta/share.ts';
+import { resolveIntOrPercent } from '../../../core/api/meta/share.ts';
 import { nameLengthFault, SET_NAME_LENGTH_MAX } from '../../../core/api/apps/set-name-length.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { Pod } from '../../../core/api/generated/types.ts';
@@ -281,7 +281,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
 function leastDuringRestarts(set: AnySet, restarts: number): number {
   const { count } = desiredOrdinals(set);
   const most = set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
-  const atOnce = Math.max(shareOf(most, count, 'up'), 1);
+  const atOnce = Math.max(resolveIntOrPercent(most, count, 'up'), 1);
   return restarts === 0 ? Infinity : count - Math.min(atOnce, restarts);
 }
 

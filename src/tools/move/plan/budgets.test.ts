@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
-import type { HeldFields } from '../../../core/api/ordinal/move-record.ts';
+import type { OverriddenFields } from '../../../core/api/ordinal/move-record.ts';
 import { countsFor, holdNameOf } from './budgets.ts';
 import { budget, pod, setWith } from './views.fixture.ts';
 
 const set = setWith({});
 
 /** Member 1 is not ready, and member 2 has no pod. */
-function countsWith(budgets: PodDisruptionBudget[], own: HeldFields = {}) {
+function countsWith(budgets: PodDisruptionBudget[], own: OverriddenFields = {}) {
   const counted = {
     set,
     record: { own: { replicas: 3, ...own } },

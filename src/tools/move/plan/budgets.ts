@@ -4,11 +4,11 @@ import type { Pod, PodDisruptionBudget } from '../../../core/api/generated/types
 import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { keptReady } from '../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../core/api/policy/kept-ready.ts';
 import { selects } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
 import {
-  isAtRest,
+  isOfflineMember,
   membersOf,
   podNameOf,
   type MoveRecord,
@@ -49,7 +49,7 @@ export interface Counted {
 export function countsFor({ set, record, pods, budgets }: Counted, labels: Labels): Count[] {
   const members = membersOf(record);
   const names = new Set(
-    members.filter((one) => !isAtRest(record, one)).map((one) => podNameOf(set, one)),
+    members.filter((one) => !isOfflineMember(record, one)).map((one) => podNameOf(set, one)),
   );
   const isMember = (pod: Pod) => names.has(nameOf(pod));
   const counts = budgetsFor(set, budgets, labels).map((budget): Count => {
@@ -59,7 +59,7 @@ export function countsFor({ set, record, pods, budgets }: Counted, labels: Label
     const most = isForAll
       ? names.size + chosen.filter((pod) => !isMember(pod)).length
       : chosen.length;
-    const needed = keptReady(budget, most);
+    const needed = requiredReadyCount(budget, most);
     const rule = `PodDisruptionBudget ${nameOf(budget)}`;
     return { rule, needed, most, ready: chosen.filter(works).length };
   });

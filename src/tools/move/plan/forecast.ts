@@ -11,7 +11,7 @@ import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import type { SideView } from './view.ts';
 import {
   claimNamesOf,
-  isAtRest,
+  isOfflineMember,
   podNameOf,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
@@ -60,7 +60,7 @@ export function forecastOf(facts: ForecastFacts): MemberForecast[] {
     const pod = side.pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
     const seconds = claims.length > 0 ? Math.ceil(bytes / bytesPerSecond) + COPY_START_SECONDS : 0;
     const isLate = claims.some(isForOnePod);
-    const rests = isAtRest(record, ordinal);
+    const rests = isOfflineMember(record, ordinal);
     const lastSeconds = isLate ? seconds : Math.min(seconds, LAST_PASS_SECONDS);
     return {
       pod: podNameOf(set, ordinal),

@@ -3,11 +3,11 @@
 // Helm or Flux would report a conflict.
 import type { ManagedFieldsEntry } from '../../../core/api/generated/types.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { HELD_FIELDS } from '../../../core/api/ordinal/move-record.ts';
+import { OVERRIDDEN_FIELDS } from '../../../core/api/ordinal/move-record.ts';
 
 type Fields = Readonly<Record<string, object | undefined>>;
 
-const HELD_KEYS = new Set(HELD_FIELDS.map((field) => `f:${field}`));
+const HELD_KEYS = new Set(OVERRIDDEN_FIELDS.map((field) => `f:${field}`));
 
 const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
   `${manager} ${operation} ${subresource ?? ''}`;

@@ -3,7 +3,7 @@
 // those that have another owner, so they are also owned by their namespace until the move ends.
 import type { OwnerReference, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { claimNamesOf, membersAt, membersOf } from '../../../core/api/ordinal/move-record.ts';
+import { claimNamesOf, membersOnSide, membersOf } from '../../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, View } from './view.ts';
 
@@ -22,7 +22,9 @@ function claimsAtRisk({ set, claims }: SideView, record: MoveRecord, ordinals: r
 
 /** The PVCs that have the data of members on this side, and are not protected yet. */
 export const claimsToKeep = (view: View, side: Side) =>
-  claimsAtRisk(view[side], view.record, membersAt(view.record, side)).filter((one) => !isKept(one));
+  claimsAtRisk(view[side], view.record, membersOnSide(view.record, side)).filter(
+    (one) => !isKept(one),
+  );
 
 export const keptClaims = (side: SideView, record: MoveRecord) =>
   claimsAtRisk(side, record, membersOf(record)).filter(isKept);

@@ -15,11 +15,11 @@ import {
 import { holdNameOf } from './budgets.ts';
 import {
   COPY_OF,
-  HELD_FIELDS,
+  OVERRIDDEN_FIELDS,
   heldFieldsOf,
   podNameOf,
   STANDS_FOR,
-  standsFor,
+  placeholderReferenceTo,
   annotationOf,
 } from '../../../core/api/ordinal/move-record.ts';
 import { shapeOf } from './shape.ts';
@@ -45,7 +45,7 @@ function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): 
  * its cluster-specific fields.
  */
 export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnySet {
-  const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
+  const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
   const { volumeClaimTemplates, overrides } = set.spec ?? {};
   const inClasses = <T extends ClaimShape>(claims?: readonly T[]) =>
@@ -58,7 +58,10 @@ export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnyS
     }),
     ...shapeOf(set.kind, heldFieldsOf(set), []),
   };
-  const annotations = { ...portable.metadata.annotations, [STANDS_FOR]: standsFor(set) };
+  const annotations = {
+    ...portable.metadata.annotations,
+    [STANDS_FOR]: placeholderReferenceTo(set),
+  };
   return {
     ...portable,
     metadata: { ...portable.metadata, annotations },

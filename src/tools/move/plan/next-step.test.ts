@@ -3,7 +3,11 @@ import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../../core/api/generated/types.ts';
 import { nextStep } from './next-step.ts';
 import type { Progress, SideView, View } from './view.ts';
-import { runningAt, type MoveRecord, type Side } from '../../../core/api/ordinal/move-record.ts';
+import {
+  runningOnSide,
+  type MoveRecord,
+  type Side,
+} from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 import { shapeOf } from './shape.ts';
 import { hashesOf } from './updates.ts';
@@ -22,12 +26,12 @@ function viewOf(
     ...given,
   };
   const side = (name: Side): SideView => {
-    const running = runningAt(record, name);
+    const running = runningOnSide(record, name);
     const set = setWith(shapeOf('StatefulSet', record.own, running, name === 'home'));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
     const left = [
       ...(record.stopped?.ordinals ?? []),
-      ...(name === 'home' ? runningAt(record, 'away') : []),
+      ...(name === 'home' ? runningOnSide(record, 'away') : []),
     ];
     const placeholders = left.map((one) => pod(one));
     return sideOf(set, {

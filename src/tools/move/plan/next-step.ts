@@ -15,13 +15,13 @@ import { otherUserOf } from './claim-users.ts';
 import {
   askedOf,
   claimNamesOf,
-  isAtRest,
-  membersAt,
+  isOfflineMember,
+  membersOnSide,
   membersOf,
   otherSide,
   podNameOf,
 } from '../../../core/api/ordinal/move-record.ts';
-import { runningAt, type Side } from '../../../core/api/ordinal/move-record.ts';
+import { runningOnSide, type Side } from '../../../core/api/ordinal/move-record.ts';
 import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasShape, shapeOf } from './shape.ts';
@@ -44,7 +44,7 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   if (record.isEnding) return { type: goal ? 'end' : 'rest' };
   const { stopped } = record;
   const from =
-    stopped && membersAt(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
+    stopped && membersOnSide(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
   if (stopped && (goal !== otherSide(from) || isOutOfStep(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
@@ -58,7 +58,7 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
   const update = followUpdates(view, goal);
   if (update) return update;
-  const left = membersAt(record, otherSide(goal));
+  const left = membersOnSide(record, otherSide(goal));
   if (left.length === 0) {
     // A rollback does not wait for availability, because members may never have been healthy at the
     // target.
@@ -112,7 +112,7 @@ function followRecord(view: View): Step | undefined {
   const { record } = view;
   const changes = SIDES.flatMap((side) => {
     const { set } = view[side];
-    const running = runningAt(record, side);
+    const running = runningOnSide(record, side);
     const shape = shapeOf(set.kind, record.own, running, side === 'home' && holdsAllNames(view));
     const asked = new Set(askedOf(set));
     const more = running.filter((ordinal) => !asked.has(ordinal));
@@ -127,7 +127,7 @@ function followRecord(view: View): Step | undefined {
   if (isContested) {
     // Both sets were changed externally. The other set first drops the members that are not
     // assigned to it.
-    const own = runningAt(record, otherSide(side)).filter((one) =>
+    const own = runningOnSide(record, otherSide(side)).filter((one) =>
       askedOf(other.set).includes(one),
     );
     return {
@@ -139,7 +139,7 @@ function followRecord(view: View): Step | undefined {
   if (twin) return untilGone(view, otherSide(side), twin);
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
   const { set } = view[side];
-  const isScaled = askedOf(set).some((ordinal) => !membersAt(record, side).includes(ordinal));
+  const isScaled = askedOf(set).some((ordinal) => !membersOnSide(record, side).includes(ordinal));
   const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;
   const warning = isScaled ? undone : undefined;
   return joined ?? { type: 'shape', side, shape, warning };
@@ -148,7 +148,7 @@ function followRecord(view: View): Step | undefined {
 /** Finds a placeholder that holds the name of a member which should run on that side. */
 function placeholderInTheWay(view: View): Step | undefined {
   for (const side of SIDES) {
-    const running = runningAt(view.record, side);
+    const running = runningOnSide(view.record, side);
     const pod = running.map((ordinal) => placeholderOf(view[side], ordinal)).find(Boolean);
     if (pod && !isTerminating(pod)) return { type: 'delete-pod', side, pod };
   }
@@ -161,13 +161,13 @@ function placeholderInTheWay(view: View): Step | undefined {
  */
 function holdLeft(view: View, progress: Progress): Step | undefined {
   if (view.record.stopped) return undefined;
-  return holdNames(view, { from: 'home', ordinals: runningAt(view.record, 'away') }, progress);
+  return holdNames(view, { from: 'home', ordinals: runningOnSide(view.record, 'away') }, progress);
 }
 
 function holdNames(view: View, { from, ordinals }: Transfer, progress: Progress): Step | undefined {
   const ordinal = ordinals.find(
     (one) =>
-      !isAtRest(view.record, one) &&
+      !isOfflineMember(view.record, one) &&
       !placeholderOf(view[from], one) &&
       !progress.refusedPlaceholders?.includes(one),
   );
@@ -185,7 +185,7 @@ function refuseSharing(view: View, { ordinals }: Transfer): Step | undefined {
 /** Finds a member's pod on the wrong side, started by hand or by `kubectl apply`. */
 function strayPod(view: View): Step | undefined {
   for (const side of SIDES) {
-    const others = membersAt(view.record, otherSide(side));
+    const others = membersOnSide(view.record, otherSide(side));
     const pod = others.map((ordinal) => podOf(view[side], ordinal)).find(Boolean);
     if (pod) return untilGone(view, side, pod);
   }
@@ -232,7 +232,7 @@ function keepClaims(view: View, { from: side }: Transfer, progress: Progress): S
 
 function untilAvailable(view: View, side: Side): Step | undefined {
   const { set } = view[side];
-  const running = runningAt(view.record, side);
+  const running = runningOnSide(view.record, side);
   const late = running.find((ordinal) => !works(podOf(view[side], ordinal)));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
   if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
@@ -299,7 +299,7 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
 function handOverOf(view: View, { metadata }: Pod, side: Side): SetHook | undefined {
   const selector = parsedSelector(view.record.own.leader?.selector);
   const leads = selector !== undefined && matches(selector, metadata.labels);
-  const running = SIDES.flatMap((one) => runningAt(view.record, one));
+  const running = SIDES.flatMap((one) => runningOnSide(view.record, one));
   return leads && running.length > 1 ? view[side].set.spec?.hooks?.handOver : undefined;
 }
 

@@ -5,10 +5,10 @@ import { isJsonObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import {
-  HELD_FIELDS,
+  OVERRIDDEN_FIELDS,
   heldFieldsOf,
   membersOf,
-  type HeldFields,
+  type OverriddenFields,
 } from '../../../core/api/ordinal/move-record.ts';
 
 /** PVCs are always retained, because they may have the only copy of the data. */
@@ -25,10 +25,10 @@ const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
  */
 export function shapeOf(
   kind: string,
-  own: HeldFields,
+  own: OverriddenFields,
   running: readonly number[],
   areNamesHeld = false,
-): HeldFields {
+): OverriddenFields {
   const members = membersOf({ own });
   const persistentVolumeClaimRetentionPolicy = RETAIN;
   if (kind === 'StatefulSet') {
@@ -43,16 +43,17 @@ export function shapeOf(
 }
 
 /** Normalizes zero values, which some servers omit and others keep. */
-const plain = ({ ordinals, ...rest }: HeldFields) => {
+const plain = ({ ordinals, ...rest }: OverriddenFields) => {
   const { start = 0, removed = [], offline = [] } = ordinals ?? {};
   return { ...rest, ordinals: { start, removed, offline } };
 };
 
-export const hasShape = (set: AnySet, shape: HeldFields) =>
+export const hasShape = (set: AnySet, shape: OverriddenFields) =>
   semanticEqual(plain(heldFieldsOf(set)), plain(shape));
 
 /** A merge patch of the spec after which the set has these held fields, and no others. */
-export const patchTo = (set: AnySet, shape: HeldFields) => patchOfFields(set, shape, HELD_FIELDS);
+export const patchTo = (set: AnySet, shape: OverriddenFields) =>
+  patchOfFields(set, shape, OVERRIDDEN_FIELDS);
 
 /** A merge patch of the spec after which the named fields are as in `wanted`. */
 export function patchOfFields(set: AnySet, wanted: object, fields: readonly string[]): object {

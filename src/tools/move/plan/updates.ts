@@ -4,7 +4,11 @@ import { fnv32 } from '../../../core/api/meta/fnv.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { isJsonObject, nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { HELD_FIELDS, membersAt, runningAt } from '../../../core/api/ordinal/move-record.ts';
+import {
+  OVERRIDDEN_FIELDS,
+  membersOnSide,
+  runningOnSide,
+} from '../../../core/api/ordinal/move-record.ts';
 import type { Side, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, Step, View } from './view.ts';
 
@@ -18,7 +22,7 @@ const sortedKeys = (_key: string, value: unknown) =>
     : value;
 
 export function hashesOf({ spec }: AnySet): SpecHashes {
-  const isHeld = (field: string) => (HELD_FIELDS as readonly string[]).includes(field);
+  const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const fields = Object.entries(spec ?? {}).filter(([field]) => !isHeld(field));
   return Object.fromEntries(
     fields.map(([field, value]) => [field, fnv32(JSON.stringify(value, sortedKeys)).toString(16)]),
@@ -92,7 +96,7 @@ function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | 
   };
   // Changes to the target set are not tracked while it has no members, because users may still
   // adapt it and no data depends on it.
-  const hasMembers = membersAt(record, 'away').length > 0;
+  const hasMembers = membersOnSide(record, 'away').length > 0;
   const specs = {
     home: kept('home', ahead.home),
     away: kept('away', hasMembers ? ahead.away : []),
@@ -120,7 +124,7 @@ function toTarget({ home, away, record }: View, { ahead: { home: fields } }: Cha
   if (fields.some((field) => specs?.home[field] !== specs?.away[field])) {
     return refuse(`the set in ${record.to} has its own value, which the move will not overwrite`);
   }
-  const isRunning = runningAt(record, 'home').length > 0;
+  const isRunning = runningOnSide(record, 'home').length > 0;
   if (set.kind === 'OrdinalSet') {
     // Both sets are paused, so all members keep their template until the change is copied last.
     const { currentRevision, updateRevision } = set.status ?? {};
@@ -138,7 +142,7 @@ function toTarget({ home, away, record }: View, { ahead: { home: fields } }: Cha
 
 function toHome({ home, record }: View, { ahead }: Changes): Step | undefined {
   const fields = ahead.away.filter((field) => POD_FIELDS.includes(field));
-  if (fields.length === 0 || membersAt(record, 'away').length === 0) return undefined;
+  if (fields.length === 0 || membersOnSide(record, 'away').length === 0) return undefined;
   const changed = `${fieldList(fields)} of ${nameOf(home.set)} was changed in ${record.to}`;
   return {
     type: 'refuse',

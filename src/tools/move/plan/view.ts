@@ -2,7 +2,7 @@
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
-import type { HeldFields, MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
+import type { OverriddenFields, MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
 
 /** One cluster's objects in the set's namespace. */
 export interface SideView {
@@ -50,7 +50,7 @@ export interface Transfer {
 export type Step =
   | { type: 'wait'; what: string }
   | { type: 'refuse'; message: string; action: string }
-  | { type: 'shape'; side: Side; shape: HeldFields; warning?: string | undefined }
+  | { type: 'shape'; side: Side; shape: OverriddenFields; warning?: string | undefined }
   | { type: 'create-placeholder'; side: Side; ordinal: number }
   | { type: 'copy-update'; fields: readonly string[] }
   | { type: 'hold-drains'; side: Side }

@@ -1,6 +1,6 @@
 // What a move cannot repair, and has to tell the user.
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { claimNamesOf, membersAt, otherSide } from '../../../core/api/ordinal/move-record.ts';
+import { claimNamesOf, membersOnSide, otherSide } from '../../../core/api/ordinal/move-record.ts';
 import { podNameOf, type Side } from '../../../core/api/ordinal/move-record.ts';
 import type { Transfer, View } from './view.ts';
 
@@ -24,7 +24,7 @@ export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): s
 /** A sentence for each member that was started on this side although its data is on the other. */
 export function secondPods(view: View, side: Side): string[] {
   const { set, pods } = view[side];
-  const others = membersAt(view.record, otherSide(side)).map((one) => podNameOf(set, one));
+  const others = membersOnSide(view.record, otherSide(side)).map((one) => podNameOf(set, one));
   const where = side === 'home' ? 'the cluster where the move began' : view.record.to;
   return pods
     .filter((pod) => pod.spec?.nodeName && others.includes(nameOf(pod)))

@@ -4,7 +4,7 @@ import {
   compileInAdmission,
   variableType,
 } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
-import type { Speaking } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
+import type { ExpressionEnvironment } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
 import type {
   MatchCondition,
   MutatingAdmissionPolicySpec,
@@ -23,7 +23,7 @@ import { isExempt } from '../match-request.ts';
 import { thenOrNow } from '../when-done.ts';
 
 /** An expression with its field path and compile options. */
-interface Placed extends Speaking {
+interface Placed extends ExpressionEnvironment {
   readonly path: FieldPath;
   readonly text: string;
   /** The name of the variable that the expression defines. */

@@ -3,7 +3,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
+import { servingBackends, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { badRequest, notFound, statusError } from '../../../../core/api/meta/status-error.ts';
 import { pods, services } from '../../../../core/api/resources.ts';
@@ -73,7 +73,7 @@ export async function handleServiceProxy(
   const slices = slicesOf(context.store, { namespace, name });
   // The Service exists, but has no EndpointSlices yet.
   if (slices.length === 0) throw notFound(services, name);
-  for (const { endpoint, port: number } of answering(backendsOf(slices, wanted.name ?? ''))) {
+  for (const { endpoint, port: number } of servingBackends(backendsOf(slices, wanted.name ?? ''))) {
     const { kind, name: podName } = endpoint.targetRef ?? {};
     if (kind !== 'Pod' || podName === undefined) continue;
     const target = { resource: pods, namespace, name: podName };

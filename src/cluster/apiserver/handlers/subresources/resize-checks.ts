@@ -2,7 +2,10 @@
 // change the QoS class or change the list of containers.
 import { isMirrorPod } from '../../../../core/api/core/pod/mirror-pod.ts';
 import { podQosClass } from '../../../../core/api/core/pod/pod-resources.ts';
-import { removals, withoutCompute } from '../../../../core/api/core/pod/resize-rules.ts';
+import {
+  listsWithRemovedEntries,
+  withoutCpuAndMemory,
+} from '../../../../core/api/core/pod/resize-rules.ts';
 import type { Container, Pod, ResourceRequirements } from '../../../../core/api/generated/types.ts';
 import { fieldPath, forbidden, invalidValue } from '../../../../core/api/meta/field-errors.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
@@ -30,7 +33,7 @@ export function resizeCauses(pod: Pod, old: Pod): StatusCause[] {
   if (order.length > 0) return [...general, ...order];
   const removed = (['initContainers', 'containers'] as const).flatMap((list) =>
     pairs(pod, old, list).flatMap(([container, before], index) =>
-      removals(container.resources, before.resources).map((field) =>
+      listsWithRemovedEntries(container.resources, before.resources).map((field) =>
         forbidden(
           SPEC.child(list).index(index).child('resources').child(field),
           `resource ${field} cannot be removed`,
@@ -63,10 +66,10 @@ function podLevelCauses({ spec }: Pod, { spec: old }: Pod): StatusCause[] {
   if (!isSet(now) && !isSet(before)) return [];
   const path = SPEC.child('resources');
   if (before && !now) return [forbidden(path, 'pod-level resources cannot be removed')];
-  const causes = removals(now, before).map((field) =>
+  const causes = listsWithRemovedEntries(now, before).map((field) =>
     forbidden(path.child(field), `pod-level resource ${field} cannot be removed`),
   );
-  if (semanticEqual(withoutCompute(now), withoutCompute(before))) return causes;
+  if (semanticEqual(withoutCpuAndMemory(now), withoutCpuAndMemory(before))) return causes;
   return [...causes, forbidden(SPEC, `${ONLY_CPU_AND_MEMORY} at pod-level`)];
 }
 
@@ -121,6 +124,6 @@ function initContainerCauses(pod: Pod, old: Pod): StatusCause[] {
 }
 
 function sameButCompute(container: Container, before: Container): boolean {
-  const plain = (one: Container) => ({ ...one, resources: withoutCompute(one.resources) });
+  const plain = (one: Container) => ({ ...one, resources: withoutCpuAndMemory(one.resources) });
   return semanticEqual(plain(container), plain(before));
 }

@@ -1,5 +1,5 @@
 // Computes the Available condition of an APIService, with upstream's reasons and messages.
-import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
+import { servingBackends, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
 import type {
   APIService,
   APIServiceCondition,
@@ -38,7 +38,7 @@ export function unreachableCondition(
     return unavailable('EndpointsNotFound', `cannot find endpointslices for ${where}`);
   }
   const portName = wanted.name ?? '';
-  if (answering(backendsOf(slices, portName)).length > 0) return undefined;
+  if (servingBackends(backendsOf(slices, portName)).length > 0) return undefined;
   const what = `have no addresses with port name ${JSON.stringify(portName)}`;
   return unavailable('MissingEndpoints', `endpointslices for ${where} ${what}`);
 }

@@ -8,7 +8,7 @@ import type {
   VolumeAttachment,
 } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { attachedAs, isCloudDisk } from '../../../../core/api/storage/cloud-disk.ts';
+import { attachmentIdentityOf, isCloudDisk } from '../../../../core/api/storage/cloud-disk.ts';
 import {
   attachmentName,
   needsAttachment,
@@ -42,7 +42,7 @@ const OUR_NAME = /^csi-[0-9a-f]{64}$/;
 
 export function planAttachments(view: VolumeView): AttachmentPlan {
   const { volume, driver, attachments, nodeOf, overdue } = view;
-  const csi = attachedAs(volume);
+  const csi = attachmentIdentityOf(volume);
   const users = csi && needsAttachment(driver) ? view.pods.filter(isUser) : [];
   const wanted = new Set(users.map(({ spec }) => spec?.nodeName ?? ''));
   const unwanted = attachments.filter(

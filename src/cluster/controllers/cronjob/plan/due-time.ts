@@ -1,7 +1,7 @@
 // Computes which run of a CronJob is due, and when to sync again.
 import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { cronTimes, type CronTimes } from '../../../../core/api/batch/cron-times.ts';
-import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 
 /** The number of missed runs that triggers a warning. */
 const MISSED_MAX = 100;
@@ -25,7 +25,7 @@ export function dueTime(cronJob: CronJob, nowMs: number): DueTime {
     parseTime(cronJob.status?.lastScheduleTime) ??
     parseTime(cronJob.metadata.creationTimestamp) ??
     nowMs;
-  const lastMs = liesAhead(notedMs, nowMs) ? nowMs - MINUTE_MS : notedMs;
+  const lastMs = isFutureTime(notedMs, nowMs) ? nowMs - MINUTE_MS : notedMs;
   const deadlineMs = (startingDeadlineSeconds ?? Infinity) * 1000;
   const sinceMs = Math.max(lastMs, nowMs - deadlineMs);
   const { dueMs, missed } = latest(times, sinceMs, nowMs);

@@ -13,7 +13,7 @@ import {
   uidOf,
 } from '../../../../core/api/meta/object.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { endOf } from '../../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { dueTime } from './due-time.ts';
 
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -84,7 +84,7 @@ function followJobs(
   const present = new Map(jobs.map((job) => [uidOf(job), job]));
   const active = (status.active ?? []).filter(({ uid = '', name = '' }) => {
     const job = present.get(uid);
-    const end = job && endOf(job);
+    const end = job && finalJobCondition(job);
     if (job && !end) return true;
     events.push(
       end
@@ -98,12 +98,12 @@ function followJobs(
     return false;
   });
   for (const job of jobs) {
-    if (endOf(job) || active.some(({ uid }) => uid === uidOf(job))) continue;
+    if (finalJobCondition(job) || active.some(({ uid }) => uid === uidOf(job))) continue;
     const message = `Saw a job that the controller did not create or forgot: ${nameOf(job)}`;
     events.push({ type: 'Warning', reason: 'UnexpectedJob', message });
   }
   const times = jobs.flatMap((job) =>
-    endOf(job)?.type === 'Complete' ? (job.status?.completionTime ?? []) : [],
+    finalJobCondition(job)?.type === 'Complete' ? (job.status?.completionTime ?? []) : [],
   );
   const lastSuccessfulTime = [status.lastSuccessfulTime ?? '', ...times].toSorted().at(-1);
   return {
@@ -119,7 +119,7 @@ function outdated({ spec }: CronJob, jobs: readonly Job[]): Job[] {
     ['Failed', spec?.failedJobsHistoryLimit],
   ] as const;
   return limits.flatMap(([type, limit = Infinity]) => {
-    const over = jobs.filter((job) => endOf(job)?.type === type && !isTerminating(job));
+    const over = jobs.filter((job) => finalJobCondition(job)?.type === type && !isTerminating(job));
     return over.toSorted(byStart).slice(0, Math.max(over.length - limit, 0));
   });
 }

@@ -2,7 +2,7 @@
 import type { DaemonSet, Node, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { isAvailable, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { shareOf } from '../../../../core/api/meta/share.ts';
+import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import { nodeFitOf, isUpdated, nodeOf, type NodeFit } from './daemon-pod.ts';
 
 export interface DaemonSetInput {
@@ -61,13 +61,13 @@ export function isDaemonAvailable(pod: Pod, { set, nowMs }: DaemonSetInput): boo
 /** Resolves maxSurge. */
 export function surgeOf({ set, desired }: DaemonView): number {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  return type === 'RollingUpdate' ? shareOf(rollingUpdate?.maxSurge, desired, 'up') : 0;
+  return type === 'RollingUpdate' ? resolveIntOrPercent(rollingUpdate?.maxSurge, desired, 'up') : 0;
 }
 
 /** Resolves maxUnavailable, which is at least 1 without a surge. */
 export function unavailableOf(view: DaemonView): number {
   const { rollingUpdate } = view.set.spec?.updateStrategy ?? {};
-  const given = shareOf(rollingUpdate?.maxUnavailable, view.desired, 'up');
+  const given = resolveIntOrPercent(rollingUpdate?.maxUnavailable, view.desired, 'up');
   return given === 0 && surgeOf(view) === 0 ? 1 : given;
 }
 

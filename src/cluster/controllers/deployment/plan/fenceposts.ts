@@ -1,6 +1,6 @@
 // Resolves a Deployment's maxSurge and maxUnavailable.
 import type { Deployment } from '../../../../core/api/generated/types.ts';
-import { shareOf } from '../../../../core/api/meta/share.ts';
+import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 
 export function replicasOf({ spec }: Deployment): number {
   return spec?.replicas ?? 1;
@@ -13,7 +13,9 @@ export function isRolling({ spec }: Deployment): boolean {
 /** How many pods a rolling update may run in addition to the desired replicas. */
 export function maxSurge(deployment: Deployment): number {
   const { rollingUpdate } = deployment.spec?.strategy ?? {};
-  return isRolling(deployment) ? shareOf(rollingUpdate?.maxSurge, replicasOf(deployment), 'up') : 0;
+  return isRolling(deployment)
+    ? resolveIntOrPercent(rollingUpdate?.maxSurge, replicasOf(deployment), 'up')
+    : 0;
 }
 
 /**
@@ -24,7 +26,7 @@ export function maxUnavailable(deployment: Deployment): number {
   const replicas = replicasOf(deployment);
   if (!isRolling(deployment) || replicas === 0) return 0;
   const { rollingUpdate } = deployment.spec?.strategy ?? {};
-  const given = shareOf(rollingUpdate?.maxUnavailable, replicas, 'down');
+  const given = resolveIntOrPercent(rollingUpdate?.maxUnavailable, replicas, 'down');
   const needed = given === 0 && maxSurge(deployment) === 0 ? 1 : given;
   return Math.min(needed, replicas);
 }

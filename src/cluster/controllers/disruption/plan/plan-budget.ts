@@ -7,8 +7,8 @@ import {
 } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { formatTime, liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
-import { shareOf } from '../../../../core/api/meta/share.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
+import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 
 export type BudgetStatus = NonNullable<PodDisruptionBudget['status']>;
 
@@ -93,12 +93,12 @@ function wanted({ budget, pods, scale }: BudgetInput): {
 } {
   const { maxUnavailable, minAvailable } = budget.spec ?? {};
   if (maxUnavailable !== undefined) {
-    const desiredHealthy = Math.max(scale - shareOf(maxUnavailable, scale, 'up'), 0);
+    const desiredHealthy = Math.max(scale - resolveIntOrPercent(maxUnavailable, scale, 'up'), 0);
     return { expectedPods: scale, desiredHealthy };
   }
   if (minAvailable === undefined) return { expectedPods: 0, desiredHealthy: 0 };
   const expectedPods = typeof minAvailable === 'string' ? scale : pods.length;
-  return { expectedPods, desiredHealthy: shareOf(minAvailable, expectedPods, 'up') };
+  return { expectedPods, desiredHealthy: resolveIntOrPercent(minAvailable, expectedPods, 'up') };
 }
 
 /** The granted evictions that are still to happen. */
@@ -111,7 +111,7 @@ function disruptions({ budget, pods, nowMs }: BudgetInput): {
   const open = pods.flatMap((pod) => {
     const grantedMs = parseTime(granted[nameOf(pod)]);
     if (grantedMs === undefined || isTerminating(pod)) return [];
-    const isOver = liesAhead(grantedMs, nowMs);
+    const isOver = isFutureTime(grantedMs, nowMs);
     return [{ pod, timeoutMs: isOver ? nowMs : grantedMs + DISRUPTION_TIMEOUT_MS }];
   });
   const waiting = open.filter(({ timeoutMs }) => timeoutMs > nowMs);

@@ -7,7 +7,7 @@ import type {
   Service,
   ServicePort,
 } from '../../../../core/api/generated/types.ts';
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import { isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 
@@ -71,7 +71,7 @@ export function targetPortOf(servicePort: ServicePort, pod: Pod): number | undef
   const protocol = servicePort.protocol ?? 'TCP';
   const named = ({ name, protocol: own = 'TCP' }: ContainerPort) =>
     name === target && own === protocol;
-  return lastingPorts(pod).find(named)?.containerPort;
+  return containerAndSidecarPorts(pod).find(named)?.containerPort;
 }
 
 function portsOf(service: Service, pod: Pod): EndpointSlicePort[] {

@@ -8,7 +8,7 @@ import {
   parseQuantity,
   quantityMillis,
 } from '../../../../core/api/meta/quantity.ts';
-import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 
 /**
  * How long a new pod counts as initializing. Its usage samples are unreliable during this period,
@@ -111,7 +111,7 @@ function isStarting({ status }: Pod, { atMs, windowMs }: Sample, nowMs: number):
   if (!ready || startMs === undefined) return true;
   const changedMs = parseTime(ready.lastTransitionTime) ?? 0;
   const isUnready = ready.status === 'False';
-  if (startMs + STARTING_MS > nowMs && !liesAhead(startMs, nowMs))
+  if (startMs + STARTING_MS > nowMs && !isFutureTime(startMs, nowMs))
     return isUnready || atMs < changedMs + windowMs;
   return isUnready && startMs + FIRST_READY_MS > changedMs;
 }

@@ -4,7 +4,7 @@ import type { Job, JobCondition, JobStatus, Pod } from '../../../../core/api/gen
 import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { isGoing, isReady } from '../../../../core/workload/plan/pod-state.ts';
+import { isStillTerminating, isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
 import { hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';
 import { COMPLETED, type Outcome } from './job-outcome.ts';
@@ -68,7 +68,7 @@ function podCounts({ active, pods }: JobView, { created, removed }: AppliedPodCh
   return {
     active: active.length + created - removed.length,
     ready: active.filter(isReady).length - removed.filter(isReady).length,
-    terminating: pods.filter(isGoing).length + removed.length,
+    terminating: pods.filter(isStillTerminating).length + removed.length,
   };
 }
 

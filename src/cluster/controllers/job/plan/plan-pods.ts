@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { inDeletionOrder } from '../../../../core/workload/plan/deletion-order.ts';
-import { isGoing } from '../../../../core/workload/plan/pod-state.ts';
+import { isStillTerminating } from '../../../../core/workload/plan/pod-state.ts';
 import { firstMissing, indexSetOf, unionOf } from './index-set.ts';
 import { indexOf, replacesOnlyEndedPods } from './job-pod.ts';
 import type { IndexView, JobView } from './job-view.ts';
@@ -32,7 +32,7 @@ export function planPods(view: JobView, failures: Failures): PodPlan {
   const wanted = wantedPods(view);
   const remove = surplusPods(view, Math.max(active.length - wanted, 0));
   if (remove.length > 0) return { ...NOTHING, remove: remove.slice(0, BURST_MAX) };
-  const going = replacesOnlyEndedPods(spec) ? view.pods.filter(isGoing).length : 0;
+  const going = replacesOnlyEndedPods(spec) ? view.pods.filter(isStillTerminating).length : 0;
   const missing = Math.min(wanted - going - active.length, BURST_MAX);
   if (missing <= 0) return NOTHING;
   const waitMs = spec.backoffLimitPerIndex === undefined ? remainingMs(failures, nowMs) : 0;
@@ -75,7 +75,7 @@ function planIndexes(view: JobView, indexes: IndexView, count: number): PodPlan 
   const { job, spec, nowMs } = view;
   const { completions, succeeded, failed = [], lastFailed } = indexes;
   const busy = replacesOnlyEndedPods(spec)
-    ? [...view.active, ...view.pods.filter(isGoing)]
+    ? [...view.active, ...view.pods.filter(isStillTerminating)]
     : view.active;
   const taken = unionOf(succeeded, failed, indexSetOf(busy.flatMap((pod) => indexOf(pod) ?? [])));
   const wanted = firstMissing(taken, { count, completions }).map((index) => {

@@ -3,7 +3,7 @@
 import { isEndedByNode } from '../../../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { backoffMs } from '../../../../core/base/pure/backoff.ts';
-import { liesAhead } from '../../../../core/base/pure/time.ts';
+import { isFutureTime } from '../../../../core/base/pure/time.ts';
 import { earlierFailures, endedMs } from './job-pod.ts';
 
 const BACKOFF = { initialMs: 10_000, maxMs: 600_000 };
@@ -31,7 +31,7 @@ export function addFinishedPods(
 
 /** Milliseconds until the next pod may start; 0: now. */
 export function remainingMs({ count, lastMs }: Failures, nowMs: number): number {
-  if (count === 0 || liesAhead(lastMs, nowMs)) return 0;
+  if (count === 0 || isFutureTime(lastMs, nowMs)) return 0;
   return Math.max(lastMs + backoffMs(count - 1, BACKOFF) - nowMs, 0);
 }
 

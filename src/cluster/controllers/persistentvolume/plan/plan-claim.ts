@@ -9,9 +9,9 @@ import {
   classOf,
   findMatchingVolume,
   isReservedFor,
-  misfitOf,
+  volumeMismatchOf,
   waitsForConsumer,
-  type Misfit,
+  type VolumeMismatch,
 } from '../../../../core/api/storage/match-volume.ts';
 import { annotationOf, isBindCompleted, SELECTED_NODE } from './volume-facts.ts';
 
@@ -83,7 +83,7 @@ function waitingEvent(podNames: readonly string[]): ClaimEvent {
   return { type: 'Normal', reason: 'WaitForPodScheduled', message };
 }
 
-const MISFITS: Record<Misfit, string> = {
+const MISFITS: Record<VolumeMismatch, string> = {
   size: 'requested PV is too small',
   class: 'storageClassName does not match',
   mode: 'incompatible volumeMode',
@@ -95,7 +95,7 @@ const MISFITS: Record<Misfit, string> = {
 function planNamed({ claim, named }: ClaimView): ClaimStep {
   if (!named) return { do: 'wait' };
   if (named.spec?.claimRef === undefined) {
-    const misfit = misfitOf(named, claim);
+    const misfit = volumeMismatchOf(named, claim);
     if (misfit === undefined) return { do: 'bind', volume: named };
     const message = `Cannot bind to requested volume "${nameOf(named)}": ${MISFITS[misfit]}`;
     return { do: 'wait', event: warning('VolumeMismatch', message) };

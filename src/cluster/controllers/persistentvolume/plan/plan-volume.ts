@@ -4,7 +4,7 @@ import type {
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { isOurs, PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
+import { isLocallyProvisioned, PROVISIONED_BY } from '../../../../core/api/storage/volume-disk.ts';
 import { annotationOf, BOUND_BY_CONTROLLER, withoutAnnotation } from './volume-facts.ts';
 
 export type VolumeStep =
@@ -70,7 +70,7 @@ function reclaimOf(volume: PersistentVolume): Reclaim {
     return { do: 'fail', reason: 'VolumeFailedRecycle', message };
   }
   if (policy !== 'Delete') return { do: 'keep' };
-  if (isOurs(volume)) return { do: 'delete' };
+  if (isLocallyProvisioned(volume)) return { do: 'delete' };
   // The external provisioner that created the volume deletes it.
   if (annotationOf(volume, PROVISIONED_BY) !== '') return { do: 'keep' };
   const reason = 'VolumeFailedDelete';

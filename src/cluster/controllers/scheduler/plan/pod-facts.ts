@@ -5,7 +5,7 @@ import {
   isPodLevelResource,
 } from '../../../../core/api/core/pod/pod-resources.ts';
 import { addResources } from '../../../../core/api/core/resource-list.ts';
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
 import { controllerOf, keyOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
@@ -76,7 +76,7 @@ function requestsOf({ spec }: Pod): ReadonlyMap<string, number> {
 }
 
 function hostPortsOf(pod: Pod): HostPort[] {
-  return lastingPorts(pod).flatMap(({ hostPort = 0, hostIP = '', protocol = 'TCP' }) =>
+  return containerAndSidecarPorts(pod).flatMap(({ hostPort = 0, hostIP = '', protocol = 'TCP' }) =>
     hostPort === 0 ? [] : [{ ip: hostIP || '0.0.0.0', protocol, port: hostPort }],
   );
 }

@@ -3,7 +3,7 @@ import {
   compileInAdmission,
   variableType,
 } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
-import type { Speaking } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
+import type { ExpressionEnvironment } from '../../../../core/api/admissionregistration/compile-in-admission.ts';
 import type { Schema } from '../../../../core/api/apiextensions/structural-schema.ts';
 import type { CelVariable } from '../../../../core/api/cel/compile-expression.ts';
 import type { CelType } from '../../../../core/api/cel/language/types.ts';
@@ -53,7 +53,7 @@ export function checkPolicy(
 
 interface Environment {
   readonly title: string;
-  readonly speaking: Speaking;
+  readonly speaking: ExpressionEnvironment;
 }
 
 function environmentOf(
@@ -62,7 +62,7 @@ function environmentOf(
   params: TypedKind | undefined,
 ): Environment {
   const types = new Map<string, CelType>();
-  const speaking: Speaking = {
+  const speaking: ExpressionEnvironment = {
     object: variableOf(kind, 0),
     params: params ? variableOf(params, 1) : paramKind && 'dyn',
     variables: types,

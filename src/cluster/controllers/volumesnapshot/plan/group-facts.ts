@@ -11,7 +11,7 @@ import type {
   VolumeSnapshot,
   VolumeSnapshotContent,
 } from '../../../../core/api/snapshot/snapshot-resources.ts';
-import { withOmissionOf } from '../../../../core/api/storage/volume-disk.ts';
+import { withOmissionAnnotation } from '../../../../core/api/storage/volume-disk.ts';
 import { CONTENT_FINALIZER, MEMBER_FINALIZER, SNAPSHOT_FINALIZERS } from './snapshot-facts.ts';
 
 export const GROUP_FINALIZER =
@@ -119,7 +119,7 @@ export function memberSnapshot({ group, info }: Member, claimName: string): Volu
   return {
     apiVersion: 'snapshot.storage.k8s.io/v1',
     kind: 'VolumeSnapshot',
-    metadata: withOmissionOf(group.metadata, {
+    metadata: withOmissionAnnotation(group.metadata, {
       namespace: namespaceOf(group),
       name: memberName({ info }),
       ownerReferences: [{ apiVersion, kind, name: nameOf(group), uid: uidOf(group) }],

@@ -1,5 +1,5 @@
 // Parses the announcements of a linked cluster, and translates their addresses for this cluster.
-import { carriedOver, isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
+import { translateAddress, isPodNetwork } from '../../../../core/api/core/node/pod-network.ts';
 import { isJsonObject } from '../../../../core/api/meta/object.ts';
 import {
   isExportedService,
@@ -31,7 +31,7 @@ export function exportsHere(
   pods: LinkedPods | undefined,
 ): Map<string, ExportedService> {
   const here = (address: string) =>
-    (pods && carriedOver(address, pods.network, pods.knownAs)) ?? [];
+    (pods && translateAddress(address, pods.network, pods.knownAs)) ?? [];
   const services = exports.map((service) => ({
     ...service,
     slices: service.slices.map((slice) => ({

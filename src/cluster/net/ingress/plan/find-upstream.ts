@@ -1,5 +1,5 @@
 // Finds the endpoints of a Service port. Requests go straight to the pods.
-import { answering, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
+import { servingBackends, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
 import type { Facts, Name, Problem } from './facts.ts';
 import type { Upstream } from './routes.ts';
 
@@ -37,6 +37,6 @@ export function findUpstream(wanted: ServicePortName, facts: Facts): Upstream | 
   }
   if (!port) return missing(`the Service ${key} has no port ${wanted.port}`);
   const slices = facts.slices(wanted).filter(({ addressType }) => addressType === 'IPv4');
-  const backends = answering(backendsOf(slices, port.name ?? ''));
+  const backends = servingBackends(backendsOf(slices, port.name ?? ''));
   return { ...common, targets: backends.map(({ address, port: at }) => ({ address, port: at })) };
 }

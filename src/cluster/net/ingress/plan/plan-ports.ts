@@ -1,5 +1,5 @@
 // Which ports of the machine are opened for Ingresses and Gateways, and what is served at each.
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { mergeSites } from './match-request.ts';
 import type { GatewayPlan } from './plan-gateways.ts';
@@ -63,7 +63,7 @@ export function gatewayPorts(
  */
 export function portsOfPod(pod: Pod, isPlain: boolean): number[] {
   if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return [];
-  return lastingPorts(pod)
+  return containerAndSidecarPorts(pod)
     .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
     .flatMap(({ hostPort, containerPort }) => (isPlain ? containerPort : hostPort || []));
 }

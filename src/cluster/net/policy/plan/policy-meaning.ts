@@ -1,6 +1,6 @@
 // NetworkPolicy semantics, shared by enforcement and explanations. Policies are additive: a pod
 // that is isolated in a direction accepts exactly the traffic that at least one of them allows.
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   LabelSelector,
   NetworkPolicy,
@@ -95,7 +95,7 @@ export function portRanges(
 ): Range[] {
   if (port === undefined) return [EVERY_PORT];
   if (typeof port === 'number') return [[port, endPort ?? port]];
-  return (server ? lastingPorts(server) : [])
+  return (server ? containerAndSidecarPorts(server) : [])
     .filter(({ name, protocol: own = 'TCP' }) => name === port && own === protocol)
     .map(({ containerPort }) => [containerPort, containerPort]);
 }

@@ -1,5 +1,5 @@
 // Plans the traffic for a pod's `hostPort`s, which are opened on the host as well as on the node.
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
@@ -11,7 +11,7 @@ const LOOPBACK = '127.0.0.1';
 export function planHostPorts(pod: Pod): Traffic {
   const { phase, podIP = '', hostIP = '' } = pod.status ?? {};
   if (podIP === '' || phase === 'Succeeded' || phase === 'Failed') return NO_TRAFFIC;
-  const ports = lastingPorts(pod).flatMap((port): PortTraffic[] => {
+  const ports = containerAndSidecarPorts(pod).flatMap((port): PortTraffic[] => {
     const { hostPort = 0, containerPort, protocol = 'TCP', hostIP: wanted = '' } = port;
     if (hostPort === 0 || protocol === 'SCTP') return [];
     const isAnywhere = EVERYWHERE.includes(wanted);

@@ -1,7 +1,7 @@
 // Plans the traffic of one Service. As upstream, `externalTrafficPolicy` applies to pods that
 // connect to another node. Traffic from the host always reaches all endpoints.
 import {
-  answering,
+  servingBackends,
   backendsOf,
   HEADLESS_LABEL,
   type Backend,
@@ -52,7 +52,11 @@ export function planService(
     const protocol = protocolOf(port);
     if (!protocol) return [];
     const backends = backendsOf(reachable, port.name ?? '');
-    const common = { ...commonOf(service, port), protocol, targets: answering(backends).map(at) };
+    const common = {
+      ...commonOf(service, port),
+      protocol,
+      targets: servingBackends(backends).map(at),
+    };
     const isNear = service.spec?.internalTrafficPolicy === 'Local';
     const near = isNear ? { near: nearTargets(backends, surroundings.nodes) } : {};
     return [
@@ -111,7 +115,7 @@ function nodeFrontends(
   if (nodePort === 0) return [];
   const frontends = nodes.map(({ address }) => ({ address, port: nodePort }));
   if (spec?.externalTrafficPolicy !== 'Local') return [{ inside: frontends }];
-  const all = answering(backends).map(at);
+  const all = servingBackends(backends).map(at);
   return nearTargets(backends, nodes).map(({ from, targets }, index) => ({
     inside: frontends.slice(index, index + 1),
     // A pod's traffic to its own node does not count as external.
@@ -126,7 +130,7 @@ function nodeFrontends(
 function nearTargets(backends: readonly Backend[], nodes: readonly NodeNetwork[]) {
   return nodes.map(({ name, network }) => {
     const own = backends.filter(({ endpoint }) => endpoint.nodeName === name);
-    return { from: network, targets: answering(own).map(at) };
+    return { from: network, targets: servingBackends(own).map(at) };
   });
 }
 

@@ -99,7 +99,7 @@ function validateFieldRequirement(
 }
 
 /** Converts a term to upstream's internal Go form, which error messages print. */
-export function internalTerm(term: NodeSelectorTerm): object {
+export function asInternalGoTerm(term: NodeSelectorTerm): object {
   const list = (requirements: NodeSelectorTerm['matchExpressions']) =>
     requirements?.map(({ key, operator, values }) => ({
       Key: key,

@@ -5,7 +5,7 @@ import { findCondition, setCondition } from '../../meta/conditions.ts';
 import { controllerOf, isTerminating } from '../../meta/object.ts';
 
 /** Reason of a DisruptionTarget that a node has set. */
-export const BY_NODE = 'TerminationByKubelet';
+export const TERMINATION_BY_KUBELET = 'TerminationByKubelet';
 
 /** The status of a pod that a node shutdown terminated. */
 export const SHUTDOWN = {
@@ -16,7 +16,7 @@ export const SHUTDOWN = {
 /** True for a pod that was terminated, or was about to be, because its node shut down. */
 export function isEndedByNode({ status }: Pod): boolean {
   const condition = findCondition(status?.conditions, 'DisruptionTarget');
-  const isMarked = condition?.status === 'True' && condition.reason === BY_NODE;
+  const isMarked = condition?.status === 'True' && condition.reason === TERMINATION_BY_KUBELET;
   return isMarked && status?.phase !== 'Succeeded';
 }
 
@@ -32,7 +32,7 @@ function shutdownCondition(pod: Pod, now: string): PodCondition | undefined {
   return {
     type: 'DisruptionTarget',
     status: 'True',
-    reason: BY_NODE,
+    reason: TERMINATION_BY_KUBELET,
     message: SHUTDOWN.message,
     lastTransitionTime: now,
     observedGeneration: metadata.generation,

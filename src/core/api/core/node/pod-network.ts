@@ -20,7 +20,7 @@ export function isPodNetwork(text: unknown): text is string {
 export const prefixOf = (address: string): string => `${address.split('.', 2).join('.')}.`;
 
 /** The address with the same host part in the network `to`; undefined if it is not in `from`. */
-export function carriedOver(address: string, from: string, to: string): string | undefined {
+export function translateAddress(address: string, from: string, to: string): string | undefined {
   const host = address.slice(prefixOf(from).length);
   const isInside = address.startsWith(prefixOf(from)) && /^\d{1,3}\.\d{1,3}$/.test(host);
   return isInside ? `${prefixOf(to)}${host}` : undefined;

@@ -32,7 +32,7 @@ const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 
 /** The pod to which a container belongs. */
-interface Surroundings {
+interface EnclosingPod {
   readonly spec: PodSpec;
   readonly volumes: VolumesByName;
   readonly claimNames: ReadonlySet<string>;
@@ -45,7 +45,7 @@ export function validateAllContainers(
   volumes: VolumesByName,
 ): Causes {
   const names = (spec.resourceClaims ?? []).map((claim) => claim.name).filter(Boolean);
-  const pod: Surroundings = { spec, volumes, claimNames: new Set(names) };
+  const pod: EnclosingPod = { spec, volumes, claimNames: new Set(names) };
   return [
     ...validateContainers(pod, path.child('containers')),
     ...validateInitContainers(pod, path.child('initContainers')),
@@ -53,7 +53,7 @@ export function validateAllContainers(
   ];
 }
 
-function validateContainers(pod: Surroundings, path: FieldPath): Causes {
+function validateContainers(pod: EnclosingPod, path: FieldPath): Causes {
   const containers = pod.spec.containers ?? [];
   const causes: StatusCause[] = [];
   if (containers.length === 0) {
@@ -75,7 +75,7 @@ function validateContainers(pod: Surroundings, path: FieldPath): Causes {
 }
 
 /** Validates the lifecycle hooks and probes of a long-running container. */
-function validateRunning(container: Container, path: FieldPath, { spec }: Surroundings): Causes {
+function validateRunning(container: Container, path: FieldPath, { spec }: EnclosingPod): Causes {
   const grace = spec.terminationGracePeriodSeconds;
   const causes: StatusCause[] = [];
   if (container.lifecycle) {
@@ -86,7 +86,7 @@ function validateRunning(container: Container, path: FieldPath, { spec }: Surrou
   return causes;
 }
 
-function validateInitContainers(pod: Surroundings, path: FieldPath): Causes {
+function validateInitContainers(pod: EnclosingPod, path: FieldPath): Causes {
   const names = new Set((pod.spec.containers ?? []).map((container) => container.name));
   const causes: StatusCause[] = [];
   for (const [i, container] of (pod.spec.initContainers ?? []).entries()) {
@@ -123,7 +123,7 @@ const NOT_EPHEMERAL = [
   'lifecycle',
 ] as const;
 
-function validateEphemeralContainers(pod: Surroundings, path: FieldPath): Causes {
+function validateEphemeralContainers(pod: EnclosingPod, path: FieldPath): Causes {
   const { spec } = pod;
   const targets = new Set(
     [...(spec.containers ?? []), ...(spec.initContainers ?? [])].map(({ name }) => name),
@@ -166,7 +166,7 @@ function validateEphemeralFields(container: EphemeralContainer, path: FieldPath)
 function validateCommon(
   container: Container | EphemeralContainer,
   path: FieldPath,
-  { spec, volumes, claimNames }: Surroundings,
+  { spec, volumes, claimNames }: EnclosingPod,
 ): Causes {
   const name = container.name ?? '';
   const causes: StatusCause[] = [];

@@ -2,7 +2,7 @@
 import type { ContainerPort, Pod } from '../../generated/types.ts';
 
 /** Returns the ports of the regular containers, followed by those of the sidecars. */
-export function lastingPorts({ spec }: Pod): ContainerPort[] {
+export function containerAndSidecarPorts({ spec }: Pod): ContainerPort[] {
   const sidecars = (spec?.initContainers ?? []).filter(
     ({ restartPolicy }) => restartPolicy === 'Always',
   );

@@ -22,7 +22,7 @@ import { validateRange } from '../../meta/names.ts';
 import { validateImageSpace } from './container-validation.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank } from '../field-rules.ts';
-import { internalTerm } from '../node/node-selector-validation.ts';
+import { asInternalGoTerm } from '../node/node-selector-validation.ts';
 import { validateMetadataUpdate } from '../object-meta-validation.ts';
 import {
   validatePodAnnotations,
@@ -187,14 +187,14 @@ function validateAffinityAdditions(
   const causes: StatusCause[] = [];
   if (before.length > 0 && before.length !== terms.length) {
     const message = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed';
-    causes.push(invalidValue(path, terms.map(internalTerm), message));
+    causes.push(invalidValue(path, terms.map(asInternalGoTerm), message));
     return causes;
   }
   for (const [i, oldTerm] of before.entries()) {
     const term = terms[i] ?? {};
     if (onlyAdds(term, oldTerm)) continue;
     const message = 'only additions are allowed (no mutations or deletions)';
-    causes.push(invalidValue(path.index(i), internalTerm(term), message));
+    causes.push(invalidValue(path.index(i), asInternalGoTerm(term), message));
   }
   return causes;
 }

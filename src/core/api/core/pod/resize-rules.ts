@@ -10,14 +10,17 @@ const COMPUTE: ReadonlySet<string> = new Set(['cpu', 'memory']);
  * Returns the names of the lists (`requests`, `limits`) that have lost an entry. A resize must not
  * remove entries.
  */
-export function removals(now: Resources, before: Resources): (typeof AMOUNTS)[number][] {
+export function listsWithRemovedEntries(
+  now: Resources,
+  before: Resources,
+): (typeof AMOUNTS)[number][] {
   return AMOUNTS.filter((field) =>
     Object.keys(before?.[field] ?? {}).some((name) => now?.[field]?.[name] === undefined),
   );
 }
 
 /** The resources other than CPU and memory, which a resize cannot change. */
-export function withoutCompute(resources: Resources): object {
+export function withoutCpuAndMemory(resources: Resources): object {
   const rest = (amounts: Readonly<Record<string, string>> = {}) =>
     Object.fromEntries(Object.entries(amounts).filter(([name]) => !COMPUTE.has(name)));
   return { requests: rest(resources?.requests), limits: rest(resources?.limits) };

@@ -11,7 +11,7 @@ import { fieldPath, forbidden, invalidValue } from '../../meta/field-errors.ts';
 import { decodedEqual, semanticEqual } from '../../meta/json-equal.ts';
 import type { Causes } from '../field-rules.ts';
 import { immutable, isBlank, requiredText } from '../field-rules.ts';
-import { internalTerm } from '../node/node-selector-validation.ts';
+import { asInternalGoTerm } from '../node/node-selector-validation.ts';
 import {
   subdomainName,
   validateMetadata,
@@ -165,7 +165,7 @@ function renamedLike(old: VolumeNodeAffinity, affinity: VolumeNodeAffinity | und
 /** Converts a node affinity to upstream's internal Go form, which error messages print. */
 function internalAffinity(affinity: VolumeNodeAffinity | undefined): object | null {
   if (affinity === undefined) return null;
-  const terms = affinity.required?.nodeSelectorTerms?.map(internalTerm) ?? null;
+  const terms = affinity.required?.nodeSelectorTerms?.map(asInternalGoTerm) ?? null;
   return { Required: affinity.required ? { NodeSelectorTerms: terms } : null };
 }
 

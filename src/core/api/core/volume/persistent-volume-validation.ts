@@ -18,7 +18,7 @@ import { validateLegacySource } from './legacy-volume-validation.ts';
 import { validateNodeSelector } from '../node/node-selector-validation.ts';
 import { validateNoBacksteps } from '../path-validation.ts';
 import {
-  ODD_PATHS,
+  IRREGULAR_FIELD_NAMES,
   validateDriverName,
   validateHostPath,
   validateNfs,
@@ -150,7 +150,7 @@ function validateSources(spec: PersistentVolumeSpec, at: FieldPath, name: string
   const causes: StatusCause[] = [];
   for (const source of VOLUME_SOURCES) {
     if (spec[source] === undefined) continue;
-    const odd = ODD_PATHS[source] ?? {};
+    const odd = IRREGULAR_FIELD_NAMES[source] ?? {};
     const path = at.child(odd.own ?? source);
     // Upstream accepts a flex volume in addition to another source.
     if (found && source !== 'flexVolume') {

@@ -40,7 +40,7 @@ const DRIVER_LIMIT = 63;
  * Field names that upstream spells irregularly in errors. `own` is used in the errors of the source
  * itself, and `extra` in the error for a volume with more than one source.
  */
-export const ODD_PATHS: Readonly<Record<string, { own?: string; extra?: string }>> = {
+export const IRREGULAR_FIELD_NAMES: Readonly<Record<string, { own?: string; extra?: string }>> = {
   gcePersistentDisk: { own: 'persistentDisk' },
   cephfs: { extra: 'cephFS' },
   downwardAPI: { extra: 'downwarAPI' },
@@ -136,7 +136,7 @@ function validateVolume(
   const causes: StatusCause[] = [];
   for (const [source, check] of SOURCES) {
     if (Reflect.get(volume, source) === undefined) continue;
-    const odd = ODD_PATHS[source] ?? {};
+    const odd = IRREGULAR_FIELD_NAMES[source] ?? {};
     if (found) {
       causes.push(
         forbidden(path.child(odd.extra ?? source), 'may not specify more than 1 volume type'),

@@ -3,7 +3,7 @@
 import { isJsonObject, memberOf } from '../object.ts';
 import type { Json, JsonObject } from '../object.ts';
 import { addField, placeField } from './field-set.ts';
-import { wholeField } from './whole-field.ts';
+import { fieldSetWithChildren } from './whole-field.ts';
 import type { FieldSet, FieldSetBuilder } from './field-set.ts';
 import { groupItems } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
@@ -81,7 +81,7 @@ class Comparer implements Comparison {
   values(schema: TypeSchema, left: Value, right: Value): void {
     // A new value is added whole, without a comparison.
     if (left === undefined && right !== undefined && this.#path.length > 0) {
-      placeField(this.added, this.#path, wholeField(schema, right));
+      placeField(this.added, this.#path, fieldSetWithChildren(schema, right));
       return;
     }
     const leftForm = formOf(schema, left);

@@ -13,13 +13,13 @@ import {
   decodeManagers,
   dropIfEmpty,
   encodeManagers,
-  identified,
+  withManagerId,
   isReset,
-  managing,
+  buildManager,
   storedManagers,
 } from './managers.ts';
 import type { Manager, Managers } from './managers.ts';
-import { ApplyConflictError, applyConfiguration, takeChanged } from './updater.ts';
+import { ApplyConflictError, applyConfiguration, takeOverChangedFields } from './updater.ts';
 import type { Applied, Typing } from './updater.ts';
 
 export interface FieldManagement extends Typing {
@@ -139,13 +139,13 @@ function claimChanges(
   { live, object, manager }: Claim,
 ): void {
   const { apiVersion, subresource, now } = management;
-  const owner = identified({ manager, operation: 'Update', apiVersion, subresource } as const);
+  const owner = withManagerId({ manager, operation: 'Update', apiVersion, subresource } as const);
   const { id } = owner;
-  const taken = takeChanged(management, managers, { live, object, writer: id });
+  const taken = takeOverChangedFields(management, managers, { live, object, writer: id });
   const fields = difference(taken, unowned);
   if (!isEmptySet(fields)) {
     const previous = managers.get(id)?.fields ?? EMPTY_SET;
-    managers.set(id, managing(owner, { time: now, fields: union(previous, fields) }));
+    managers.set(id, buildManager(owner, { time: now, fields: union(previous, fields) }));
   }
   capUpdateManagers(managers);
 }
@@ -196,7 +196,7 @@ function applyTakingOver(
   { live, config, manager, force }: Attempt,
 ): Applied {
   const { apiVersion, subresource } = management;
-  const applier = identified({ manager, operation: 'Apply', apiVersion, subresource } as const);
+  const applier = withManagerId({ manager, operation: 'Apply', apiVersion, subresource } as const);
   const attempt = (forced: boolean) =>
     applyConfiguration(management, managers, { live, config, applier, force: forced });
   try {
@@ -217,12 +217,12 @@ function applyTakingOver(
 function stamped(management: FieldManagement, applied: Applied, manager: string): Managers {
   const { managers } = applied;
   const { apiVersion, subresource, now } = management;
-  const { id } = identified({ manager, operation: 'Apply', apiVersion, subresource } as const);
+  const { id } = withManagerId({ manager, operation: 'Apply', apiVersion, subresource } as const);
   const owner = managers.get(id);
   if (!owner) return managers;
   const fields: FieldSet = difference(owner.fields, unowned);
   const time = applied.object === undefined ? owner.time : now;
-  managers.set(id, managing(owner, { time, fields }));
+  managers.set(id, buildManager(owner, { time, fields }));
   dropIfEmpty(managers, id);
   return managers;
 }

@@ -40,14 +40,14 @@ function idOf({ manager, operation, apiVersion, subresource }: Identity): string
 }
 
 /** A manager with its identity. */
-export function identified<T extends Identity>(owner: T): T & { id: string } {
+export function withManagerId<T extends Identity>(owner: T): T & { id: string } {
   return Object.assign({}, owner, { id: idOf(owner) });
 }
 
 type Owned = Pick<Manager, 'time' | 'fields' | 'entry'>;
 
 /** Builds a Manager field by field, because properties after a spread are slow in V8. */
-export function managing(owner: Identity & { readonly id: string }, owned: Owned): Manager {
+export function buildManager(owner: Identity & { readonly id: string }, owned: Owned): Manager {
   const { id, manager, operation, apiVersion, subresource } = owner;
   const { time, fields, entry } = owned;
   return { id, manager, operation, apiVersion, subresource, time, fields, entry };
@@ -66,7 +66,7 @@ export function storedManagers(
     if (!manager) {
       manager = decodeEntry(entry);
       if (!manager) continue;
-      manager = managing(manager, { time: manager.time, fields: manager.fields, entry });
+      manager = buildManager(manager, { time: manager.time, fields: manager.fields, entry });
       known.set(entry, manager);
     }
     managers.set(manager.id, manager);
@@ -95,7 +95,7 @@ function decodeEntry(entry: ManagedFieldsEntry): Manager | undefined {
   const operation = operationOf(entry);
   if (!operation || apiVersion === '' || entry.fieldsType !== 'FieldsV1') return undefined;
   const fields = parseFieldSet(fieldsV1);
-  return fields && identified({ manager, operation, apiVersion, subresource, time, fields });
+  return fields && withManagerId({ manager, operation, apiVersion, subresource, time, fields });
 }
 
 function operationOf({ operation }: ManagedFieldsEntry): Manager['operation'] | undefined {
@@ -118,7 +118,7 @@ function encodeManager(owner: Manager): ManagedFieldsEntry {
   const fields = sortedSet(owner.fields);
   entry.fieldsV1 = fields as Json;
   if (subresource !== '') entry.subresource = subresource;
-  known.set(entry, managing(owner, { time, fields, entry }));
+  known.set(entry, buildManager(owner, { time, fields, entry }));
   return entry;
 }
 
@@ -133,8 +133,8 @@ function compareManagers(left: Manager, right: Manager): number {
 }
 
 /** A copy with other fields. */
-export function owning(owner: Manager, fields: FieldSet): Manager {
-  return managing(owner, { time: owner.time, fields });
+export function withOwnedFields(owner: Manager, fields: FieldSet): Manager {
+  return buildManager(owner, { time: owner.time, fields });
 }
 
 /** True for a list that asks to forget all owners: `[]` or `[{}]` (API-647). */
@@ -171,7 +171,7 @@ function mergeIntoBucket(
   { first, id, updater }: { first: string; id: string; updater: Manager },
 ): void {
   const { apiVersion, time } = updater;
-  const empty = identified({
+  const empty = withManagerId({
     manager: ANCIENT,
     operation: 'Update',
     apiVersion,

@@ -1,7 +1,7 @@
 // Maps the field managers of a workload's replicas to and from its Scale (API-649, SS-743).
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import { difference, fieldSetOf, hasField, isEmptySet } from './field-set.ts';
-import { encodeManagers, identified, owning, storedManagers } from './managers.ts';
+import { encodeManagers, withManagerId, withOwnedFields, storedManagers } from './managers.ts';
 import type { Manager } from './managers.ts';
 
 const SCALE_VERSION = 'autoscaling/v1';
@@ -25,7 +25,9 @@ export function ownersOfScale(
 ): Entries {
   const owners = [...storedManagers(parent).values()]
     .filter((owner) => owner.apiVersion === apiVersion && hasField(owner.fields, replicasPath))
-    .map((owner) => identified({ ...owning(owner, replicas), apiVersion: SCALE_VERSION }));
+    .map((owner) =>
+      withManagerId({ ...withOwnedFields(owner, replicas), apiVersion: SCALE_VERSION }),
+    );
   return encodeManagers(new Map(owners.map((owner) => [owner.id, owner])));
 }
 
@@ -45,7 +47,7 @@ export function ownersOfParent(
   const fresh = new Map<string, Manager>();
   for (const owner of storedManagers(scale).values()) {
     const { entry: _, ...known } = owner;
-    const scaler = identified({ ...known, apiVersion, time: undefined, fields: owned });
+    const scaler = withManagerId({ ...known, apiVersion, time: undefined, fields: owned });
     keepers.add(scaler.id);
     if (hasField(owner.fields, REPLICAS_PATH)) fresh.set(scaler.id, scaler);
   }
@@ -57,7 +59,7 @@ export function ownersOfParent(
       fresh.delete(id);
     } else {
       const rest = difference(owner.fields, owned);
-      if (!isEmptySet(rest)) managers.set(id, owning(owner, rest));
+      if (!isEmptySet(rest)) managers.set(id, withOwnedFields(owner, rest));
     }
   }
   for (const [id, owner] of fresh) managers.set(id, owner);

@@ -6,7 +6,7 @@ import { compareTyped, sameValue } from './compare.ts';
 import type { Comparison } from './compare.ts';
 import { EMPTY_SET, difference, fieldPaths, intersection, isEmptySet, union } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
-import { dropIfEmpty, owning } from './managers.ts';
+import { dropIfEmpty, withOwnedFields } from './managers.ts';
 import type { Identity, Manager, Managers } from './managers.ts';
 import { mergeTyped } from './merge.ts';
 import type { FieldFilter } from './reset-fields.ts';
@@ -79,7 +79,7 @@ function takeFromOthers(
   for (const [id, owner] of managers) {
     const rest = id === writer ? owner.fields : difference(owner.fields, gone);
     if (rest === owner.fields) continue;
-    managers.set(id, owning(owner, rest));
+    managers.set(id, withOwnedFields(owner, rest));
     dropIfEmpty(managers, id);
   }
   return compared;
@@ -89,7 +89,7 @@ function takeFromOthers(
  * For an update: returns the changed fields, which the writer now owns alone. Removed fields lose
  * all owners. Modifies `managers`.
  */
-export function takeChanged(
+export function takeOverChangedFields(
   typing: Typing,
   managers: Map<string, Manager>,
   { live, object, writer }: Omit<Change, 'force'>,
@@ -98,7 +98,7 @@ export function takeChanged(
   const own = managers.get(writer);
   const kept = own && difference(own.fields, compared.removed);
   if (own && kept && kept !== own.fields) {
-    managers.set(writer, owning(own, kept));
+    managers.set(writer, withOwnedFields(own, kept));
     dropIfEmpty(managers, writer);
   }
   return union(compared.modified, compared.added);

@@ -13,7 +13,7 @@ import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
  * Returns the set of a field and all fields nested in it. Throws TypedValueError for a list item
  * that cannot be identified.
  */
-export function wholeField(schema: TypeSchema, value: Json): FieldSet {
+export function fieldSetWithChildren(schema: TypeSchema, value: Json): FieldSet {
   const form = formOf(schema, value);
   const { map, list } = schema;
   if (form === 'map' && map && !map.atomic && isJsonObject(value)) return withMembers(map, value);
@@ -32,7 +32,7 @@ function withMembers(schema: MapSchema, map: JsonObject): FieldSet {
     // Unknown fields are not tracked.
     if (type === undefined) continue;
     fields ??= { '.': EMPTY_SET };
-    fields[field?.element ?? fieldElement(name)] = wholeField(type, value);
+    fields[field?.element ?? fieldElement(name)] = fieldSetWithChildren(type, value);
   }
   return fields ?? EMPTY_SET;
 }
@@ -44,7 +44,7 @@ function withItems(schema: ListSchema, list: readonly Json[]): FieldSet {
   for (const element of sortTexts([...groups.keys()])) {
     const [item = null, second] = groups.get(element) ?? [];
     // Duplicate items are owned as one unit, so their individual fields are not tracked.
-    fields[element] = second === undefined ? wholeField(schema.element, item) : EMPTY_SET;
+    fields[element] = second === undefined ? fieldSetWithChildren(schema.element, item) : EMPTY_SET;
   }
   return fields;
 }

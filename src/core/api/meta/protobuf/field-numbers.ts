@@ -4,18 +4,18 @@
 import table from '../../generated/field-numbers.json' with { type: 'json' };
 
 /** The meaning of a field number: a field, or an inlined message. */
-export type Slot =
+export type FieldSlot =
   | { readonly form: 'field'; readonly name: string }
-  | { readonly form: 'inline'; readonly slots: Slots };
+  | { readonly form: 'inline'; readonly slots: FieldSlots };
 
-export type Slots = ReadonlyMap<number, Slot>;
+export type FieldSlots = ReadonlyMap<number, FieldSlot>;
 
 type Building = Map<number, { form: 'field'; name: string } | { form: 'inline'; slots: Building }>;
 
-const built = new Map<string, Slots>();
+const built = new Map<string, FieldSlots>();
 
 /** The slots of a type of the model; empty for types without numbers. */
-export function slotsOf(type: string): Slots {
+export function fieldSlotsOf(type: string): FieldSlots {
   const known = built.get(type);
   if (known) return known;
   const text: string = Object.hasOwn(table, type) ? table[type as keyof typeof table] : '';
@@ -24,7 +24,7 @@ export function slotsOf(type: string): Slots {
   return slots;
 }
 
-function parseSlots(text: string): Slots {
+function parseSlots(text: string): FieldSlots {
   const slots: Building = new Map();
   let path = [0];
   for (const entry of text.split(' ').filter((part) => part !== '')) {

@@ -4,7 +4,7 @@ import { decodeObject } from '../decode.ts';
 import { DecodeError } from '../decode-context.ts';
 import { builtinTypes } from '../type-model.ts';
 import { openEnvelope } from './envelope.ts';
-import { slotsOf, type Slots } from './field-numbers.ts';
+import { fieldSlotsOf, type FieldSlots } from './field-numbers.ts';
 import { readMessage } from './read-message.ts';
 import { ProtobufError } from './wire-reader.ts';
 
@@ -116,14 +116,14 @@ describe('reading protobuf bodies', () => {
 
 describe('the table of numbers', () => {
   it('API-1210: every field of every type has a number', () => {
-    const named = (slots: Slots): string[] =>
+    const named = (slots: FieldSlots): string[] =>
       [...slots.values()].flatMap((slot) =>
         slot.form === 'field' ? [slot.name] : named(slot.slots),
       );
     for (const name of builtinTypes.names) {
       const fields = [...(builtinTypes.type(name)?.fields.keys() ?? [])];
       const members = fields.filter((own) => !['apiVersion', 'kind'].includes(own));
-      const known = new Set([...named(slotsOf(name)), ...referenceFields(name)]);
+      const known = new Set([...named(fieldSlotsOf(name)), ...referenceFields(name)]);
       expect(
         members.filter((own) => !known.has(own)),
         name,

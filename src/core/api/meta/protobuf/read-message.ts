@@ -4,7 +4,7 @@
 import { holdsQuantity } from '../go-shape.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from '../object.ts';
 import { builtinTypes, type TypeRef } from '../type-model.ts';
-import { slotsOf, type Slots } from './field-numbers.ts';
+import { fieldSlotsOf, type FieldSlots } from './field-numbers.ts';
 import { readQuantity, scalarReaders } from './read-scalar.ts';
 import { schemaChoice } from './schema-choice.ts';
 import {
@@ -27,12 +27,12 @@ interface Place {
 
 /** The object of a message of that type of the model. Throws ProtobufError. */
 export function readMessage(type: string, bytes: Buffer): JsonObject {
-  return readInto({}, bytes, { type, slots: slotsOf(type), depth: 0 });
+  return readInto({}, bytes, { type, slots: fieldSlotsOf(type), depth: 0 });
 }
 
 interface Message {
   readonly type: string;
-  readonly slots: Slots;
+  readonly slots: FieldSlots;
   readonly depth: number;
 }
 
@@ -116,7 +116,7 @@ function readValue(type: TypeRef, value: WireValue, { place, before }: Context):
   const { owner, field, depth } = place;
   if (type.form === 'object') {
     const into = isJsonObject(before ?? null) ? (before as JsonObject) : {};
-    const message = { type: type.name, slots: slotsOf(type.name), depth: depth + 1 };
+    const message = { type: type.name, slots: fieldSlotsOf(type.name), depth: depth + 1 };
     return readInto(into, expectBytes(value, field), message);
   }
   if (type.form !== 'scalar') throw new ProtobufError(`proto: ${field}: lists do not nest`);
@@ -125,6 +125,6 @@ function readValue(type: TypeRef, value: WireValue, { place, before }: Context):
   if (owner === 'CustomResourceSubresources' && field === 'status') return {};
   const choice = schemaChoice(owner, field);
   if (!choice) return scalarReaders[type.scalar](value, field);
-  const schema = { type: owner, slots: slotsOf(owner), depth: depth + 1 };
+  const schema = { type: owner, slots: fieldSlotsOf(owner), depth: depth + 1 };
   return choice(expectBytes(value, field), (bytes) => readInto({}, bytes, schema));
 }

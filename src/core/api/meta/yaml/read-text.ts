@@ -5,7 +5,7 @@ const HASH = 35;
 const TAB = 9;
 
 /** The context of a scalar. */
-export interface Surroundings {
+export interface ScalarContext {
   /** The column of the enclosing collection, or -1 at the top level. */
   readonly indent: number;
   /** Between brackets or braces. */
@@ -61,7 +61,7 @@ function plainWordEnd(cursor: Cursor, isFlow: boolean): number {
 /** Reads a plain scalar, and reports whether a line break follows it. */
 export function readPlain(
   cursor: Cursor,
-  { indent, isFlow }: Surroundings,
+  { indent, isFlow }: ScalarContext,
 ): { text: string; endsLine: boolean } {
   const parts: string[] = [];
   let gap: Gap = { text: '', hasBreak: false };

@@ -4,7 +4,7 @@
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { HANDED_OVER } from '../../../../core/api/ordinal/any-set.ts';
-import { formatTime, liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import type { FoundMembers } from '../find-members.ts';
@@ -71,7 +71,7 @@ export function planDrain(
   if (!working.some((other) => canTakeOver(other.pod))) return NOTHING;
   const protection = mayProtect(snapshot, found, pod) && { protectedLeader: nameOf(pod) };
   const doneMs = parseTime(pod.metadata.annotations?.[HANDED_OVER]);
-  if (doneMs !== undefined && nowMs - doneMs < ONCE_IN_MS && !liesAhead(doneMs, nowMs)) {
+  if (doneMs !== undefined && nowMs - doneMs < ONCE_IN_MS && !isFutureTime(doneMs, nowMs)) {
     return { ...NOTHING, dueAtMs: doneMs + ONCE_IN_MS };
   }
   const isBusy = stages.some(({ tasks }) => tasks.some((task) => task.ordinal === ordinal));

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf } from '../identity.ts';
 import { leads } from '../leader/leader-record.ts';
@@ -135,7 +135,7 @@ function isDone(
   if (metadata.annotations?.[HOOK_DONE] !== mark) return false;
   const doneMs = parseTime(metadata.annotations[HOOK_DONE_AT]);
   if (!expires || doneMs === undefined) return true;
-  return nowMs - doneMs < HANDED_OVER_MS && !liesAhead(doneMs, nowMs);
+  return nowMs - doneMs < HANDED_OVER_MS && !isFutureTime(doneMs, nowMs);
 }
 
 /**

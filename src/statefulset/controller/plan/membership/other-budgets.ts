@@ -6,7 +6,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
 import { selects } from '../../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -111,7 +111,7 @@ export function reportOnBudgets(members: Members): BudgetReport | undefined {
     const message = `${subject} some of its members; it does not protect the others, ${risk}`;
     return { reason: 'ProtectsLess', message };
   }
-  const kept = Math.max(keptReady(ofAll, replicas), 0);
+  const kept = Math.max(requiredReadyCount(ofAll, replicas), 0);
   const keeps = `${subject} its members; it keeps ${kept} of ${replicas} ready`;
   return kept >= quorum
     ? { reason: 'ProtectsQuorum', message: `${keeps}, and ${asked}` }

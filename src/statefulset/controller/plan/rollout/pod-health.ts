@@ -2,7 +2,7 @@
 // a quorum, so readiness alone does not show whether the pod's template is at fault.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isPending, isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
 
@@ -72,7 +72,7 @@ export function hasStarted(pod: Pod): boolean {
 export function brokenFromMs({ metadata, status }: Pod, nowMs: number): number {
   const ready = findCondition(status?.conditions, 'Ready');
   const sinceMs = parseTime(ready?.lastTransitionTime ?? metadata.creationTimestamp);
-  return sinceMs === undefined || liesAhead(sinceMs, nowMs) ? 0 : sinceMs + BROKEN_MS;
+  return sinceMs === undefined || isFutureTime(sinceMs, nowMs) ? 0 : sinceMs + BROKEN_MS;
 }
 
 export const isBroken = (pod: Pod, nowMs: number) =>

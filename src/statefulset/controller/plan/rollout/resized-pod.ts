@@ -3,8 +3,8 @@ import type { Container, Pod, PodTemplateSpec } from '../../../../core/api/gener
 import { podQosClass } from '../../../../core/api/core/pod/pod-resources.ts';
 import {
   mustRestart,
-  removals,
-  withoutCompute,
+  listsWithRemovedEntries,
+  withoutCpuAndMemory,
 } from '../../../../core/api/core/pod/resize-rules.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
@@ -16,7 +16,8 @@ export function differInComputeOnly(before: PodTemplateSpec, wanted: PodTemplate
   if (!semanticEqual(withoutAmounts(before), withoutAmounts(wanted))) return false;
   const after = lastingContainers(wanted);
   return lastingContainers(before).every(
-    ({ resources }, index) => removals(completed(after[index]?.resources), resources).length === 0,
+    ({ resources }, index) =>
+      listsWithRemovedEntries(completed(after[index]?.resources), resources).length === 0,
   );
 }
 
@@ -36,7 +37,7 @@ function lastingContainers({ spec }: PodTemplateSpec): readonly Container[] {
 function withoutAmounts(template: PodTemplateSpec): object {
   const plain = ({ resources, ...container }: Container) => ({
     ...container,
-    resources: { ...resources, ...withoutCompute(resources) },
+    resources: { ...resources, ...withoutCpuAndMemory(resources) },
   });
   const { containers = [], initContainers = [], ...spec } = template.spec ?? {};
   return {

@@ -1,7 +1,7 @@
 // Adds extra members to an OrdinalSet beyond its replicas. They keep the serving capacity during an
 // update (OS-320), and are also used while the set has no leader (OS-321).
 import type { Pod } from '../../../../core/api/generated/types.ts';
-import { shareOf } from '../../../../core/api/meta/share.ts';
+import { resolveIntOrPercent } from '../../../../core/api/meta/share.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { parseRanges, type Range } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { isAvailableSince } from '../../../../core/workload/plan/pod-state.ts';
@@ -23,7 +23,7 @@ export function withSurge(snapshot: Snapshot): Snapshot {
   const { set } = snapshot;
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type !== 'RollingUpdate' || rollingUpdate?.maxSurge === undefined) return snapshot;
-  const most = shareOf(rollingUpdate.maxSurge, desiredOrdinals(set).count, 'up');
+  const most = resolveIntOrPercent(rollingUpdate.maxSurge, desiredOrdinals(set).count, 'up');
   const extra = extraMembers(snapshot, most);
   return extra === 0 ? snapshot : { ...snapshot, set: withExtra(set, extra) };
 }

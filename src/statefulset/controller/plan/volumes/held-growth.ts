@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { LOCAL_PROVISIONER } from '../../../../core/api/storage/volume-disk.ts';
-import { liesAhead, parseTime } from '../../../../core/base/pure/time.ts';
+import { isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { claimNames } from '../claims.ts';
 import type { Snapshot } from '../snapshot.ts';
 
@@ -31,7 +31,7 @@ function restartMs(claim: PersistentVolumeClaim, pod: Pod, nowMs: number): numbe
   if (heldMs === undefined || startMs === undefined) return undefined;
   // A timestamp that lies in the future was written before the clock was set back, so it is older
   // than any timestamp in the past.
-  const [isHeldOld, isPodOld] = [liesAhead(heldMs, nowMs), liesAhead(startMs, nowMs)];
+  const [isHeldOld, isPodOld] = [isFutureTime(heldMs, nowMs), isFutureTime(startMs, nowMs)];
   if (isHeldOld === isPodOld ? startMs > heldMs : isHeldOld) return undefined;
   if (isHeldOld) return nowMs;
   const isOurs = claim.metadata.annotations?.[PROVISIONER] === LOCAL_PROVISIONER;

@@ -26,7 +26,7 @@ import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { OUTAGE_MS_MAX } from '../../../../core/client/outage.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import { planHelper } from '../../../../core/volume-copy/helper-job.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import { withoutPlacement } from '../../../../core/volume-copy/plan/placement.ts';
@@ -119,13 +119,18 @@ export async function raiseBlocker(
   const { signal } = work;
   try {
     await exemptRunning(await listPods(client, namespace));
-    await untilSeen(() => takeBlocker(client, wanted, work), {
+    await pollUntilDefined(() => takeBlocker(client, wanted, work), {
       what: `no other restore uses pod ${name}`,
       timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
       signal,
     });
     const what = `pod ${name} is scheduled`;
-    return await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal, isEager: true });
+    return await pollUntilDefined(look, {
+      what,
+      timeoutMs: timeoutOf(work),
+      signal,
+      isEager: true,
+    });
   } finally {
     for (const pod of exempted.values())
       await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: null } });
@@ -231,7 +236,10 @@ export async function removeBlocker(client: Client, blocker: Pod): Promise<void>
     await patchPod(client, blocker, { ownerReferences: [owner] });
     const look = async () =>
       (await api.get(namespacedName(blocker)).catch(ignoring(isNotFound))) ? undefined : true;
-    await untilSeen(look, { timeoutMs: REMOVAL_MS_MAX, what: `pod ${nameOf(blocker)} is deleted` });
+    await pollUntilDefined(look, {
+      timeoutMs: REMOVAL_MS_MAX,
+      what: `pod ${nameOf(blocker)} is deleted`,
+    });
   }
 }
 

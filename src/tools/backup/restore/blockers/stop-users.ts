@@ -5,7 +5,7 @@ import { ignoring, isNotFoundOrConflict } from '../../../../core/api/meta/status
 import { pods } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -53,7 +53,7 @@ export async function stopUsers(
     }
     return users.length === 0 ? all : undefined;
   };
-  return await untilSeen(look, {
+  return await pollUntilDefined(look, {
     what: 'the pods that use the PVCs have stopped',
     reason: () => `pod ${users.map(nameOf).join(', ')} is still running`,
     timeoutMs: timeoutOf(work),

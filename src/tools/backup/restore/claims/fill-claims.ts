@@ -19,7 +19,7 @@ import {
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import { examineClaim, NotEmpty } from '../../../../core/volume-copy/examine-volume.ts';
 import {
   createHelper,
@@ -34,7 +34,7 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { finishReturns } from '../../../../core/volume-guard/give-back.ts';
+import { finishVolumeReturns } from '../../../../core/volume-guard/give-back.ts';
 import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { notEmptyText } from '../../../../core/volume-guard/plan/look.ts';
 import {
@@ -43,7 +43,7 @@ import {
   isProvisioned,
   isUnexamined,
   neverBound,
-  type SeenEmpty,
+  type EmptinessProof,
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
 import { transferAll } from '../../all-or-first-error.ts';
@@ -133,7 +133,7 @@ export async function fillClaims(
       missing: user.claims.filter((claim) => missing.includes(claim)),
     };
   });
-  await finishReturns(cluster.client);
+  await finishVolumeReturns(cluster.client);
   const isMissing = (filling: Filling) => filling.missing.length > 0;
   // The helpers of all members run at once, so that their anti-affinity spreads them like the
   // members. A member that an earlier run has restored gets a helper too, unless its own pod is
@@ -269,7 +269,7 @@ async function createClaim(
    * The volume is examined only once for all retries, because a provisioner that reuses directories
    * chooses them by the PVC's name.
    */
-  let seen: SeenEmpty | undefined;
+  let seen: EmptinessProof | undefined;
   const remove = async (other: PersistentVolumeClaim) => {
     const look =
       seen ??
@@ -298,7 +298,10 @@ async function createClaim(
     return await createBound(client, claim, { ...binding, marks });
   };
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
-  return await untilSeen(displace, { ...waiting, what: `PVC ${keyOf(claim)} can be created` });
+  return await pollUntilDefined(displace, {
+    ...waiting,
+    what: `PVC ${keyOf(claim)} can be created`,
+  });
 }
 
 async function fill(

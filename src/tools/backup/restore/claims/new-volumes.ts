@@ -16,16 +16,16 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { emptyScript } from '../../../../core/volume-copy/archive-scripts.ts';
 import {
   examineClaim,
-  type Examiner,
+  type ExaminerNeeds,
   NotEmpty,
-  lookAt,
+  examineVolumeAt,
 } from '../../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
 import {
   operationContextOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { giveBack, leftBoundText } from '../../../../core/volume-guard/give-back.ts';
+import { returnVolume, claimLeftBoundText } from '../../../../core/volume-guard/give-back.ts';
 import { volumeOfClaim, deleteClaim, patchVolume } from '../../../../core/volume-guard/guard.ts';
 import {
   isProvisioned,
@@ -129,7 +129,7 @@ export async function admitVolume(
   client: Client,
   { claim, shell, path, mayKeep }: MountedClaim,
 ): Promise<LossReason | undefined> {
-  const look = await lookAt(shell, claim, path);
+  const look = await examineVolumeAt(shell, claim, path);
   if (look.is === 'empty') return look;
   const volume = await handWrittenVolume(client, claim);
   if (volume && hasUnfinishedCopy(volume)) {
@@ -176,7 +176,7 @@ export const keptText = (claim: PersistentVolumeClaim) =>
 
 interface Disposal {
   readonly claim: PersistentVolumeClaim;
-  readonly examiner: Examiner;
+  readonly examiner: ExaminerNeeds;
   /** The PVC's volume is known not to be ours. */
   readonly isRefused?: boolean;
 }
@@ -195,12 +195,12 @@ export async function disposeOf(
       ? undefined
       : await reasonToDelete(cluster, { ...disposal, claim }, work);
     if (reason) await deleteClaim(client, claim, { reason });
-    else work.warn(await giveBack(client, (await readAgain(client, claim)) ?? claim));
+    else work.warn(await returnVolume(client, (await readAgain(client, claim)) ?? claim));
   } catch (error) {
     // The PVC was bound meanwhile.
     if (isConflict(error)) return await disposeOf(cluster, disposal, work);
     work.signal.throwIfAborted();
-    work.warn(leftBoundText(claim, errorMessage(error)));
+    work.warn(claimLeftBoundText(claim, errorMessage(error)));
   }
   const left = await readAgain(client, claim);
   return !left || isTerminating(left);

@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { fillClaims, type ClaimsRestore } from './fill-claims.ts';
@@ -54,7 +54,7 @@ export async function restoreClaims(
       work.warn(`waiting for ${what}, which is being filled or deleted`);
       const { signal, timeoutMs = FILLING_MS_MAX } = work;
       const isOver = async () => (await look()).step.do !== 'wait' || undefined;
-      await untilSeen(isOver, { signal, timeoutMs, what: `${what} is complete or deleted` });
+      await pollUntilDefined(isOver, { signal, timeoutMs, what: `${what} is complete or deleted` });
     }
   }
 }

@@ -6,7 +6,10 @@ import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
 import { STAGING } from '../../../../core/volume-copy/archive-scripts.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
-import { noneNamed, STORAGE_ENTRIES } from '../../../../core/volume-guard/plan/storage-entries.ts';
+import {
+  findExcludeNames,
+  STORAGE_ENTRIES,
+} from '../../../../core/volume-guard/plan/storage-entries.ts';
 import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
 import { containersOf, podSpecsOf } from '../../objects/shared-volumes.ts';
 
@@ -40,7 +43,7 @@ function foreignEntriesScript(root: string, subPaths: readonly string[][]): stri
     `-path ${shellQuote(['.', ...segments].join('/').replace(/[*?[\\]/g, '\\$&'))}`;
   const parents = subPaths.flatMap((path) => path.map((_, length) => path.slice(0, length)));
   const own = subPaths.map((path) => `${named(path)} -prune`);
-  const isData = noneNamed([...STORAGE_ENTRIES, `${STAGING}*`]);
+  const isData = findExcludeNames([...STORAGE_ENTRIES, `${STAGING}*`]);
   const tests = [...own, ...parents.map(named), `-prune ${isData} -print`];
   return `cd ${root} && find . ${[...new Set(tests)].join(' -o ')} | head -n ${ENTRIES_MAX}`;
 }

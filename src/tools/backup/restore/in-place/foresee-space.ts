@@ -10,7 +10,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { Refill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
-import { isExclusive } from '../../../../core/volume-copy/second-mount.ts';
+import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
 
 const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
   bytesOf(status?.capacity ?? spec?.resources?.requests);
@@ -60,7 +60,7 @@ export async function foreseeSpace(
     const refill = new Refill({ cluster, backup, target: { ...member, volumes } }, work);
     try {
       await refill.prepare();
-      if (refill.mounted.some(isExclusive))
+      if (refill.mounted.some(forbidsSecondMount))
         work.warn(`PVC ${names} cannot be mounted twice, so only the restore can measure it`);
     } finally {
       await refill.close();

@@ -8,7 +8,7 @@ import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalize
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import type { Client, ObjectName } from '../../../../core/client/client.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../../core/volume-copy/leased-job.ts';
 import {
   timeoutOf,
@@ -64,7 +64,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
         return await write(pod, { finalizers, annotations: marksOf(holder) });
       };
       const what = `pod ${name.name} can be stopped`;
-      const pod = await untilSeen(take, {
+      const pod = await pollUntilDefined(take, {
         signal,
         timeoutMs: work.timeoutMs ?? OTHER_MS_MAX,
         what,
@@ -76,7 +76,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
       };
       const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1000;
       const timeoutMs = work.timeoutMs ?? timeoutOf(work) + graceMs;
-      const out = await untilSeen(isOut, {
+      const out = await pollUntilDefined(isOut, {
         signal,
         timeoutMs,
         what: `pod ${name.name} has stopped`,
@@ -91,7 +91,7 @@ export function heldMember(client: Client, name: ObjectName, holder: Holder): He
           throw new Error(`pod ${name.name} is no longer held by this restore`);
         return await write(pod, { annotations: { [FILLED_FROM]: from } });
       };
-      await untilSeen(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
+      await pollUntilDefined(mark, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is marked` });
     },
     release: () => releaseMember(client, name, job),
   };
@@ -117,7 +117,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
     const annotations = Object.fromEntries(marks.map((key) => [key, null]));
     return (await writeUnlessChanged(client, pod, { finalizers, annotations })) && true;
   };
-  await untilSeen(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
+  await pollUntilDefined(free, { timeoutMs: WRITE_MS_MAX, what: `pod ${name.name} is released` });
 }
 
 const marksOf = ({ job, backup, annotations }: Holder) => ({

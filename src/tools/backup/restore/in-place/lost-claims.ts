@@ -18,7 +18,7 @@ import { systemClock } from '../../../../core/base/clock.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
-import { poll, untilSeen } from '../../../../core/client/until-seen.ts';
+import { poll, pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -112,7 +112,7 @@ export async function awaitPodsOfDeletedNodes(
       !usersOf(claims, await listPods(client, namespace)).some(
         (one) => uidOf(one) === uidOf(pod),
       ) || undefined;
-    await untilSeen(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });
+    await pollUntilDefined(look, { what, timeoutMs: timeoutOf(work), signal: work.signal });
   }
 }
 

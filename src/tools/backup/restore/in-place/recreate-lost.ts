@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isConflict } from '../../../../core/api/meta/status-error.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -114,5 +114,5 @@ async function deleteLost(
     return undefined;
   };
   const what = `the lost PVCs of ${target.member.name} are no longer in use`;
-  await untilSeen(hasNoNode, { what, signal: work.signal, timeoutMs: timeoutOf(work) });
+  await pollUntilDefined(hasNoNode, { what, signal: work.signal, timeoutMs: timeoutOf(work) });
 }

@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { startingAgain } from '../../../../core/volume-copy/start-again.ts';
+import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
@@ -40,7 +40,7 @@ export async function restoreInPlace(
   const all = selectObjects(backup, { set: storedSubject(backup, subject) });
   // Only the replacement of the data is retried. Once the application may have started on its new
   // data, nothing is written again.
-  const { members, missing, previous, restored, objects, before } = await startingAgain(
+  const { members, missing, previous, restored, objects, before } = await retryIfHelperLost(
     work,
     (attempt) => planAndReplace(cluster, { backup, subject, options, all }, attempt),
   );

@@ -21,7 +21,7 @@ import {
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import { additionsTo, differs } from './existing-objects.ts';
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
@@ -188,7 +188,7 @@ export class ObjectMaker {
     };
     const kind = `${object.kind} of ${object.apiVersion}`;
     const found = this.#expectedKinds.delete(groupKindOf(object))
-      ? await untilSeen(look, { timeoutMs: KIND_MS_MAX, what: `the cluster serves ${kind}` })
+      ? await pollUntilDefined(look, { timeoutMs: KIND_MS_MAX, what: `the cluster serves ${kind}` })
       : ((await look()) ?? (await look()));
     if (found) return found;
     throw new OrdinalError('ORD_RESTORE', `the cluster does not serve ${kind}`);

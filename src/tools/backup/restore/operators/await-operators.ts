@@ -12,7 +12,7 @@ import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder } from '../../../../core/client/kind-finder.ts';
-import { untilSeen } from '../../../../core/client/until-seen.ts';
+import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import {
   timeoutOf,
   type OperationContext,
@@ -120,7 +120,12 @@ export async function awaitOperators(
     return isDone || undefined;
   };
   const what = 'the operators report the restored objects as healthy';
-  await untilSeen(look, { what, reason: () => lines().join('; '), timeoutMs, signal: work.signal });
+  await pollUntilDefined(look, {
+    what,
+    reason: () => lines().join('; '),
+    timeoutMs,
+    signal: work.signal,
+  });
   const warnings = lines().map((line) => `no operator has confirmed the health of ${line}`);
   for (const warning of warnings) work.warn(warning);
   return warnings;

@@ -4,7 +4,7 @@ import type {
   PersistentVolumeClaim,
 } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { misfitOf } from '../../../../core/api/storage/match-volume.ts';
+import { volumeMismatchOf } from '../../../../core/api/storage/match-volume.ts';
 import { BOUND_BY_CONTROLLER } from '../../../../core/volume-guard/plan/reason.ts';
 
 /** On a PVC in a backup: the volume that its manifest has named. */
@@ -55,7 +55,9 @@ export function ownVolumeOf(claim: PersistentVolumeClaim, volumes: readonly Pers
     if (claimRef.name !== nameOf(claim) || claimRef.namespace !== namespaceOf(claim)) return false;
     return !claimRef.uid || (policy === 'Retain' && (isNamed || hasUnfinishedCopy(volume)));
   };
-  const own = volumes.filter((one) => !isTerminating(one) && isOwn(one) && !misfitOf(one, claim));
+  const own = volumes.filter(
+    (one) => !isTerminating(one) && isOwn(one) && !volumeMismatchOf(one, claim),
+  );
   // A volume that the user has reserved through `claimRef` takes precedence over the volume that
   // the PVC names.
   return own.find(({ spec }) => spec?.claimRef && !spec.claimRef.uid) ?? own[0];

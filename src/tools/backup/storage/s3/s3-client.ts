@@ -10,7 +10,7 @@ import {
   OUTAGE_MS_MAX,
   Outages,
   Unavailable,
-  type Patience,
+  type OutageOptions,
 } from '../../../../core/client/outage.ts';
 import { readUpTo } from '../bounded-read.ts';
 import type { S3Settings } from './s3-settings.ts';
@@ -116,7 +116,7 @@ const reached = new Set<string>();
  * Creates a client for one bucket. With `patience`, requests keep retrying through an outage,
  * provided that the bucket has responded before.
  */
-export function s3Client(bucket: string, settings: S3Settings, patience?: Patience): S3Client {
+export function s3Client(bucket: string, settings: S3Settings, patience?: OutageOptions): S3Client {
   const outages = new Outages(`the bucket ${bucket}`, patience ?? operationContextOf({}));
   const { environment } = settings;
   let { region } = settings;

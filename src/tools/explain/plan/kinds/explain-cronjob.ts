@@ -3,7 +3,7 @@ import type { CronJob, Job } from '../../../../core/api/generated/types.ts';
 import { isControlledBy, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
-import { endOf } from '../../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { kubectl, kubectlWords, patchCommand } from '../command.ts';
 import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
@@ -15,9 +15,9 @@ export function explainCronJob(cronJob: CronJob, facts: Facts): Explained {
   const jobs = (facts.jobs ?? [])
     .filter((job) => isControlledBy(job, cronJob))
     .toSorted((left, right) => (createdAt(left) < createdAt(right) ? 1 : -1));
-  const active = jobs.filter((job) => !endOf(job));
-  const lastEnded = jobs.find((job) => endOf(job));
-  const hasFailed = lastEnded !== undefined && endOf(lastEnded)?.type === 'Failed';
+  const active = jobs.filter((job) => !finalJobCondition(job));
+  const lastEnded = jobs.find((job) => finalJobCondition(job));
+  const hasFailed = lastEnded !== undefined && finalJobCondition(lastEnded)?.type === 'Failed';
   const due = dueOf(cronJob, facts.nowMs);
   const told = [...active.slice(0, 1), ...(hasFailed ? [lastEnded] : [])];
   const waits = [

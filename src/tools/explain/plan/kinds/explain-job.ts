@@ -2,7 +2,7 @@
 import type { Job, JobCondition, Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue, findCondition } from '../../../../core/api/meta/conditions.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
-import { endOf } from '../../../../core/workload/plan/job-end.ts';
+import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
 import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
@@ -15,7 +15,8 @@ export function explainJob(job: Job, facts: Facts): Explained {
   const counts = `${succeeded} of ${job.spec?.completions ?? 1} done${failed > 0 ? `, ${counted(failed, 'pod')} failed` : ''}`;
   const deletion = explainDeletion(job);
   const isDoomed = isConditionTrue(conditions, 'FailureTarget');
-  const end = endOf(job) ?? (isDoomed ? findCondition(conditions, 'FailureTarget') : undefined);
+  const end =
+    finalJobCondition(job) ?? (isDoomed ? findCondition(conditions, 'FailureTarget') : undefined);
   if (end?.type === 'Complete') {
     return explained(job, { summary: `complete, ${counts}`, waits: deletion, works: true });
   }

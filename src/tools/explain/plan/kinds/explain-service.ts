@@ -1,5 +1,5 @@
 // Explains why connections to a Service reach no pod.
-import { lastingPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
+import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type {
   Pod,
   PodTemplateSpec,
@@ -234,7 +234,7 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
   const isNumber = typeof target === 'number';
   const protocol = port.protocol ?? 'TCP';
   const leadsThere = (pod: Pod) => {
-    const [number, named] = [targetPortOf(port, pod), lastingPorts(pod)];
+    const [number, named] = [targetPortOf(port, pod), containerAndSidecarPorts(pod)];
     if (!isNumber) return number !== undefined;
     const isIt = named.some(
       (one) => one.containerPort === number && (one.protocol ?? 'TCP') === protocol,
@@ -242,7 +242,7 @@ function explainPort(service: Service, port: ServicePort, pods: readonly Pod[]):
     return isIt || named.length === 0;
   };
   if (pods.some(leadsThere)) return [];
-  const named = pods.flatMap((pod) => lastingPorts(pod));
+  const named = pods.flatMap((pod) => containerAndSidecarPorts(pod));
   const texts = [...new Set(named.map(portText))];
   const only =
     texts.length === 1 && (named[0]?.protocol ?? 'TCP') === protocol ? named[0] : undefined;

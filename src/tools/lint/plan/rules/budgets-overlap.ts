@@ -3,7 +3,7 @@
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
@@ -36,7 +36,10 @@ function weakerThanQuorum({ object, replicas }: Workload, budget: PodDisruptionB
   // are being removed, and gives the leader a separate PDB.
   const isOwn = budget.metadata.annotations?.['apps.ordinal.dev/made-for'] === nameOf(object);
   if (asked === undefined || isOwn) return [];
-  const [quorum, kept] = [quorumSize(asked, replicas), Math.max(keptReady(budget, replicas), 0)];
+  const [quorum, kept] = [
+    quorumSize(asked, replicas),
+    Math.max(requiredReadyCount(budget, replicas), 0),
+  ];
   if (!(kept < quorum)) return [];
   const message = `The PodDisruptionBudget ${nameOf(budget)} selects its pods, so the set creates none of its own. That budget keeps ${kept} of ${replicas} pods ready, but minAvailable requires ${quorum}, so a node drain can take the quorum.`;
   const how = `Remove the PodDisruptionBudget ${nameOf(budget)}, or give it minAvailable: ${quorum}.`;

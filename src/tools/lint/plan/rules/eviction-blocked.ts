@@ -1,5 +1,5 @@
 // Finds PodDisruptionBudgets that allow no eviction even while all pods are ready.
-import { keptReady } from '../../../../core/api/policy/kept-ready.ts';
+import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
 import { budgetedWorkloads } from '../budgeted-workloads.ts';
 import type { Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
@@ -10,7 +10,7 @@ export const evictionBlocked: Rule = ({ after }) =>
     // The manifests do not show how many pods a DaemonSet has.
     if (covered.some((one) => one.object.kind === 'DaemonSet')) return [];
     const pods = covered.reduce((sum, { replicas }) => sum + replicas, 0);
-    if (pods === 0 || keptReady(object, pods) < pods) return [];
+    if (pods === 0 || requiredReadyCount(object, pods) < pods) return [];
     const whose = listText(covered.map((one) => labelOf(one.object)));
     const message = `It allows no eviction of ${pods === 1 ? 'the only pod' : `the ${pods} pods`} of ${whose}, so a node drain never finishes.`;
     const how =

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { otherResources } from '../../../../core/api/other-resources.ts';
 import { groupVersion } from '../../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../../core/api/resources.ts';
-import { meantKind } from '../../../../core/api/unserved-kind.ts';
+import { similarKind } from '../../../../core/api/unserved-kind.ts';
 import { isHook, unknownFieldsOf } from '../application.ts';
 import type { Rule } from '../change.ts';
 import { kubectlDeployer } from '../effect/kubectl.ts';
@@ -88,7 +88,7 @@ function kindSlips(object: KubernetesObject, served: readonly string[]): FieldMi
   // The manifests cannot show whether the cluster has an add-on's API, or an alpha or beta version,
   // so those are not reported.
   if (served.length === 0 && /\.|alpha|beta/.test(apiVersion)) return [];
-  const meant = meantKind(object, served);
+  const meant = similarKind(object, served);
   const mistake = {
     path: [meant?.kind === kind ? 'apiVersion' : 'kind'],
     message: `The kind ${kind} is unknown in ${apiVersion}, and a cluster that lacks it rejects the object.`,

@@ -11,7 +11,7 @@ import {
   namesOf,
   plural,
   quoted,
-  settersText,
+  offendersText,
 } from './pod-check.ts';
 import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
 
@@ -141,7 +141,7 @@ function findSeLinux(pod: CheckedPod, minor: number): Finding | undefined {
     pod,
     ({ seLinuxOptions }) => seLinuxOptions !== undefined && isBad(seLinuxOptions),
   );
-  const setters = settersText(podIsBad, bad);
+  const setters = offendersText(podIsBad, bad);
   if (setters === undefined) return undefined;
   const options = [own, ...bad.map(({ securityContext }) => securityContext?.seLinuxOptions)];
   const badTypes = distinct(options.flatMap((each) => each?.type ?? [])).filter(
@@ -167,7 +167,7 @@ function findSysctls({ spec }: CheckedPod, minor: number): Finding | undefined {
 function findHostProcess(pod: CheckedPod): Finding | undefined {
   const podIsBad = pod.spec.securityContext?.windowsOptions?.hostProcess === true;
   const bad = containersWhere(pod, ({ windowsOptions }) => windowsOptions?.hostProcess === true);
-  const setters = settersText(podIsBad, bad);
+  const setters = offendersText(podIsBad, bad);
   if (setters === undefined) return undefined;
   const detail = `${setters} must not set securityContext.windowsOptions.hostProcess=true`;
   return { reason: 'hostProcess', detail };

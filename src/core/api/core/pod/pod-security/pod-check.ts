@@ -69,7 +69,7 @@ export function containersWhere(
  * Names where a forbidden value is set: `pod and containers "a", "b"`. Undefined if neither the pod
  * nor a container sets it.
  */
-export function settersText(pod: boolean, containers: readonly Container[]): string | undefined {
+export function offendersText(pod: boolean, containers: readonly Container[]): string | undefined {
   const setters = [
     ...(pod ? ['pod'] : []),
     ...(containers.length > 0 ? [namesOf(containers)] : []),

@@ -8,7 +8,7 @@ import {
   namesOf,
   plural,
   quoted,
-  settersText,
+  offendersText,
 } from './pod-check.ts';
 import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
 
@@ -19,7 +19,7 @@ const SECCOMP_PREFIX = 'container.seccomp.security.alpha.kubernetes.io/';
 /** The minor version since which seccomp profiles are fields. */
 const SECCOMP_FIELDS = 19;
 /** The minor version since which Windows pods are exempt from Linux-only checks. */
-export const KNOWS_WINDOWS = 25;
+export const WINDOWS_EXEMPT_SINCE_MINOR = 25;
 
 /** The profile checks of the baseline level. */
 export const profileChecks: readonly PodCheck[] = [
@@ -36,7 +36,7 @@ export const restrictedSeccomp: PodCheck = {
   since: SECCOMP_FIELDS,
   overrides: 'seccompProfile_baseline',
   find(pod, minor) {
-    if (minor >= KNOWS_WINDOWS && isWindows(pod)) return undefined;
+    if (minor >= WINDOWS_EXEMPT_SINCE_MINOR && isWindows(pod)) return undefined;
     return findSeccomp(pod) ?? findMissingSeccomp(pod);
   },
 };
@@ -76,7 +76,7 @@ function isAllowedAppArmor(value: string): boolean {
 function findSeccomp(pod: CheckedPod): Finding | undefined {
   const own = pod.spec.securityContext?.seccompProfile;
   const bad = containersWhere(pod, ({ seccompProfile }) => isBad(seccompProfile));
-  const setters = settersText(isBad(own), bad);
+  const setters = offendersText(isBad(own), bad);
   if (setters === undefined) return undefined;
   const types = distinct([
     ...(isBad(own) ? [own?.type ?? ''] : []),

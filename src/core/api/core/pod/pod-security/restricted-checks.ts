@@ -10,10 +10,10 @@ import {
   namesOf,
   plural,
   quoted,
-  settersText,
+  offendersText,
 } from './pod-check.ts';
 import type { CheckedPod, Finding, PodCheck } from './pod-check.ts';
-import { KNOWS_WINDOWS, restrictedSeccomp } from './profile-checks.ts';
+import { WINDOWS_EXEMPT_SINCE_MINOR, restrictedSeccomp } from './profile-checks.ts';
 
 const VOLUMES: readonly string[] = [
   'configMap',
@@ -60,7 +60,7 @@ export const restrictedChecks: readonly PodCheck[] = [
 ];
 
 function isSpared(pod: CheckedPod, minor: number): boolean {
-  return minor >= KNOWS_WINDOWS && isWindows(pod);
+  return minor >= WINDOWS_EXEMPT_SINCE_MINOR && isWindows(pod);
 }
 
 function mayBeRoot(pod: CheckedPod, minor: number): boolean {
@@ -113,7 +113,7 @@ function findRoot(pod: CheckedPod): Finding | undefined {
   const reason = 'runAsNonRoot != true';
   const own = pod.spec.securityContext?.runAsNonRoot;
   const explicit = containersWhere(pod, ({ runAsNonRoot }) => runAsNonRoot === false);
-  const setters = settersText(own === false, explicit);
+  const setters = offendersText(own === false, explicit);
   if (setters !== undefined) {
     return { reason, detail: `${setters} must not set securityContext.runAsNonRoot=false` };
   }
@@ -125,7 +125,7 @@ function findRoot(pod: CheckedPod): Finding | undefined {
 
 function findRootUser(pod: CheckedPod): Finding | undefined {
   const bad = containersWhere(pod, ({ runAsUser }) => runAsUser === 0);
-  const setters = settersText(pod.spec.securityContext?.runAsUser === 0, bad);
+  const setters = offendersText(pod.spec.securityContext?.runAsUser === 0, bad);
   if (setters === undefined) return undefined;
   return { reason: 'runAsUser=0', detail: `${setters} must not set runAsUser=0` };
 }
