@@ -3,7 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
-import { fullerOf } from '../../statefulset/controller/plan/volumes/fill-level.ts';
+import { fullerLevelOf } from '../../statefulset/controller/plan/volumes/fill-level.ts';
 import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
 import { HOOK_OUTPUT_CHARS_MAX, type RunInPod } from '../../core/workload/run-hook.ts';
 
@@ -44,7 +44,7 @@ export function measureOnNodes(connections: ReadonlyMap<string, NodeConnection>)
       const { claim, capacityBytes, usedBytes, availableBytes, inodes, inodesFree } = volume;
       const ofInodes = { used: inodes - inodesFree, free: inodesFree };
       const ofBytes = { used: usedBytes, free: availableBytes, capacityBytes };
-      return [claim, fullerOf(ofBytes, ofInodes)] as const;
+      return [claim, fullerLevelOf(ofBytes, ofInodes)] as const;
     });
     return new Map(levels);
   };

@@ -12,7 +12,7 @@ import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { manifestText } from '../../operator/framework/manifest-text.ts';
-import { checkedState } from '../../statefulset/rollout/checked-state.ts';
+import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
 import {
   failureOf,
   followRollout,
@@ -62,7 +62,7 @@ export async function rollout(
     else if (verb !== 'status') {
       report(await { restart, undo, pause, resume }[verb](target, options.toRevision, options));
     } else if (!options.watch) {
-      const { phase, message } = await checkedState(target, await readSet(target));
+      const { phase, message } = await verifiedRolloutState(target, await readSet(target));
       if (phase === 'Failed') throw rolloutFailed(target, message);
       report(message);
       return phase === 'Complete' ? 0 : STILL_RUNNING;

@@ -19,7 +19,7 @@ import { neverBound } from '../../core/volume-guard/plan/reason.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
-import { withFittingGuard } from './fencing/admit-guard.ts';
+import { withAdmissibleGuard } from './fencing/admit-guard.ts';
 import { migrateClaim } from './volumes/migrate-claim.ts';
 import { finishResize, resizePod } from './rollout/resize-pod.ts';
 import { repairPod } from './plan/repair-pod.ts';
@@ -128,7 +128,7 @@ async function createPod(pod: Pod, claims: ClaimChanges, context: ApplyContext):
   }
   let failure: unknown;
   try {
-    const fitting = context.set.spec?.fencing ? await withFittingGuard(client, pod) : pod;
+    const fitting = context.set.spec?.fencing ? await withAdmissibleGuard(client, pod) : pod;
     record(context, 'pods', await client.resource(pods).create(fitting));
   } catch (error) {
     if (isAlreadyExists(error)) throw error;

@@ -19,7 +19,7 @@ import { SELECTIONS, type CacheScope } from './cache-scope.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isGrowthHeld } from './plan/volumes/held-growth.ts';
 import { parsePodName } from './plan/identity.ts';
-import { NEXT_OF } from './plan/volumes/migration.ts';
+import { MIGRATION_SET_ANNOTATION } from './plan/volumes/migration.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
 import type { SetKind } from './set-kind.ts';
 
@@ -75,8 +75,8 @@ export function createSetCaches(
     revisions: factory.informer(controllerRevisions, selections.revisions),
     ...(hasBudgets ? { budgets: factory.informer(podDisruptionBudgets, selections.others) } : {}),
   };
-  informers.claims.addIndex(NEXT_OF, ({ metadata }) => {
-    const set = metadata.annotations?.[NEXT_OF];
+  informers.claims.addIndex(MIGRATION_SET_ANNOTATION, ({ metadata }) => {
+    const set = metadata.annotations?.[MIGRATION_SET_ANNOTATION];
     return set === undefined ? [] : [`${metadata.namespace}/${set}`];
   });
   informers.claims.addIndex(HELD_GROWTH, (claim) =>
@@ -102,7 +102,7 @@ export function createSetCaches(
       if (key === undefined) return [];
       return sets.byIndex(GROUP, key).filter((other) => nameOf(other) !== nameOf(set));
     },
-    copies: (set) => informers.claims.lister.byIndex(NEXT_OF, keyOf(set)),
+    copies: (set) => informers.claims.lister.byIndex(MIGRATION_SET_ANNOTATION, keyOf(set)),
     heldGrowth: (set) => informers.claims.lister.byIndex(HELD_GROWTH, namespaceOf(set)),
     unmarkedClaims: (set) =>
       (marksClaims ? (set.spec?.volumeClaimTemplates ?? []) : []).flatMap((template) =>

@@ -27,7 +27,7 @@ import { parsePodName } from './plan/identity.ts';
 import { OTHER_BUDGET } from './plan/membership/other-budgets.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import { groupKeyOf } from './plan/rollout/group.ts';
-import { countsDecide, onlyCountsDiffer } from './plan/status.ts';
+import { countsChooseRevision, onlyCountsDiffer } from './plan/status.ts';
 import { isRunningReady, isTerminal } from '../../core/workload/plan/pod-state.ts';
 import { parsedSelector } from '../../core/workload/plan/selector.ts';
 import type { SetCaches } from './set-caches.ts';
@@ -136,7 +136,7 @@ function createPodEvents(controller: Controller, caches: SetCaches) {
   const enqueueOwner = (pod: Pod, canWait = false): AnySet | undefined => {
     const set = ownerOf(pod);
     if (!set) return undefined;
-    if (!canWait || countsDecide(set, set.status)) controller.enqueue(keyOf(set));
+    if (!canWait || countsChooseRevision(set, set.status)) controller.enqueue(keyOf(set));
     else controller.enqueueWithin(keyOf(set), COUNTS_DELAY_MS);
     return set;
   };

@@ -15,7 +15,7 @@ import { WriteLog } from '../../core/workload/write-log.ts';
 import type { CacheScope } from './cache-scope.ts';
 import { DefinitionCheck } from './definition-check.ts';
 import { LostVolumes } from './volumes/lost-volumes.ts';
-import { rebuildsTheSame, revisionDecider } from './plan/revisions.ts';
+import { reproducesRevisionData, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
 import { ClaimNames } from './volumes/claim-names.ts';
 import { CordonedNodes } from './leader/cordoned-nodes.ts';
@@ -24,7 +24,7 @@ import { EndingPods } from './membership/ending-pods.ts';
 import { LastLeaders } from './leader/last-leaders.ts';
 import { HookRunner } from './membership/hook-runner.ts';
 import { LostPods, type LostPodsOptions } from './fencing/lost-pods.ts';
-import { rememberInUse } from './rollout/revision-memory.ts';
+import { cacheRevisionDecisions } from './rollout/revision-memory.ts';
 import { createSetCaches, type TrackedCache } from './set-caches.ts';
 import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
 import { createSetMetrics, publishOrdinalSets } from './status/set-metrics.ts';
@@ -95,7 +95,9 @@ export function createStatefulSetController(
   const figures = createSetMetrics(metrics);
   if (metrics && name === 'ordinalset') publishOrdinalSets(metrics, kind, caches.sets);
   const { comparesRebuilt = true } = options;
-  const decide = rememberInUse(revisionDecider(comparesRebuilt ? rebuildsTheSame : () => false));
+  const decide = cacheRevisionDecisions(
+    revisionDecider(comparesRebuilt ? reproducesRevisionData : () => false),
+  );
   const onPlan = (snapshot: Snapshot, plan: Plan) => {
     waits.set(keyOf(snapshot.set), plan.waits);
     figures.planned(snapshot.set, plan);

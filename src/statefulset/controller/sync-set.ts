@@ -35,13 +35,13 @@ import { ADOPTION_MS, awaitsAdoption } from './adopt/await-adoption.ts';
 import { applyPlan } from './apply-plan.ts';
 import type { DefinitionCheck } from './definition-check.ts';
 import type { LostPods } from './fencing/lost-pods.ts';
-import { handsOver, type CordonedNodes } from './leader/cordoned-nodes.ts';
+import { hasLeaderHandOver, type CordonedNodes } from './leader/cordoned-nodes.ts';
 import type { LastLeaders } from './leader/last-leaders.ts';
 import type { EndingPods } from './membership/ending-pods.ts';
 import type { HookRunner } from './membership/hook-runner.ts';
 import { hasBudgets, keepBudgets, leaderBudgetName } from './membership/keep-budget.ts';
 import { withAcceptance } from './plan/acceptance/stalled-set.ts';
-import { isMemberOf, keepsItsOwn, revisionOf } from './plan/identity.ts';
+import { isMemberOf, keepsControlledObjects, revisionOf } from './plan/identity.ts';
 import { reportOnBudgets, type BudgetReport } from './plan/membership/other-budgets.ts';
 import { plan } from './plan/plan.ts';
 import {
@@ -59,7 +59,7 @@ import {
   finishStatus,
   nextAvailabilityCheckMs,
   onlyMessageDiffers,
-  recordAhead,
+  statusToWriteFirst,
 } from './plan/status.ts';
 import { patchableRevisions } from './rollout/rewrite-revisions.ts';
 import { ensureUpdateRevision, recordFailure } from './rollout/update-revision.ts';
@@ -217,7 +217,7 @@ async function syncAccepted(set: AnySet, context: SyncContext): Promise<number> 
 /** Adopts or releases the set's pods and revisions, and reads everything else that a plan needs. */
 async function observe(set: AnySet, selector: Selector, context: SyncContext) {
   const { client, caches, writes, clock, options, decide } = context;
-  const isCordoned = handsOver(set) ? await context.nodes.look() : undefined;
+  const isCordoned = hasLeaderHandOver(set) ? await context.nodes.look() : undefined;
   if (context.unlabelled) await context.unlabelled.restore(set);
   const nowMs = clock.now();
   const ownership = { client, owner: set, ownerResource: caches.informers.sets.resource };
@@ -231,7 +231,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     resource: podResource,
     selector,
     accepts: (pod) => isMemberOf(set, pod),
-    keepsItsOwn: keepsItsOwn(set),
+    keepsItsOwn: keepsControlledObjects(set),
     onAdopted(pod) {
       writes.record({ key: keyOf(set), uid: uidOf(set) }, 'pods', pod);
       const { resourceVersion = '' } = pod.metadata;
@@ -239,7 +239,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
     },
   });
   context.volumes.look(set, pods);
-  const { revisions, ...history } = await settleRevisions(set, adopted, { client, decide });
+  const { revisions, ...history } = await resolveRevisions(set, adopted, { client, decide });
   const claim = (name: string) => caches.claims.get({ namespace: namespaceOf(set), name });
   const lostForMs =
     set.spec?.memberReplacement && (await context.lostVolumes.look({ set, pods, claim }, context));
@@ -271,7 +271,7 @@ async function observe(set: AnySet, selector: Selector, context: SyncContext) {
 /**
  * Resolves the revisions for the snapshot and for `truncate`. `own` has all of the set's revisions.
  */
-export async function settleRevisions(
+export async function resolveRevisions(
   set: AnySet,
   own: readonly ControllerRevision[],
   context: Pick<SyncContext, 'client' | 'decide'>,
@@ -304,7 +304,7 @@ const transient = (cause: unknown) => new TransientError(errorMessage(cause), { 
  * the plan is not applied.
  */
 async function withRecord(set: AnySet, decided: Plan, context: SyncContext): Promise<AnySet> {
-  const status = recordAhead(set, decided);
+  const status = statusToWriteFirst(set, decided);
   const written = status && (await saveStatus(set, status, context));
   if (!written) return set;
   const { resourceVersion } = written.metadata;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Client } from '../../core/client/client.ts';
-import { checkedState } from './checked-state.ts';
+import { verifiedRolloutState } from './checked-state.ts';
 
 const counts = { replicas: 2, updatedReplicas: 2, availableReplicas: 2 };
 const set = {
@@ -24,5 +24,5 @@ test.each([
 ])('a status that says complete is checked when %s', async (_, items, phase) => {
   const client = { resource: () => ({ list: async () => ({ items }) }) } as unknown as Client;
   const { signal } = new AbortController();
-  expect(await checkedState({ client, signal }, set)).toMatchObject({ phase });
+  expect(await verifiedRolloutState({ client, signal }, set)).toMatchObject({ phase });
 });

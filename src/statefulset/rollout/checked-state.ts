@@ -10,7 +10,7 @@ import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { rolloutState, type RolloutState } from './plan/rollout-state.ts';
 
 /** Trusts the status if the pods are in several clusters, or if the user may not list them. */
-export async function checkedState(
+export async function verifiedRolloutState(
   { client, signal }: { client: Client; signal: AbortSignal },
   set: AnySet,
 ): Promise<RolloutState> {

@@ -11,7 +11,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { recordedFailure } from '../controller/plan/rollout/revision-failure.ts';
-import { checkedState } from './checked-state.ts';
+import { verifiedRolloutState } from './checked-state.ts';
 import {
   hasTemplateOf,
   historyOf,
@@ -89,7 +89,7 @@ export async function followRollout(target: RolloutTarget, report: (state: strin
     if (message !== reported) report((reported = message));
   };
   for (;;) {
-    const { phase, message } = await checkedState(target, set);
+    const { phase, message } = await verifiedRolloutState(target, set);
     if (uidOf(set) !== uid) throw rolloutFailed(target, 'the set was deleted and created again');
     if (phase === 'Failed') throw rolloutFailed(target, message);
     tell(message);

@@ -12,7 +12,7 @@ import { ORDINAL_GROUP, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../core/api/ordinal/operator-names.ts';
 import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
-import { checkedState } from '../../statefulset/rollout/checked-state.ts';
+import { verifiedRolloutState } from '../../statefulset/rollout/checked-state.ts';
 import type { ExplainedKind } from '../explain/plan/explain-any.ts';
 import { why } from '../explain/why.ts';
 import type { Explanation, WriteStep } from '../explain/written.ts';
@@ -107,7 +107,7 @@ const areReady = (explanations: readonly Explanation[]) =>
   explanations.every(({ members }) => members.every(({ state }) => state === 'ready'));
 
 async function phaseOf(object: KubernetesObject, waiting: Waiting) {
-  if (isSet(object)) return (await checkedState(waiting, object as AnySet)).phase;
+  if (isSet(object)) return (await verifiedRolloutState(waiting, object as AnySet)).phase;
   return isObserved(object) && hasRolledOut(object) ? 'Complete' : 'Running';
 }
 

@@ -4,7 +4,7 @@ import type { Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { refusalOf } from '../../../core/volume-copy/admission.ts';
-import { guardAdvice, guardObstacle, withFittingGuard } from '../fencing/admit-guard.ts';
+import { guardAdvice, guardObstacle, withAdmissibleGuard } from '../fencing/admit-guard.ts';
 import type { Replacement } from '../plan/acceptance/judge-edit.ts';
 
 /**
@@ -28,7 +28,7 @@ export async function checkReplacement(
     message: `no member is updated, because the new pod ${name} could not run${cluster && ` in ${cluster}`}: ${cause}`,
   });
   try {
-    const pod = await withFittingGuard(client, successor, { isCounted: true });
+    const pod = await withAdmissibleGuard(client, successor, { isCounted: true });
     const { message } = (await refusalOf(client, pod, { namespace: namespaceOf(pod), name })) ?? {};
     if (message === undefined || NO_VERDICT.test(message)) {
       const obstacle = await guardObstacle(client, pod, old);

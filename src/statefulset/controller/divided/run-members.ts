@@ -24,10 +24,10 @@ import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-
 import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/observation.ts';
 import { isGrowthHeld } from '../plan/volumes/held-growth.ts';
 import { belongsTo } from '../plan/revisions.ts';
-import { finishStatus, recordAhead } from '../plan/status.ts';
+import { finishStatus, statusToWriteFirst } from '../plan/status.ts';
 import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import { settleRevisions, truncate } from '../sync-set.ts';
+import { resolveRevisions, truncate } from '../sync-set.ts';
 import { removeStrays } from './copies.ts';
 import { supply } from './supply.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
@@ -41,7 +41,7 @@ export async function runMembers(
   const { observation, engine, memory } = sync;
   const { set, nowMs } = observation;
   const { client, clock, options, caches } = engine;
-  const { revisions, ...history } = await settleRevisions(set, await ownRevisions(sync), engine);
+  const { revisions, ...history } = await resolveRevisions(set, await ownRevisions(sync), engine);
   const placement = { observation, division, agreed: memory.agreed };
   const members = [...observation.seen.keys()].flatMap((context) =>
     membersIn(observation, context),
@@ -63,7 +63,7 @@ export async function runMembers(
   engine.onPlan(decided.snapshot, decided.plan);
   // OS-326: store the record first. The status write triggers the next sync, which carries out the
   // plan.
-  const record = recordAhead(set, decided.plan);
+  const record = statusToWriteFirst(set, decided.plan);
   if (record) return await reportStatus(sync, record, troubles);
   const prepare = async (context: string) => {
     try {

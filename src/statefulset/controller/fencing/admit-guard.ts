@@ -22,7 +22,7 @@ const LEASE_VERBS = ['get', 'create', 'update'];
  * The pod, with resources for its guard that the LimitRanges and quotas of its namespace admit.
  * `isCounted` is true if the quotas' usage has the pod's containers already.
  */
-export async function withFittingGuard(
+export async function withAdmissibleGuard(
   client: Client,
   pod: Pod,
   { isCounted = false } = {},

@@ -17,7 +17,8 @@ import type { Snapshot } from '../plan/snapshot.ts';
  */
 const FIRST_LIST_MS = 2000;
 
-export const handsOver = ({ spec }: AnySet) => Boolean(spec?.leader && spec.hooks?.handOver);
+export const hasLeaderHandOver = ({ spec }: AnySet) =>
+  Boolean(spec?.leader && spec.hooks?.handOver);
 
 /** The status and the managed fields are most of a Node. */
 function withoutStatus<T extends KubernetesObject>(node: T): T {
@@ -45,7 +46,7 @@ export class CordonedNodes {
     this.#context = context;
     this.#informers = createInformerFactory(context);
     this.#onChange = () => {
-      for (const set of sets.list().filter(handsOver)) enqueueAfter(keyOf(set), 0);
+      for (const set of sets.list().filter(hasLeaderHandOver)) enqueueAfter(keyOf(set), 0);
     };
   }
 

@@ -16,14 +16,14 @@ import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { TransientError } from '../../../core/client/controller-context.ts';
-import { handsOver } from '../leader/cordoned-nodes.ts';
+import { hasLeaderHandOver } from '../leader/cordoned-nodes.ts';
 import {
   budgetWrites,
   PROTECTED_LEADER,
   type Budgets,
   type BudgetSpec,
 } from '../plan/leader/leader-budgets.ts';
-import { isBudgetOf, MADE_FOR } from '../plan/membership/other-budgets.ts';
+import { isBudgetOf, BUDGET_SET_ANNOTATION } from '../plan/membership/other-budgets.ts';
 import type { Plan } from '../plan/snapshot.ts';
 import type { SetEvents } from '../status/set-events.ts';
 
@@ -34,7 +34,8 @@ export interface BudgetContext extends Omit<Budgets, 'set'> {
 }
 
 /** True for a set that asks for a budget of either kind. */
-export const hasBudgets = (set: AnySet) => set.spec?.minAvailable !== undefined || handsOver(set);
+export const hasBudgets = (set: AnySet) =>
+  set.spec?.minAvailable !== undefined || hasLeaderHandOver(set);
 
 export const leaderBudgetName = (set: AnySet) => `${nameOf(set)}-ordinal-leader`;
 
@@ -103,7 +104,7 @@ async function writeBudget(
   const policy = { unhealthyPodEvictionPolicy: 'AlwaysAllow' };
   const spec = { ...wanted, ...policy };
   const marks = {
-    annotations: { ...cached?.metadata.annotations, [MADE_FOR]: nameOf(set) },
+    annotations: { ...cached?.metadata.annotations, [BUDGET_SET_ANNOTATION]: nameOf(set) },
     ownerReferences: [controllerReference(set)],
   };
   if (!cached) {
@@ -117,7 +118,8 @@ async function writeBudget(
       `first delete the PodDisruptionBudget ${name}, which does not belong to the set`,
     );
   }
-  const isReady = controllerOf(cached) && cached.metadata.annotations?.[MADE_FOR] === nameOf(set);
+  const isReady =
+    controllerOf(cached) && cached.metadata.annotations?.[BUDGET_SET_ANNOTATION] === nameOf(set);
   if (isReady && semanticEqual(cached.spec, spec)) return;
   onWritten(
     'budgets',

@@ -12,7 +12,7 @@ import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { BUILT_FROM, pruningProtection, templateMark } from './volumes/claim-marks.ts';
 import type { Snapshot } from './snapshot.ts';
-import { isNamed, podNameOf } from './identity.ts';
+import { hasCanonicalName, podNameOf } from './identity.ts';
 
 /** SS-201: `data-web-0`. */
 export function claimName(template: string, set: AnySet, ordinal: number): string {
@@ -94,7 +94,7 @@ export const volumesOfRemovedClaims = (set: AnySet, ordinal: number, spec: PodSp
  */
 export function storageMatches(set: AnySet, pod: Pod, ordinal: number): boolean {
   if (ordinal < 0) return false;
-  const podName = isNamed(set, pod, ordinal) ? nameOf(pod) : podNameOf(set, ordinal);
+  const podName = hasCanonicalName(set, pod, ordinal) ? nameOf(pod) : podNameOf(set, ordinal);
   for (const template of templatesOf(set)) {
     const name = nameOf(template);
     const claim = mountedClaim(pod, name) ?? '';
@@ -112,7 +112,7 @@ export function storageMatches(set: AnySet, pod: Pod, ordinal: number): boolean 
  * OS-402, OS-403: true if the pod has a volume for each claim template, and none for a template
  * that was removed. Otherwise an OrdinalSet replaces the pod to change its volumes.
  */
-export function hasItsVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
+export function hasExpectedVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
   if (!storageMatches(set, pod, ordinal)) return false;
   const isOfTemplate = ({ name, persistentVolumeClaim }: Volume) =>
     persistentVolumeClaim?.claimName === claimName(name, set, ordinal);
@@ -167,7 +167,7 @@ export const isToMigrate = (snapshot: Snapshot, ordinal: number) =>
  * Like `isToMigrate`, but also true if the migration has to wait because the old volume of an
  * earlier migration is still kept.
  */
-export const lacksItsClass = (snapshot: Snapshot, ordinal: number) =>
+export const hasOutdatedClass = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(hasOtherClass, snapshot, ordinal);
 
 function hasClaimThat(test: typeof needsClass, { set, claim }: Snapshot, ordinal: number): boolean {

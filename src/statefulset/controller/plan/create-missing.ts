@@ -7,7 +7,7 @@ import { startCreation, type Creation } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { deletionOf, type Member, type MemberDecision } from './member.ts';
 import { isOrdered } from './ordinals.ts';
-import { membersThatPass, newPodOf, planOrdinalSetMember } from './ordinalset-members.ts';
+import { membersPastBlocker, newPodOf, planOrdinalSetMember } from './ordinalset-members.ts';
 import { planRepair } from './repair-pod.ts';
 import type { Action, Snapshot } from './snapshot.ts';
 import { claimWait, podWait } from './waits/waits.ts';
@@ -23,7 +23,7 @@ export function createMissing(snapshot: Snapshot, found: FoundMembers): Creation
     // This is the guarantee of order (SS-303): while a member has no pod, or one that is not
     // available, the members with higher ordinals wait. The policy Parallel continues (SS-315).
     if (decision.blocksNextMembers && isOrdered(snapshot.set)) {
-      for (const other of membersThatPass(snapshot, found, member)) {
+      for (const other of membersPastBlocker(snapshot, found, member)) {
         creation.addActions(other, decide(other));
       }
       return creation.blockedBy(member, decision);

@@ -12,7 +12,7 @@ import {
   memberBlocker,
   podWait,
   unboundWaits,
-  waitsOfRuns,
+  waitsOfBlockedRanges,
   type Blocker,
 } from './waits/waits.ts';
 
@@ -92,7 +92,7 @@ function waitsAbove(
     if (!members[at]?.isSettled) open.push(at);
   }
   const missing = open.filter((at) => members[at]?.pod === undefined);
-  const waits = waitsOfRuns({ members }, missing, { gate: 'EarlierSlot', blocker });
+  const waits = waitsOfBlockedRanges({ members }, missing, { gate: 'EarlierSlot', blocker });
   for (const at of open) {
     const member = members[at] as Member;
     const wait = member.pod && podWait(snapshot, member.pod);

@@ -71,7 +71,7 @@ export function podNameOf(set: AnySet, ordinal: number): string {
  * An OrdinalSet keeps the objects that it controls. Its selector is mutable and applies only to
  * orphans (OS-103).
  */
-export function keepsItsOwn({ kind }: AnySet): boolean {
+export function keepsControlledObjects({ kind }: AnySet): boolean {
   return kind === 'OrdinalSet';
 }
 
@@ -85,7 +85,7 @@ export function isMemberOf(set: AnySet, pod: Pod): boolean {
 }
 
 /** True if the pod has the name of `ordinal` (SS-101): `web-2`, not `web-02`. */
-export function isNamed(set: AnySet, pod: Pod, ordinal: number): boolean {
+export function hasCanonicalName(set: AnySet, pod: Pod, ordinal: number): boolean {
   const name = nameOf(pod);
   const start = nameOf(set).length + 1;
   const hasZeros = name[start] === '0' && name.length > start + 1;
@@ -100,7 +100,7 @@ export function identityMatches(set: AnySet, pod: Pod): boolean {
   const ordinal = ordinalOf(pod);
   return (
     ordinal >= 0 &&
-    isNamed(set, pod, ordinal) &&
+    hasCanonicalName(set, pod, ordinal) &&
     namespaceOf(pod) === namespaceOf(set) &&
     pod.metadata.labels?.[POD_NAME_LABEL] === nameOf(pod)
   );

@@ -5,7 +5,7 @@ import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { matchesSpec, type PodFacts } from './cache/pod-facts.ts';
 import { isToMigrate } from './claims.ts';
 import { podNameOf } from './identity.ts';
-import { isAsAsked } from './new-pod.ts';
+import { matchesMemberSpec } from './new-pod.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
 import { awaitsRestart } from './volumes/held-growth.ts';
 
@@ -57,7 +57,7 @@ export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string)
   const { pod, ordinal, revisionName } = facts;
   if (isToMigrate(snapshot, ordinal) || awaitsRestart(snapshot, pod, ordinal)) return '';
   if (set.kind !== 'OrdinalSet' || matchesSpec(facts, set, specKey)) return revisionName;
-  return isAsAsked(set, pod, ordinal) ? revisionName : '';
+  return matchesMemberSpec(set, pod, ordinal) ? revisionName : '';
 }
 
 export interface MemberDecision {

@@ -13,7 +13,7 @@ import {
 } from '../../../core/api/ordinal/overrides.ts';
 import { podNamePrefix } from '../../../core/workload/plan/pod-template.ts';
 import {
-  hasItsVolumes,
+  hasExpectedVolumes,
   storageMatches,
   volumesOfRemovedClaims,
   volumesWithClaims,
@@ -89,19 +89,22 @@ function annotationsOf(
  * False if an OrdinalSet's pod does not match its member's current overrides or lacks one of its
  * volumes, regardless of the pod's revision.
  */
-export function isBuiltAsAsked(set: AnySet, pod: Pod, ordinal: number): boolean {
+export function matchesOverridesAndVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
   const mark = pod.metadata.annotations?.[OVERRIDE] ?? '';
   const fits = mark === overrideMark(set, ordinal) || mark === earlierOverrideMark(set, ordinal);
-  return fits && hasItsVolumes(set, pod, ordinal);
+  return fits && hasExpectedVolumes(set, pod, ordinal);
 }
 
-/** Like `isBuiltAsAsked`, but also false while the pod is being resized. */
-export function isAsAsked(set: AnySet, pod: Pod, ordinal: number): boolean {
-  return pod.metadata.annotations?.[RESIZING] === undefined && isBuiltAsAsked(set, pod, ordinal);
+/** Like `matchesOverridesAndVolumes`, but also false while the pod is being resized. */
+export function matchesMemberSpec(set: AnySet, pod: Pod, ordinal: number): boolean {
+  return (
+    pod.metadata.annotations?.[RESIZING] === undefined &&
+    matchesOverridesAndVolumes(set, pod, ordinal)
+  );
 }
 
 /** SS-117, SS-215: true when the pod has the name, labels and volumes of its ordinal. */
 export function hasIdentityAndStorage(set: AnySet, pod: Pod, ordinal: number): boolean {
-  const hasStorage = set.kind === 'OrdinalSet' ? isAsAsked : storageMatches;
+  const hasStorage = set.kind === 'OrdinalSet' ? matchesMemberSpec : storageMatches;
   return identityMatches(set, pod) && hasStorage(set, pod, ordinal);
 }

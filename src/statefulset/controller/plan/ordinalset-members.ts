@@ -10,13 +10,13 @@ import { joinCall, planJoining } from './membership/join.ts';
 import { leaveFailure, withLeavingMark } from './membership/leave.ts';
 import { planLeaving } from './membership/wanted-again.ts';
 import { buildPod, revisionForNewPod } from './new-pod.ts';
-import { mayPass } from './rollout/down-members.ts';
+import { mayPassBlocker } from './rollout/down-members.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
-import { restartsToGrow } from './volumes/growth.ts';
+import { restartsForExpansion } from './volumes/growth.ts';
 import { keepsOldVolume, migrationOf, planMigration } from './volumes/migration.ts';
 import { replacementOf } from './volumes/replacement.ts';
 import { replaceUnbound } from './volumes/unbound-claims.ts';
-import { ownWait, podObject, podWait } from './waits/waits.ts';
+import { waitForSelf, podObject, podWait } from './waits/waits.ts';
 
 const blocking = (actions: readonly Action[], wait: Wait | undefined): MemberDecision => ({
   actions,
@@ -34,7 +34,7 @@ export function planOrdinalSetMember(
   const { pod, podName, ordinal } = member;
   const replacement = replacementOf(snapshot, member, members);
   if (replacement && replacement.step !== 'held') {
-    return blocking(replacement.actions, ownWait('MemberReplaced', podObject(podName)));
+    return blocking(replacement.actions, waitForSelf('MemberReplaced', podObject(podName)));
   }
 
   const isUpdatedNow = downMembers?.toUpdate.has(ordinal) === true;
@@ -51,7 +51,7 @@ export function planOrdinalSetMember(
   if (corrections.length > 0) return blocking(corrections, pod && podWait(snapshot, pod));
 
   if (!pod || isTerminal(pod)) return undefined;
-  if (isUpdatedNow || restartsToGrow(snapshot, member)) {
+  if (isUpdatedNow || restartsForExpansion(snapshot, member)) {
     return blocking([deletionOf(pod, 'update')], podWait(snapshot, pod));
   }
   const join = joinCall(snapshot, pod);
@@ -73,7 +73,7 @@ export function newPodOf(
 }
 
 /** OS-335: the unavailable members above `blocker` that a rollout still handles. */
-export function membersThatPass(
+export function membersPastBlocker(
   snapshot: Snapshot,
   { members, downMembers, unavailable }: FoundMembers,
   blocker: Member,
@@ -82,7 +82,7 @@ export function membersThatPass(
   return unavailable.filter(
     (member) =>
       member.ordinal > blocker.ordinal &&
-      mayPass(snapshot, member, { blocker, downMembers }) &&
+      mayPassBlocker(snapshot, member, { blocker, downMembers }) &&
       !replacementOf(snapshot, member, members),
   );
 }
@@ -98,7 +98,7 @@ export function waitsForStableMembers(
 ): { readonly wait?: Wait } | undefined {
   const replacement = replacementOf(snapshot, member, members);
   if (replacement?.step === 'held') {
-    return { wait: ownWait('ReplacementHeld', podObject(member.podName)) };
+    return { wait: waitForSelf('ReplacementHeld', podObject(member.podName)) };
   }
   return replacement || (member.isSettled && keepsOldVolume(snapshot, member)) ? {} : undefined;
 }

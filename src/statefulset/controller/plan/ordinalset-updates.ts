@@ -9,12 +9,12 @@ import type { Member } from './member.ts';
 import { missingVoterWait } from './membership/restart-to-leave.ts';
 import { crashingMember } from './rollout/down-members.ts';
 import { groupSetToWaitFor } from './rollout/group.ts';
-import { isReached } from './rollout/reach.ts';
+import { isInUpdateRange } from './rollout/reach.ts';
 import { isBeingResized } from './rollout/resize.ts';
 import { verificationOf } from './rollout/verify.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { UpdateDecision } from './update.ts';
-import { ownWait, podObject, updateBlocker, type ClosedGate } from './waits/waits.ts';
+import { waitForSelf, podObject, updateBlocker, type WaitCause } from './waits/waits.ts';
 
 /** OS-306: moves the leader to the end, and otherwise keeps the order. */
 export function withLeaderLast(set: AnySet, members: Member[]): Member[] {
@@ -52,7 +52,7 @@ function leaderAlone(
   const update = internedNameOf(revisions.update);
   const isAhead = (member: Member) =>
     member !== leader &&
-    isReached(set, member.ordinal) &&
+    isInUpdateRange(set, member.ordinal) &&
     (member.unavailable || member.revisionName !== update);
   const hasCandidate = members.length === 1 || unavailable.length < members.length - 1;
   const ahead = members.find(isAhead) ?? (hasCandidate ? undefined : unavailable[0]);
@@ -65,7 +65,7 @@ function leaderAlone(
 function gateForAllMembers(
   snapshot: Snapshot,
   { members, downMembers }: FoundMembers,
-): ClosedGate | undefined {
+): WaitCause | undefined {
   const ahead = groupSetToWaitFor(snapshot);
   if (ahead) return { gate: 'GroupTurn', blocker: { waitsFor: ahead, sinceMs: undefined } };
   const crashing = crashingMember(snapshot, downMembers);
@@ -73,6 +73,6 @@ function gateForAllMembers(
   const voter = missingVoterWait(snapshot);
   if (voter) return { gate: 'UpdateOrder', blocker: voter };
   const [unverified] = verificationOf(snapshot, members).due;
-  const blocker = unverified && ownWait('MemberVerifies', podObject(unverified.podName));
+  const blocker = unverified && waitForSelf('MemberVerifies', podObject(unverified.podName));
   return blocker && { gate: 'UpdateOrder', blocker };
 }

@@ -6,15 +6,19 @@ import { claimChanges } from './claim-changes.ts';
 import type { Creation } from './creation.ts';
 import type { FoundMembers } from './find-members.ts';
 import { ordinalOf } from './identity.ts';
-import { needsItsClaims } from './leader/take-over.ts';
-import { endPod } from './membership/hooks.ts';
-import { mayPassUnhealthy, removalOrder, removalWait } from './membership/removal-order.ts';
+import { mayHoldOnlyCopy } from './leader/take-over.ts';
+import { deletionOrHookAction } from './membership/hooks.ts';
+import {
+  mayScaleDownPastUnhealthy,
+  removalOrder,
+  removalWait,
+} from './membership/removal-order.ts';
 import { isOrdered, orderOf } from './ordinals.ts';
 import type { Snapshot, Step, Task, Wait } from './snapshot.ts';
 import type { GateName } from './waits/gates.ts';
 import {
   hookWaits,
-  ownWait,
+  waitForSelf,
   podObject,
   podWait,
   setObject,
@@ -34,11 +38,11 @@ export function removeCondemned(
 ): Removal {
   const { condemned } = found;
   if (stallOf(snapshot.set) && condemned.length > 0) {
-    const stalled = ownWait('SetStalled', setObject(snapshot));
+    const stalled = waitForSelf('SetStalled', setObject(snapshot));
     return { stages: [], waits: condemnedWaits(condemned, 'SetStalled', stalled), blocker };
   }
   // SS-328: in an ordered set, no pod is removed until all members are available.
-  if (blocker && !mayPassUnhealthy(snapshot, condemned, unhealthy)) {
+  if (blocker && !mayScaleDownPastUnhealthy(snapshot, condemned, unhealthy)) {
     return { stages: [], waits: condemnedWaits(condemned, 'SlotsFirst', blocker), blocker };
   }
   const order = orderOf(snapshot.set);
@@ -97,7 +101,7 @@ function planTogether(snapshot: Snapshot, { condemned, members }: FoundMembers):
 function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMembers): Task[] {
   return condemned.flatMap((pod) => {
     const ordinal = ordinalOf(pod);
-    const isNeeded = needsItsClaims(snapshot, members, pod);
+    const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
     const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
     const claims = { ...changes, create: [], terminating: [] };
     if (claims.update.length === 0) return [];
@@ -106,7 +110,7 @@ function planCondemnedClaims(snapshot: Snapshot, { condemned, members }: FoundMe
 }
 
 function deletion(snapshot: Snapshot, pod: Pod): Task {
-  return { ordinal: ordinalOf(pod), actions: [endPod(snapshot, pod, 'condemned')] };
+  return { ordinal: ordinalOf(pod), actions: [deletionOrHookAction(snapshot, pod, 'condemned')] };
 }
 
 /**

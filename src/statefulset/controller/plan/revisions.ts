@@ -16,7 +16,7 @@ import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { dataText, revisionHash, templateData } from '../../../core/workload/plan/revision-data.ts';
 import { memoizedPair } from './cache/memoize.ts';
-import { keepsItsOwn, setReference } from './identity.ts';
+import { keepsControlledObjects, setReference } from './identity.ts';
 
 /** SS-516: revisions are labelled with their hash. */
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -63,7 +63,7 @@ export function buildRevision(
 export function belongsTo(set: AnySet, selector: Selector, revision: ControllerRevision): boolean {
   const controller = controllerOf(revision);
   if (controller && controller.uid !== uidOf(set)) return false;
-  const isKept = controller !== undefined && keepsItsOwn(set);
+  const isKept = controller !== undefined && keepsControlledObjects(set);
   return isKept || matches(selector, revision.metadata.labels);
 }
 
@@ -74,16 +74,20 @@ export type RevisionDecision =
   | { type: 'create'; candidate: ControllerRevision };
 
 /** Whether applying the newest revision to the set reproduces this revision data (SS-522). */
-export type RebuildTest = (set: AnySet, newest: ControllerRevision, text: string) => boolean;
+export type RevisionEquivalenceTest = (
+  set: AnySet,
+  newest: ControllerRevision,
+  text: string,
+) => boolean;
 
 /**
  * Decides how to obtain the update revision (SS-517, SS-520 … SS-524). `sorted` must be in the
  * order of `sortRevisions`.
  */
-export const decideUpdateRevision = revisionDecider(rebuildsTheSame);
+export const decideUpdateRevision = revisionDecider(reproducesRevisionData);
 
 /** Builds the decision function with a given test for SS-522, such as a cached one. */
-export function revisionDecider(rebuilds: RebuildTest) {
+export function revisionDecider(rebuilds: RevisionEquivalenceTest) {
   return (
     set: AnySet,
     sorted: readonly ControllerRevision[],
@@ -105,7 +109,11 @@ export function revisionDecider(rebuilds: RebuildTest) {
  * SS-522: true if applying the newest revision to the set, and then the defaults, yields the
  * revision data `text`.
  */
-export function rebuildsTheSame(set: AnySet, newest: ControllerRevision, text: string): boolean {
+export function reproducesRevisionData(
+  set: AnySet,
+  newest: ControllerRevision,
+  text: string,
+): boolean {
   const rebuilt = structuredClone(setAtRevision(set, newest));
   if (rebuilt.spec) templateDefaults(rebuilt.spec.template);
   return dataText(revisionData(rebuilt)) === text;

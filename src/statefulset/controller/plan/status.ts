@@ -114,7 +114,10 @@ const RECORDS = [
  * Returns the stored status plus the records that must be written before the plan is carried out,
  * because a restarted controller could not reconstruct them. Undefined if they are already stored.
  */
-export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatus | undefined {
+export function statusToWriteFirst(
+  { status: stored }: AnySet,
+  plan: Plan,
+): AnySetStatus | undefined {
   if (plan.stages.length === 0) return undefined;
   if (RECORDS.every((field) => jsonEqual(plan.status[field] ?? '', stored?.[field] ?? '')))
     return undefined;
@@ -128,7 +131,7 @@ export function recordAhead({ status: stored }: AnySet, plan: Plan): AnySetStatu
  * True during an update without a `rollingUpdate` block, when the status counts determine which
  * revision a new pod gets (SS-422).
  */
-export function countsDecide({ spec }: AnySet, status: AnySetStatus | undefined): boolean {
+export function countsChooseRevision({ spec }: AnySet, status: AnySetStatus | undefined): boolean {
   const isUpdating = status?.currentRevision !== status?.updateRevision;
   return isUpdating && spec?.updateStrategy?.rollingUpdate === undefined;
 }
@@ -138,7 +141,7 @@ export function countsDecide({ spec }: AnySet, status: AnySetStatus | undefined)
  * names the awaited pod.
  */
 export function onlyCountsDiffer(set: AnySet, status: AnySetStatus): boolean {
-  if (countsDecide(set, status)) return false;
+  if (countsChooseRevision(set, status)) return false;
   const stored = Object.fromEntries(COUNTS.map((field) => [field, set.status?.[field] ?? 0]));
   const rest = { ...withStoredMessage(set, status), ...stored };
   return statusDiffers(set, status) && !statusDiffers(set, rest);

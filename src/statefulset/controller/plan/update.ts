@@ -4,14 +4,14 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { staleClaim } from './claim-changes.ts';
 import { indexFrom, type FoundMembers } from './find-members.ts';
 import type { Member } from './member.ts';
-import { endPod } from './membership/hooks.ts';
+import { deletionOrHookAction } from './membership/hooks.ts';
 import { desiredOrdinals } from './ordinals.ts';
 import { resizeMember } from './rollout/resize.ts';
 import type { Action, Snapshot, Step, Task } from './snapshot.ts';
 import { planReservations } from './volumes/migration.ts';
 import type { GateName } from './waits/gates.ts';
 import { outdatedWaits } from './waits/update-waits.ts';
-import { hookWaits, ownWait, podObject, updateBlocker, type ClosedGate } from './waits/waits.ts';
+import { hookWaits, waitForSelf, podObject, updateBlocker, type WaitCause } from './waits/waits.ts';
 
 export interface UpdateDecision {
   /** Members whose pods are deleted now, in this order. */
@@ -20,7 +20,7 @@ export interface UpdateDecision {
   readonly awaited: Member | undefined;
   readonly gate: GateName;
   /** What the outdated members of an OrdinalSet wait for instead. */
-  readonly closed?: ClosedGate;
+  readonly closed?: WaitCause;
 }
 
 /** OS-332: the feature gate concerns StatefulSets only. */
@@ -46,7 +46,7 @@ export function updateStep(
   const resizing = new Map(
     there
       .filter((_, index) => tasks[index]?.actions.length === 0)
-      .map((member) => [member, ownWait('MemberResizes', podObject(member.podName))]),
+      .map((member) => [member, waitForSelf('MemberResizes', podObject(member.podName))]),
   );
   const without = new Set(deletions.map(({ ordinal }) => indexFrom(found.members, ordinal)));
   const blocker = awaited && (resizing.get(awaited) ?? updateBlocker(snapshot, awaited));
@@ -73,7 +73,7 @@ function updateTask(snapshot: Snapshot, member: Member): Task {
   const { podName: name, pod, ordinal } = member;
   const deletion = (): Action =>
     pod
-      ? endPod(snapshot, pod, 'update')
+      ? deletionOrHookAction(snapshot, pod, 'update')
       : { type: 'delete-pod', name, uid: undefined, why: 'update' };
   return { ordinal, actions: resizeMember(snapshot, member) ?? [deletion()] };
 }

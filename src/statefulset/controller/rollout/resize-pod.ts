@@ -14,7 +14,7 @@ import { pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
 import { RESIZING, REVISION_LABEL } from '../plan/identity.ts';
-import { refusalMark } from '../plan/rollout/resize.ts';
+import { resizeRefusedAnnotation } from '../plan/rollout/resize.ts';
 import type { TrackedCache } from '../set-caches.ts';
 import type { SetEvents } from '../status/set-events.ts';
 
@@ -45,7 +45,7 @@ export async function resizePod(pod: Pod, revision: string, context: ResizeConte
       events.pod('Update', nameOf(pod), error);
       throw error;
     }
-    await mark(pod, { annotations: { [RESIZING]: refusalMark(revision) } }, context);
+    await mark(pod, { annotations: { [RESIZING]: resizeRefusedAnnotation(revision) } }, context);
     events.resizeRefused(nameOf(pod), error);
   }
 }

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { buildControllerRevision, buildSet } from '../plan/testing/set-builder.ts';
-import { rememberInUse } from './revision-memory.ts';
+import { cacheRevisionDecisions } from './revision-memory.ts';
 
 function counted(isInUse: boolean) {
   let calls = 0;
-  const decide = rememberInUse((_set, sorted) => {
+  const decide = cacheRevisionDecisions((_set, sorted) => {
     calls++;
     const revision = sorted.at(-1) ?? buildControllerRevision('web-1', 1);
     return isInUse ? { type: 'use', revision } : { type: 'create', candidate: revision };

@@ -13,7 +13,9 @@ const ANSWERS_MAX = 10_000;
  * Wraps `decide` in an LRU cache that remembers the sets whose template matches their newest
  * revision. The cache key is the set's UID and generation and the revision's resourceVersion.
  */
-export function rememberInUse(decide: typeof decideUpdateRevision): typeof decideUpdateRevision {
+export function cacheRevisionDecisions(
+  decide: typeof decideUpdateRevision,
+): typeof decideUpdateRevision {
   const answers = new Set<string>(); // most recently used last
   return (set, sorted, collisionCount) => {
     const newest = sorted.at(-1);

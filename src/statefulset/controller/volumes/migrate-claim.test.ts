@@ -18,7 +18,7 @@ import type { TransportRequest } from '../../../core/client/transport.ts';
 import { MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts';
 import { namespace, type TestController, useController } from '../testing/controller-test-kit.ts';
 import { OLD_VOLUME } from '../plan/claims.ts';
-import { COPIED, NEXT_OF } from '../plan/volumes/migration.ts';
+import { COPIED, MIGRATION_SET_ANNOTATION } from '../plan/volumes/migration.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -299,7 +299,7 @@ describe("OS-420: annotations that a tenant writes change nobody else's volume",
   });
 
   it('through a forged copy', async () => {
-    const annotations = { [NEXT_OF]: 'web', [COPIED]: 'victim victim Delete' };
+    const annotations = { [MIGRATION_SET_ANNOTATION]: 'web', [COPIED]: 'victim victim Delete' };
     const metadata = { namespace, name: 'data-web-0-next', annotations };
     await kit.client.resource(persistentVolumeClaims).create({ ...claimTemplate('x'), metadata });
     await kit.create({ replicas: 1, volumeClaimTemplates: templateOf('slow') });

@@ -38,13 +38,13 @@ import {
 } from '../../../core/volume-guard/plan/reason.ts';
 import type { WriteLog } from '../../../core/workload/write-log.ts';
 import {
-  copierOf,
+  copyPodOf,
   removeHelper,
   runHelper,
-  RUNS_AS,
-  trialOf,
-  OWN_COPY,
-  earlyLookOf,
+  RUNS_AS_ANNOTATION,
+  trialPodOf,
+  OWN_COPY_REASON,
+  emptinessCheckPodOf,
 } from './migration-pod.ts';
 import {
   checkNewVolume,
@@ -55,11 +55,11 @@ import {
 } from './migration-volumes.ts';
 import { OLD_VOLUME } from '../plan/claims.ts';
 import {
-  asChecked,
+  withoutUncheckedMark,
   COPIED,
   copiedVolumes,
-  nextClaim,
-  nextName,
+  migrationClaim,
+  migrationClaimName,
 } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
 import type { TrackedCache } from '../set-caches.ts';
@@ -106,7 +106,7 @@ export async function migrateClaim(
 /** OS-405: surfaces any rejection by the cluster while the member is still running. */
 async function reserve(migration: ClaimMigration, context: MigrationContext): Promise<void> {
   const { client, set } = context;
-  const next = nextClaim(set, migration.claim);
+  const next = migrationClaim(set, migration.claim);
   const old = await client.resource(persistentVolumeClaims).get(namespacedName(migration.claim));
   const [generation, volumeName = '', ...found] =
     old.metadata.annotations?.[REFUSAL]?.split(' ') ?? [];
@@ -118,7 +118,7 @@ async function reserve(migration: ClaimMigration, context: MigrationContext): Pr
     const action = `choose another class, or reserve an empty volume with \`${reserveCommand(next)}\` and run \`kubectl annotate pvc ${nameOf(old)} -n ${namespaceOf(old)} ${REFUSAL}-\``;
     throw new OrdinalError('ORD_VOLUME_NOT_EMPTY', message, { action });
   }
-  await admitHelper(client, copierOf(migration));
+  await admitHelper(client, copyPodOf(migration));
   record(context, await client.resource(persistentVolumeClaims).create(next));
 }
 
@@ -128,14 +128,14 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const claims = client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(migration.claim));
   if (isUnexamined(next) && !neverBound(next))
-    return await examine(earlyLookOf(migration), { migration, next }, context);
-  const trial = trialOf(migration, await claims.get(namespacedName(migration.claim)));
+    return await examine(emptinessCheckPodOf(migration), { migration, next }, context);
+  const trial = trialPodOf(migration, await claims.get(namespacedName(migration.claim)));
   if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
-  const annotations = { ...asChecked(next).metadata.annotations };
+  const annotations = { ...withoutUncheckedMark(next).metadata.annotations };
   // Add the UNEXAMINED annotation, which is missing if an earlier version created the PVC.
   if (neverBound(next)) annotations[UNEXAMINED] = 'migration';
   const { uid, gid = '' } = userOf(migration.member);
-  if (uid !== undefined) annotations[RUNS_AS] = `${uid}:${gid}`;
+  if (uid !== undefined) annotations[RUNS_AS_ANNOTATION] = `${uid}:${gid}`;
   record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
   await removeHelper(client, migration);
 }
@@ -180,8 +180,8 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
   // would erase the copied data.
   if (copiedVolumes(next)) return;
   if (isUnexamined(next))
-    return await examine(copierOf(migration, next), { migration, next }, context);
-  const unowned = await outputOf(copierOf(migration, next), { migration, next }, context);
+    return await examine(copyPodOf(migration, next), { migration, next }, context);
+  const unowned = await outputOf(copyPodOf(migration, next), { migration, next }, context);
   if (unowned === undefined) return;
   if (unowned !== '') context.events.ownersChanged(nameOf(claim), unowned);
   const old = await claims.get(namespacedName(claim));
@@ -271,7 +271,8 @@ async function abandon(
   if (!next) return;
   const copied = copiedVolumes(next);
   if (copied) await restorePolicy(client, copied.from, claim);
-  if (!isUnexamined(next) || isTerminating(next)) return await removeClaim(client, next, OWN_COPY);
+  if (!isUnexamined(next) || isTerminating(next))
+    return await removeClaim(client, next, OWN_COPY_REASON);
   await beginVolumeReturn(client, next);
   if (neverBound(next)) return;
   const left = `it was cancelled before PersistentVolume ${next.spec?.volumeName} was seen to be empty, so that volume is retained`;
@@ -280,7 +281,7 @@ async function abandon(
 
 const nextPlaceOf = (claim: PersistentVolumeClaim) => ({
   namespace: namespaceOf(claim),
-  name: nextName(nameOf(claim)),
+  name: migrationClaimName(nameOf(claim)),
 });
 
 async function removeClaim(client: Client, claim: PersistentVolumeClaim, reason: LossReason) {

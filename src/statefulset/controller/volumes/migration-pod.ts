@@ -20,19 +20,19 @@ import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
 import { emptinessScript } from '../../../core/volume-guard/plan/look.ts';
 import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { nextName } from '../plan/volumes/migration.ts';
+import { migrationClaimName } from '../plan/volumes/migration.ts';
 import type { ClaimMigration } from '../plan/snapshot.ts';
 
 /**
  * The annotation on the new PVC that holds the member's `uid:gid`, which can no longer be looked up
  * once the member is down.
  */
-export const RUNS_AS = 'apps.ordinal.dev/runs-as';
+export const RUNS_AS_ANNOTATION = 'apps.ordinal.dev/runs-as';
 /**
  * The reason why the new PVC may be deleted: it holds only the migration's own copy. This applies
  * from when its volume was verified to be empty until the hand-over.
  */
-export const OWN_COPY = { is: 'own-copy', of: 'the migration' } as const;
+export const OWN_COPY_REASON = { is: 'own-copy', of: 'the migration' } as const;
 /**
  * The annotation on the helper pod that holds a hash of its inputs. The pod's fields cannot be
  * compared instead, because admission may change them.
@@ -40,14 +40,16 @@ export const OWN_COPY = { is: 'own-copy', of: 'the migration' } as const;
 const BUILT_FROM = 'apps.ordinal.dev/built-from';
 
 /** The pod that checks whether the new volume is empty or, after that check, copies the data. */
-export function copierOf(migration: ClaimMigration, next?: PersistentVolumeClaim): Admission {
+export function copyPodOf(migration: ClaimMigration, next?: PersistentVolumeClaim): Admission {
   const [step, script] =
     next && !isUnexamined(next)
-      ? ['copy', copyScript(writable('/new', OWN_COPY))]
+      ? ['copy', copyScript(writable('/new', OWN_COPY_REASON))]
       : ['look', emptinessScript(migration.claim, '/new')];
   const { claim, member, otherClaims, image } = migration;
-  const name = nextName(nameOf(claim));
-  const ids = /^(\d{1,10}):(\d{1,10})?$/.exec(next?.metadata.annotations?.[RUNS_AS] ?? '');
+  const name = migrationClaimName(nameOf(claim));
+  const ids = /^(\d{1,10}):(\d{1,10})?$/.exec(
+    next?.metadata.annotations?.[RUNS_AS_ANNOTATION] ?? '',
+  );
   const user = ids ? { uid: Number(ids[1]), gid: ids[2] ? Number(ids[2]) : undefined } : undefined;
   return {
     namespace: namespaceOf(claim),
@@ -67,8 +69,8 @@ export function copierOf(migration: ClaimMigration, next?: PersistentVolumeClaim
 /**
  * The pod that shows, while the member still runs, that the image works and can read every file.
  */
-export function trialOf(migration: ClaimMigration, old: PersistentVolumeClaim): Admission {
-  const copier = copierOf(migration);
+export function trialPodOf(migration: ClaimMigration, old: PersistentVolumeClaim): Admission {
+  const copier = copyPodOf(migration);
   return {
     ...copier,
     placement: 'beside-member',
@@ -78,8 +80,8 @@ export function trialOf(migration: ClaimMigration, old: PersistentVolumeClaim): 
 }
 
 /** The pod that checks a new PVC which was bound while the member still runs. */
-export function earlyLookOf(migration: ClaimMigration): Admission {
-  const look = copierOf(migration);
+export function emptinessCheckPodOf(migration: ClaimMigration): Admission {
+  const look = copyPodOf(migration);
   return { ...look, placement: 'near-member', volumes: look.volumes.slice(1, 2) };
 }
 
@@ -121,7 +123,7 @@ export async function runHelper(
 }
 
 export async function removeHelper(client: Client, { claim }: ClaimMigration): Promise<void> {
-  const name = { namespace: namespaceOf(claim), name: nextName(nameOf(claim)) };
+  const name = { namespace: namespaceOf(claim), name: migrationClaimName(nameOf(claim)) };
   const pod = await client.resource(pods).get(name).catch(ignoring(isNotFound));
   if (pod && isHelper(pod) && !isTerminating(pod)) await remove(client, pod);
 }

@@ -14,8 +14,13 @@ import type { Lister } from '../../../core/client/informer.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { RunInPod } from '../../../core/workload/run-hook.ts';
 import { mountedClaim } from '../plan/claims.ts';
-import { ofSize, sizeOf } from '../plan/volumes/claim-size.ts';
-import { fullerOf, percentOf, sizeWhenFull, type FillLevel } from '../plan/volumes/fill-level.ts';
+import { withRequestedSize, sizeOf } from '../plan/volumes/claim-size.ts';
+import {
+  fullerLevelOf,
+  percentOf,
+  sizeWhenFull,
+  type FillLevel,
+} from '../plan/volumes/fill-level.ts';
 
 /**
  * Returns the fill level of each of a pod's mounted PVCs, by PVC name. It works even if the pod's
@@ -94,7 +99,7 @@ export class VolumeWatcher {
     this.#failed.set(keyOf(set), failed);
     for (const pod of pods) {
       const measured = await this.#options.measureVolumes?.(pod).catch(() => undefined);
-      for (const { name, ...mount } of looksInto(set, pod)) {
+      for (const { name, ...mount } of claimMountsOf(set, pod)) {
         if (this.#abort.signal.aborted) return;
         let level = measured?.get(name);
         try {
@@ -125,7 +130,7 @@ export class VolumeWatcher {
     // Ignore errors, because not every `df` supports `-i`, and not every file system counts inodes.
     const inodes = await df('-Pi').catch(() => undefined);
     const capacityBytes = 1024 * (level.used + level.free);
-    return fullerOf(
+    return fullerLevelOf(
       { ...level, capacityBytes },
       inodes?.exitCode === 0 ? fillLevel(inodes.output) : undefined,
     );
@@ -156,7 +161,10 @@ export class VolumeWatcher {
       this.#say(set, 'Warning', 'VolumeAtLimit', `${what}, and has reached its limit`);
       return;
     }
-    onGrown(set, await client.resource(persistentVolumeClaims).update(ofSize(claim, size)));
+    onGrown(
+      set,
+      await client.resource(persistentVolumeClaims).update(withRequestedSize(claim, size)),
+    );
     this.#say(set, 'Normal', 'VolumeGrows', `${what}: expanding it to ${size}`);
   }
 
@@ -171,7 +179,7 @@ interface Mount {
 }
 
 /** Finds a container mount for each of a member's PVCs, where its usage can be measured. */
-function looksInto(set: AnySet, pod: Pod): (Mount & { name: string })[] {
+function claimMountsOf(set: AnySet, pod: Pod): (Mount & { name: string })[] {
   return (set.spec?.volumeClaimTemplates ?? []).flatMap((template) => {
     const name = mountedClaim(pod, nameOf(template));
     for (const { name: container, volumeMounts = [] } of pod.spec?.containers ?? []) {

@@ -12,7 +12,7 @@ import {
   revisionOf,
 } from '../../../statefulset/controller/plan/identity.ts';
 import { leads } from '../../../statefulset/controller/plan/leader/leader-record.ts';
-import { neededByAll } from '../../../statefulset/controller/plan/membership/quorum.ts';
+import { noSpareMemberMessage } from '../../../statefulset/controller/plan/membership/quorum.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { failureIn } from '../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
@@ -286,7 +286,7 @@ function tellOrdinal(
       const lower = { minAvailable: desiredOrdinals(set).count - 1 };
       const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
       return {
-        message: neededByAll(set) ?? GATES[gate].why,
+        message: noSpareMemberMessage(set) ?? GATES[gate].why,
         opens: rests
           ? 'bring the offline members back, or lower minAvailable:'
           : 'lower minAvailable, so that members can be down one at a time:',

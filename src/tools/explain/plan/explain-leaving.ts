@@ -7,7 +7,7 @@ import { claimsOf } from '../../../statefulset/controller/plan/claim-changes.ts'
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf, podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import {
-  asksToStay,
+  isLeaveCancelled,
   CANCEL_LEAVE,
   hasLeft,
 } from '../../../statefulset/controller/plan/membership/hooks.ts';
@@ -18,11 +18,11 @@ import {
   leavingWithoutPod,
 } from '../../../statefulset/controller/plan/membership/leave.ts';
 import {
-  owedLeaves,
-  troubleOf,
+  pendingLeaves,
+  leaveProblemOf,
 } from '../../../statefulset/controller/plan/membership/restart-to-leave.ts';
 import { skipLeaveAnnotation } from '../../../statefulset/controller/plan/membership/skip-leave.ts';
-import { leftWithData } from '../../../statefulset/controller/plan/membership/started-members.ts';
+import { leftMembersWithClaims } from '../../../statefulset/controller/plan/membership/started-members.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { retentionPolicy } from '../../../statefulset/controller/plan/retention.ts';
 import {
@@ -58,8 +58,8 @@ function givingUp(set: AnySet, ordinal: number, remedy: string) {
 
 /** Explains a removed member that still has to run `hooks.leave`, but has no running pod for it. */
 export function tellOwedLeave(snapshot: Snapshot, ordinal: number) {
-  const owed = owedLeaves(snapshot).find((one) => one.ordinal === ordinal);
-  const trouble = (owed && troubleOf(owed)) ?? 'its pod has yet to start';
+  const owed = pendingLeaves(snapshot).find((one) => one.ordinal === ordinal);
+  const trouble = (owed && leaveProblemOf(owed)) ?? 'its pod has yet to start';
   const isStuck =
     owed?.obstacle !== undefined || (!!owed?.pod && isBroken(owed.pod, snapshot.nowMs));
   return {
@@ -77,7 +77,12 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
   const { set, nowMs } = snapshot;
   const ordinal = ordinalOf(pod);
   const fails = hasStarted(pod) && (isBroken(pod, nowMs) || isFlapping(pod, nowMs));
-  if (!fails || hasLeft(pod) || !isWanted(set, pod) || !leftWithData(snapshot).includes(ordinal))
+  if (
+    !fails ||
+    hasLeft(pod) ||
+    !isWanted(set, pod) ||
+    !leftMembersWithClaims(snapshot).includes(ordinal)
+  )
     return [];
   const claims = claimsOf(snapshot, ordinal);
   const reason = makeReason('DataOfLeftMember', {
@@ -114,7 +119,7 @@ export function tellLeaving(set: AnySet, pod: Pod) {
     };
   }
   const state = `it is still leaving, although the spec asks for it again: ${leaveObstacle(set, pod)}`;
-  if (asksToStay(set, pod)) return { ...events, message: state };
+  if (isLeaveCancelled(set, pod)) return { ...events, message: state };
   const outlook = set.spec?.hooks?.leave
     ? `. If the hook succeeds, it returns as a new member${fateOfData(set, pod)}`
     : '';
@@ -139,7 +144,7 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
     .filter((pod) => isWanted(set, pod) && !hasLeft(pod) && !isExplained(pod))
     .map((pod) => {
       const cancel = ` To keep it with its data, annotate its pod with ${CANCEL_LEAVE}=true.`;
-      return `${nameOf(pod)}: ${tellLeaving(set, pod).message}.${asksToStay(set, pod) ? '' : cancel}`;
+      return `${nameOf(pod)}: ${tellLeaving(set, pod).message}.${isLeaveCancelled(set, pod) ? '' : cancel}`;
     });
   const risk =
     retentionPolicy(set).whenScaled === 'Delete'

@@ -5,7 +5,7 @@ import { storageMatches } from '../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf, podNameOf, revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
-import { isReached } from '../../../statefulset/controller/plan/rollout/reach.ts';
+import { isInUpdateRange } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
 import { patchCommand, wordsFor } from './command.ts';
 import type { Facts } from './facts.ts';
@@ -98,7 +98,7 @@ export function explainReverts(snapshot: Snapshot): [number, Reason][] {
   const numberOf = (name: string) =>
     revisions.known?.find((one) => nameOf(one) === name)?.revision ?? 0;
   const reverts = (pod: Pod) =>
-    !isReached(set, ordinalOf(pod)) && numberOf(revisionOf(pod)) > revisions.current.revision;
+    !isInUpdateRange(set, ordinalOf(pod)) && numberOf(revisionOf(pod)) > revisions.current.revision;
   const reason = makeReason('RevertsOnRestart', {
     message: `at its next restart, partition ${partition} takes it back to the older template of revision ${revisions.current.revision}, which the set still has as its currentRevision`,
     opens: `unless you want that, lower the partition, and the set updates the pods ${paceOf(set)}:`,

@@ -13,9 +13,9 @@ import { HOOK_DONE } from '../../../statefulset/controller/plan/membership/hooks
 import { leaveFailure } from '../../../statefulset/controller/plan/membership/leave.ts';
 import { factsOfAll } from '../../../statefulset/controller/plan/cache/pod-facts.ts';
 import {
-  asChecked,
-  nextClaim,
-  nextName,
+  withoutUncheckedMark,
+  migrationClaim,
+  migrationClaimName,
 } from '../../../statefulset/controller/plan/volumes/migration.ts';
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
 import { isExtra } from '../../../statefulset/controller/plan/rollout/surge.ts';
@@ -327,9 +327,9 @@ class World {
    * copy is unknown.
    */
   #migrate({ claim, step }: ClaimMigration): boolean {
-    const next = nextName(nameOf(claim));
+    const next = migrationClaimName(nameOf(claim));
     if (step === 'reserve' || step === 'check') {
-      this.#claims.set(next, asChecked(nextClaim(this.#set, claim)));
+      this.#claims.set(next, withoutUncheckedMark(migrationClaim(this.#set, claim)));
     } else {
       this.#migratedClaims.add(nameOf(claim));
       this.#claims.set(nameOf(claim), { ...claim, status: { phase: 'Bound' } });

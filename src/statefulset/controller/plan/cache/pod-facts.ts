@@ -60,7 +60,7 @@ export function specKeyOf(set: AnySet): string {
 }
 
 /** False while a selector that was changed does not match all pods of the set yet (OS-103). */
-export function choosesAll(set: AnySet, pods: readonly Pod[]): boolean {
+export function selectorMatchesAll(set: AnySet, pods: readonly Pod[]): boolean {
   const selector = parsedSelector(set.spec?.selector);
   const specKey = specKeyOf(set);
   return factsOfAll(pods).every((facts) => {

@@ -12,7 +12,7 @@ import type { Member } from '../member.ts';
 import { isBuiltBySet } from '../membership/hook-target.ts';
 import { isLeaving, runHook } from '../membership/hooks.ts';
 import { budgetsOn, otherBudgets } from '../membership/other-budgets.ts';
-import { isReached } from '../rollout/reach.ts';
+import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
 import { leads } from './leader-record.ts';
 
@@ -98,6 +98,6 @@ function mayProtect(
   const update = internedNameOf(revisions.update);
   const isTakenDown = ({ pod, ordinal, revisionName }: Member) =>
     pod !== undefined &&
-    (isLeaving(set, pod) || (revisionName !== update && isReached(set, ordinal)));
+    (isLeaving(set, pod) || (revisionName !== update && isInUpdateRange(set, ordinal)));
   return condemned.length === 0 && !members.some(isTakenDown);
 }

@@ -12,7 +12,7 @@ import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
-import { choosesAll } from '../cache/pod-facts.ts';
+import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { POD_NAME_LABEL, podNameOf } from '../identity.ts';
 import { isBudgetOf } from '../membership/other-budgets.ts';
 import { desiredOrdinals } from '../ordinals.ts';
@@ -134,7 +134,7 @@ function followersOf(set: AnySet, pods: readonly Pod[]): LabelSelector {
  * the PDB selects them by pod name (OS-103).
  */
 function membersOf(set: AnySet, pods: readonly Pod[]): LabelSelector | undefined {
-  if (choosesAll(set, pods)) return set.spec?.selector;
+  if (selectorMatchesAll(set, pods)) return set.spec?.selector;
   const { count, ordinalAt } = desiredOrdinals(set);
   const names = Array.from({ length: count }, (_, index) => podNameOf(set, ordinalAt(index)));
   const values = [...new Set([...names, ...pods.map(nameOf)])].toSorted();

@@ -57,7 +57,7 @@ export function takeOverWait(
  * leader, this stays true for as long as the pod exists, and removed-members.ts releases the PVCs
  * afterwards.
  */
-export function needsItsClaims(snapshot: Snapshot, members: readonly Member[], pod: Pod): boolean {
+export function mayHoldOnlyCopy(snapshot: Snapshot, members: readonly Member[], pod: Pod): boolean {
   if (snapshot.leader || hasYetToLeave(snapshot.set, pod)) return true;
   return takeOverWait(snapshot, members, pod) !== undefined || awaitsHandOver(snapshot, pod);
 }

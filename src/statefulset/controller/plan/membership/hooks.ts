@@ -45,7 +45,7 @@ export const hasYetToLeave = ({ spec }: AnySet, pod: Pod) =>
  * True if the user has cancelled the leave. A cancellation counts only while the spec includes the
  * member and the hook has not succeeded.
  */
-export function asksToStay(set: AnySet, pod: Pod): boolean {
+export function isLeaveCancelled(set: AnySet, pod: Pod): boolean {
   const isAsked = pod.metadata.annotations?.[CANCEL_LEAVE] === 'true';
   return (
     isAsked && isLeaving(set, pod) && !hasLeft(pod) && desiredOrdinals(set).isMember(ordinalOf(pod))
@@ -74,8 +74,8 @@ const HANDED_OVER_MS = 60_000;
 type Why = 'condemned' | 'update';
 
 /** The deletion of a pod, or the hook that has to come before it. */
-export function endPod(snapshot: Snapshot, pod: Pod, why: Why): Action {
-  if (asksToStay(snapshot.set, pod) && pod.status?.phase === 'Running') {
+export function deletionOrHookAction(snapshot: Snapshot, pod: Pod, why: Why): Action {
+  if (isLeaveCancelled(snapshot.set, pod) && pod.status?.phase === 'Running') {
     return runHook(snapshot, pod, stayCall(snapshot.set));
   }
   const calls = callsBefore(snapshot, pod, why);
@@ -101,7 +101,7 @@ export function runHook(snapshot: Snapshot, pod: Pod, call: HookCall): Action {
 /** True for a leader that is not deleted before its hook `handOver` has succeeded. */
 export function awaitsHandOver(snapshot: Snapshot, pod: Pod): boolean {
   if (!leads(snapshot.set, pod)) return false;
-  const next = endPod(snapshot, pod, 'condemned');
+  const next = deletionOrHookAction(snapshot, pod, 'condemned');
   return next.type === 'run-hook' && next.call.mark.startsWith(HAND_OVER);
 }
 

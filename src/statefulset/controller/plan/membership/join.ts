@@ -15,7 +15,7 @@ import type { Member, MemberDecision } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { HookCall, Snapshot } from '../snapshot.ts';
 import { replacementOf } from '../volumes/replacement.ts';
-import { ownWait, podObject } from '../waits/waits.ts';
+import { waitForSelf, podObject } from '../waits/waits.ts';
 import { isBuiltBySet } from './hook-target.ts';
 import { HOOK_DONE, isLeaving, runHook } from './hooks.ts';
 
@@ -57,6 +57,6 @@ export function joinedMembers(snapshot: Snapshot, members: readonly Member[]): s
 
 /** OS-313: in an ordered set, the next member waits until this one has joined. */
 export function planJoining(snapshot: Snapshot, pod: Pod, call: HookCall): MemberDecision {
-  const wait = ownWait('MemberJoins', podObject(nameOf(pod)));
+  const wait = waitForSelf('MemberJoins', podObject(nameOf(pod)));
   return { actions: [runHook(snapshot, pod, call)], blocksNextMembers: true, wait };
 }

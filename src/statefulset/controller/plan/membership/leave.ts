@@ -11,9 +11,16 @@ import {
   parseOrdinals,
 } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames } from '../claims.ts';
-import { asksToStay, CANCEL_LEAVE, hasLeft, isLeaving, LEAVE_FAILED, LEAVING } from './hooks.ts';
+import {
+  isLeaveCancelled,
+  CANCEL_LEAVE,
+  hasLeft,
+  isLeaving,
+  LEAVE_FAILED,
+  LEAVING,
+} from './hooks.ts';
 import { ordinalOf } from '../identity.ts';
-import { nextName } from '../volumes/migration.ts';
+import { migrationClaimName } from '../volumes/migration.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, Stage } from '../snapshot.ts';
@@ -23,7 +30,7 @@ export function leavingWithoutPod({ set, pods, claim }: Snapshot): number[] {
   if (set.status?.leavingMembers === undefined) return [];
   const present = new Set(pods.map(ordinalOf));
   const exists = (name: string) => {
-    const found = claim(name) ?? claim(nextName(name));
+    const found = claim(name) ?? claim(migrationClaimName(name));
     return found !== undefined && !isTerminating(found);
   };
   return ordinalsIn(parseOrdinals(set.status.leavingMembers)).filter(
@@ -60,7 +67,7 @@ export function withLeaving(
       action.type === 'run-hook' && action.call.mark === 'leave' ? [action.pod] : [],
     );
   const unfinished = leavingPods(snapshot).filter(
-    (pod) => !hasLeft(pod) && !asksToStay(snapshot.set, pod),
+    (pod) => !hasLeft(pod) && !isLeaveCancelled(snapshot.set, pod),
   );
   const ordinals = [...[...called, ...unfinished].map(ordinalOf), ...leavingWithoutPod(snapshot)];
   if (ordinals.length === 0) return status;
@@ -74,7 +81,7 @@ export const leaveFailure = ({ metadata }: Pod) =>
 /** Why a pod that is marked as leaving is still there. */
 export function leaveObstacle(set: AnySet, pod: Pod): string {
   if (hasLeft(pod)) return 'hooks.leave has succeeded';
-  if (asksToStay(set, pod)) {
+  if (isLeaveCancelled(set, pod)) {
     const join = set.spec?.hooks?.join ? ' and hooks.join has succeeded' : '';
     return `the cancellation takes effect when no call of hooks.leave is running${join}`;
   }
@@ -88,14 +95,14 @@ export function leaveObstacle(set: AnySet, pod: Pod): string {
 /**
  * The message for the condition `Progressing` if the spec includes a member that is still leaving.
  */
-export function wantedLeaverMessage(snapshot: Snapshot): string | undefined {
+export function stillLeavingMessage(snapshot: Snapshot): string | undefined {
   const { set } = snapshot;
   const pod = leavingPods(snapshot).find((one) => desiredOrdinals(set).isMember(ordinalOf(one)));
   if (!pod) return undefined;
   const name = nameOf(pod);
   if (hasLeft(pod)) return `pod ${name} has left (hooks.leave), and returns as a new member`;
   const state = `pod ${name} is still leaving, although the spec asks for it again: ${leaveObstacle(set, pod)}`;
-  if (asksToStay(set, pod)) return state;
+  if (isLeaveCancelled(set, pod)) return state;
   const isAtRisk = set.spec?.hooks?.leave && retentionPolicy(set).whenScaled === 'Delete';
   const risk = isAtRisk ? '. If the hook succeeds, its PVCs are deleted' : '';
   return `${state}${risk}. To keep the member with its data, annotate the pod with ${CANCEL_LEAVE}=true`;

@@ -1,7 +1,7 @@
 // A set with `minAvailable` whose members another PodDisruptionBudget selects.
 import { expect, it } from 'vitest';
 import type { PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
-import { MADE_FOR, otherBudgets, reportOnBudgets } from './other-budgets.ts';
+import { BUDGET_SET_ANNOTATION, otherBudgets, reportOnBudgets } from './other-budgets.ts';
 import {
   actionsOf,
   buildOrdinalSet,
@@ -87,7 +87,7 @@ it.each([
 it('OS-333: of two sets with one selector, only the second by name gives way', () => {
   const madeFor = (name: string) => {
     const budget = budgetOf({}, {}, name);
-    return { ...budget, metadata: { name, annotations: { [MADE_FOR]: name } } };
+    return { ...budget, metadata: { name, annotations: { [BUDGET_SET_ANNOTATION]: name } } };
   };
   const budgets = ['a', 'web', 'z'].map(madeFor);
   expect(otherBudgets({ set, pods: [], budgets })).toEqual(budgets.slice(0, 1));

@@ -12,7 +12,7 @@ import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** On a PDB: the name of its set, which identifies it even after `--cascade=orphan`. */
-export const MADE_FOR = 'apps.ordinal.dev/made-for';
+export const BUDGET_SET_ANNOTATION = 'apps.ordinal.dev/made-for';
 
 /**
  * The condition on a set that has `minAvailable` but no PDB of its own, because a third-party PDB
@@ -24,7 +24,7 @@ export const OTHER_BUDGET = 'OtherDisruptionBudget';
 export function isBudgetOf(set: AnySet, budget: PodDisruptionBudget): boolean {
   const controller = controllerOf(budget);
   if (controller) return controller.uid === uidOf(set);
-  return budget.metadata.annotations?.[MADE_FOR] === nameOf(set);
+  return budget.metadata.annotations?.[BUDGET_SET_ANNOTATION] === nameOf(set);
 }
 
 /**
@@ -33,7 +33,7 @@ export function isBudgetOf(set: AnySet, budget: PodDisruptionBudget): boolean {
  * theirs.
  */
 function givesWay(set: AnySet, budget: PodDisruptionBudget): boolean {
-  const other = budget.metadata.annotations?.[MADE_FOR] ?? '';
+  const other = budget.metadata.annotations?.[BUDGET_SET_ANNOTATION] ?? '';
   return other > nameOf(set) && semanticEqual(budget.spec?.selector, set.spec?.selector);
 }
 
@@ -62,7 +62,10 @@ const isCounted = ({ metadata, status }: PodDisruptionBudget) =>
  * How many of the `ready` members are not being evicted. It uses the PDBs' status, which records a
  * granted eviction before the pod shows it.
  */
-export function undisrupted(ready: readonly Pod[], others: readonly PodDisruptionBudget[]): number {
+export function countNotBeingEvicted(
+  ready: readonly Pod[],
+  others: readonly PodDisruptionBudget[],
+): number {
   const counts = others.filter(isCounted).map((budget) => {
     const { currentHealthy = 0, disruptedPods = {} } = budget.status ?? {};
     const selected = ready.filter(({ metadata }) => selects(budget, metadata.labels));

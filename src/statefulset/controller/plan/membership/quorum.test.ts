@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { HOOK_DONE, LEAVING } from './hooks.ts';
-import { choosesAll } from '../cache/pod-facts.ts';
+import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { actionsOf, decide, members, parallel, texts } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet, NOW_MS, waitTexts } from '../testing/set-builder.ts';
 
@@ -290,7 +290,7 @@ it("OS-310: a pod's labels are matched against the PDB once, not in every sync",
     const kind = 'OrdinalSet';
     const of = { ...set, kind, metadata: { ...set.metadata, generation } };
     looks = 0;
-    return [choosesAll(of, [...pods]), looks > 0];
+    return [selectorMatchesAll(of, [...pods]), looks > 0];
   };
   expect(choose(1)).toEqual([true, true]);
   expect(choose(1)).toEqual([true, false]);

@@ -15,16 +15,16 @@ import { desiredOrdinals } from '../ordinals.ts';
 import { brokenFromMs } from '../rollout/pod-health.ts';
 import type { Action, Plan, Snapshot, Step, Task, Wait } from '../snapshot.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
-import { endPod, hasLeft, isLeaving } from './hooks.ts';
-import { allowsEviction, otherBudgets, undisrupted } from './other-budgets.ts';
+import { deletionOrHookAction, hasLeft, isLeaving } from './hooks.ts';
+import { allowsEviction, otherBudgets, countNotBeingEvicted } from './other-budgets.ts';
 import { removalWait } from './removal-order.ts';
-import { owedLeaves } from './restart-to-leave.ts';
+import { pendingLeaves } from './restart-to-leave.ts';
 
 /**
  * OS-323: if the quorum needs every running member, returns a message that no member can ever be
  * taken down. Offline members count towards the quorum's size, but can never be ready.
  */
-export function neededByAll(set: AnySet): string | undefined {
+export function noSpareMemberMessage(set: AnySet): string | undefined {
   const { minAvailable, replicas = 1 } = set.spec ?? {};
   if (minAvailable === undefined) return undefined;
   const { count } = desiredOrdinals(set);
@@ -59,7 +59,7 @@ function quorumOf(snapshot: Snapshot, outgoing: readonly Pod[]): Quorum {
   // A member that was removed from the spec is still a voter until its `leave` hook succeeds, even
   // if it has no pod, or is not `outgoing` because `ordinals.offline` lists it.
   const { isMember } = desiredOrdinals(set);
-  const owing = owedLeaves(snapshot).filter(({ pod, ordinal }) => !pod || isMember(ordinal));
+  const owing = pendingLeaves(snapshot).filter(({ pod, ordinal }) => !pod || isMember(ordinal));
   const replicas = (set.spec?.replicas ?? 1) + owing.length;
   const of = (going: number) =>
     quorumSize(set.spec?.minAvailable, replicas + Math.max(going, 0)) + leaving;
@@ -114,7 +114,7 @@ export function keepQuorum(
   const isFree =
     others.length === 0
       ? ready.length > left && hasSpare(snapshot, minAvailable, leaves ? 0 : 1)
-      : undisrupted(
+      : countNotBeingEvicted(
           ready.map((facts) => facts.pod),
           others,
         ) > left;
@@ -159,7 +159,7 @@ const isIn = (tasks: readonly Task[], pod: Pod) =>
 
 const removalOf = (snapshot: Snapshot, pod: Pod): Task => ({
   ordinal: ordinalOf(pod),
-  actions: [endPod(snapshot, pod, 'condemned')],
+  actions: [deletionOrHookAction(snapshot, pod, 'condemned')],
 });
 
 /** The name of the pod that an action ends, or prepares for its end. */
@@ -192,7 +192,7 @@ function quorumWait(
 ): Wait {
   const { set } = snapshot;
   const [object, sinceMs] = [podObject(nameOf(pod)), undefined];
-  if (neededByAll(set) !== undefined && !outgoing.includes(pod)) {
+  if (noSpareMemberMessage(set) !== undefined && !outgoing.includes(pod)) {
     const [first, last] = [ordinalOf(pod), ordinalOf(pod)];
     const waitsFor = targetOf('QuorumOfAll', `${set.kind}/${nameOf(set)}`);
     return { object, ordinals: { first, last }, gate: 'QuorumOfAll', waitsFor, sinceMs };

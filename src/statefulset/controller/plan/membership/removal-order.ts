@@ -12,7 +12,7 @@ import type { Member } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import { isLeaving } from './hooks.ts';
-import { leaveWait, startsToLeave } from './restart-to-leave.ts';
+import { leaveWait, mustStartToLeave } from './restart-to-leave.ts';
 
 /** A pod that still exists this long after its grace period is assumed to be on a lost node. */
 const LOST_MS = 30_000;
@@ -78,7 +78,7 @@ export function removalDueMs(snapshot: Snapshot, condemned: readonly Pod[]): num
  * `minAvailable`, removing a member does not wait for lower ordinals to be healthy, and taking one
  * offline does not wait for any member.
  */
-export function mayPassUnhealthy(
+export function mayScaleDownPastUnhealthy(
   { set }: Snapshot,
   [highest]: readonly Pod[],
   unhealthy: Member | undefined,
@@ -98,6 +98,6 @@ export function removalWait(
   members: readonly Member[],
   pod: Pod,
 ): Wait | undefined {
-  if (startsToLeave(snapshot, pod)) return leaveWait(snapshot.set, ordinalOf(pod));
+  if (mustStartToLeave(snapshot, pod)) return leaveWait(snapshot.set, ordinalOf(pod));
   return takeOverWait(snapshot, members, pod);
 }

@@ -11,18 +11,18 @@ import { claimNames } from '../claims.ts';
 import { withGuard } from '../fencing/fence.ts';
 import { ordinalOf, podNameOf, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { buildPod, isBuiltAsAsked } from '../new-pod.ts';
+import { buildPod, matchesOverridesAndVolumes } from '../new-pod.ts';
 import { desiredOrdinals, isRemoved } from '../ordinals.ts';
 import { historyOf, revisionNamed } from '../rollout/history.ts';
 import { isBroken, isFlapping, problemOf } from '../rollout/pod-health.ts';
 import type { Action, Snapshot, Stage, Step, Task, Wait } from '../snapshot.ts';
-import { ownWait, podObject } from '../waits/waits.ts';
+import { waitForSelf, podObject } from '../waits/waits.ts';
 import { isLeaving } from './hooks.ts';
 import { leaveFailure, withLeavingMark } from './leave.ts';
 import { skipsLeave } from './skip-leave.ts';
-import { startedNow } from './started-members.ts';
+import { currentStartedMembers } from './started-members.ts';
 
-export interface OwedLeave {
+export interface PendingLeave {
   readonly ordinal: number;
   readonly pod: Pod | undefined;
   /** Why no pod can be created for the member. */
@@ -32,9 +32,9 @@ export interface OwedLeave {
 /**
  * The removed members in which the `leave` hook has yet to succeed, from the highest ordinal down.
  */
-export const owedLeaves = memoized((snapshot: Snapshot): readonly OwedLeave[] => {
+export const pendingLeaves = memoized((snapshot: Snapshot): readonly PendingLeave[] => {
   const { set, pods } = snapshot;
-  const removed = startedNow(snapshot).filter((ordinal) => isRemoved(set, ordinal));
+  const removed = currentStartedMembers(snapshot).filter((ordinal) => isRemoved(set, ordinal));
   if (removed.length === 0) return [];
   const podsByOrdinal = new Map(pods.map((pod) => [ordinalOf(pod), pod]));
   return removed
@@ -60,18 +60,18 @@ function obstacleOf(snapshot: Snapshot, ordinal: number): string | undefined {
 }
 
 /** True for a condemned pod that has to start and run its `leave` hook before it may be deleted. */
-export function startsToLeave(snapshot: Snapshot, pod: Pod): boolean {
+export function mustStartToLeave(snapshot: Snapshot, pod: Pod): boolean {
   const { set, nowMs } = snapshot;
   const ordinal = ordinalOf(pod);
   if (!set.spec?.hooks?.leave || pod.status?.phase === 'Running' || isTerminal(pod)) return false;
   if (desiredOrdinals(set).isMember(ordinal) || skipsLeave(set, ordinal)) return false;
   // The kubelet may have started a scheduled pod without having reported that yet.
   const mayHaveStarted = Boolean(pod.spec?.nodeName) && !isBroken(pod, nowMs);
-  return mayHaveStarted || owedLeaves(snapshot).some((owed) => owed.pod === pod);
+  return mayHaveStarted || pendingLeaves(snapshot).some((owed) => owed.pod === pod);
 }
 
 export const leaveWait = (set: AnySet, ordinal: number): Wait => ({
-  ...ownWait('LeaveNeedsPod', podObject(podNameOf(set, ordinal))),
+  ...waitForSelf('LeaveNeedsPod', podObject(podNameOf(set, ordinal))),
   ordinals: { first: ordinal, last: ordinal },
 });
 
@@ -86,7 +86,7 @@ export function planRestartsToLeave(
 ): Step {
   const tasks: Task[] = [];
   const waits: Wait[] = [];
-  for (const { ordinal, pod, obstacle } of owedLeaves(snapshot)) {
+  for (const { ordinal, pod, obstacle } of pendingLeaves(snapshot)) {
     if (!pod || isTerminating(pod)) waits.push(leaveWait(snapshot.set, ordinal));
     const isDeleted = (task: Task) =>
       task.ordinal === ordinal && task.actions.some(({ type }) => type === 'delete-pod');
@@ -141,14 +141,14 @@ function restartOf(
 ): Action | undefined {
   const mayBeLeaving = isLeaving(set, pod) && !isPending(pod) && leaveFailure(pod) === undefined;
   const isOutdated =
-    revisionOf(pod) !== nameOf(working) || !isBuiltAsAsked(set, pod, ordinalOf(pod));
+    revisionOf(pod) !== nameOf(working) || !matchesOverridesAndVolumes(set, pod, ordinalOf(pod));
   const needsRestart = isTerminal(pod) || (isOutdated && isBroken(pod, nowMs) && !mayBeLeaving);
   if (!needsRestart || isTerminating(pod)) return undefined;
   return { type: 'delete-pod', name: nameOf(pod), uid: uidOf(pod), why: 'condemned' };
 }
 
 /** Why the hook has not succeeded; undefined while nothing is known to be wrong. */
-export function troubleOf({ pod, obstacle }: OwedLeave): string | undefined {
+export function leaveProblemOf({ pod, obstacle }: PendingLeave): string | undefined {
   if (obstacle !== undefined) return `it cannot be started, because ${obstacle}`;
   if (!pod) return 'its pod has to be created again';
   if (isTerminating(pod)) return 'its pod has to terminate, and is then created again';
@@ -157,8 +157,8 @@ export function troubleOf({ pod, obstacle }: OwedLeave): string | undefined {
     : (problemOf(pod) ?? 'its pod has yet to start');
 }
 
-export const owedMessage = (set: AnySet, owed: OwedLeave) =>
-  `${podNameOf(set, owed.ordinal)} has yet to run hooks.leave: ${troubleOf(owed)}`;
+export const pendingLeaveMessage = (set: AnySet, owed: PendingLeave) =>
+  `${podNameOf(set, owed.ordinal)} has yet to run hooks.leave: ${leaveProblemOf(owed)}`;
 
 /**
  * The wait that blocks an update while a removed member is down, because that member is still a
@@ -166,7 +166,7 @@ export const owedMessage = (set: AnySet, owed: OwedLeave) =>
  */
 export function missingVoterWait(snapshot: Snapshot): Wait | undefined {
   if (snapshot.set.spec?.minAvailable !== undefined) return undefined;
-  const down = owedLeaves(snapshot).find(
+  const down = pendingLeaves(snapshot).find(
     ({ pod }) => !pod || isTerminating(pod) || !isRunningReady(pod),
   );
   return down && leaveWait(snapshot.set, down.ordinal);

@@ -23,7 +23,7 @@ export const startedMembersOf = memoized(({ spec, status }: AnySet): ReadonlySet
 );
 
 /** The recorded members, updated from the current pods. */
-export function startedNow({ set, pods }: Snapshot): number[] {
+export function currentStartedMembers({ set, pods }: Snapshot): number[] {
   if (!set.spec?.hooks?.leave) return [];
   // A member that has moved to another cluster is still in use there, so this cluster must not run
   // its `leave` hook.
@@ -42,7 +42,7 @@ export function startedNow({ set, pods }: Snapshot): number[] {
  * The members that have left but still have their PVCs. A member stays in this list until those
  * PVCs are gone, or until it works again with them.
  */
-export function leftWithData({ set, pods, claim, nowMs }: Snapshot): number[] {
+export function leftMembersWithClaims({ set, pods, claim, nowMs }: Snapshot): number[] {
   if (!set.spec?.hooks?.leave) return [];
   const left = listedOrdinals(set.status?.leftMembers);
   for (const pod of pods) {
@@ -55,10 +55,10 @@ export function leftWithData({ set, pods, claim, nowMs }: Snapshot): number[] {
 /** Adds `startedMembers` and `leftMembers` to the status. */
 export function withStartedMembers(status: AnySetStatus, snapshot: Snapshot): AnySetStatus {
   if (!snapshot.set.spec?.hooks?.leave) return status;
-  const leftMembers = formatOrdinals(leftWithData(snapshot));
+  const leftMembers = formatOrdinals(leftMembersWithClaims(snapshot));
   return {
     ...status,
-    startedMembers: formatOrdinals(startedNow(snapshot)),
+    startedMembers: formatOrdinals(currentStartedMembers(snapshot)),
     ...(leftMembers && { leftMembers }),
   };
 }

@@ -3,11 +3,11 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { claimChanges } from '../claim-changes.ts';
 import { ordinalOf } from '../identity.ts';
-import { needsItsClaims, takeOverWait } from '../leader/take-over.ts';
+import { mayHoldOnlyCopy, takeOverWait } from '../leader/take-over.ts';
 import type { Member, MemberDecision } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { ownWait, podObject, podWait } from '../waits/waits.ts';
-import { asksToStay, endPod, hasLeft } from './hooks.ts';
+import { waitForSelf, podObject, podWait } from '../waits/waits.ts';
+import { isLeaveCancelled, deletionOrHookAction, hasLeft } from './hooks.ts';
 
 /**
  * OS-308: plans a member that has begun to leave although the spec includes it again. It continues
@@ -23,11 +23,11 @@ export function planLeaving(
   const { set, lostLeader } = snapshot;
   const isOver = hasLeft(pod);
   if (!isOver && (pod.status?.phase !== 'Running' || isTerminating(pod))) return undefined;
-  const stays = asksToStay(set, pod);
+  const stays = isLeaveCancelled(set, pod);
   const takeOver = stays ? undefined : takeOverWait(snapshot, members, pod);
   const wait =
-    takeOver ?? ownWait(isOver ? 'MemberLeaves' : 'LeaveUnfinished', podObject(nameOf(pod)));
-  const isNeeded = needsItsClaims(snapshot, members, pod);
+    takeOver ?? waitForSelf(isOver ? 'MemberLeaves' : 'LeaveUnfinished', podObject(nameOf(pod)));
+  const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
   const changes = claimChanges(snapshot, ordinalOf(pod), pod, { isNeeded });
   const claims = { ...changes, create: [], terminating: [] };
   const actions: Action[] = claims.update.length > 0 ? [{ type: 'update-claims', claims }] : [];
@@ -35,7 +35,7 @@ export function planLeaving(
   // can be elected.
   const mayLeave = set.spec?.hooks?.leave !== undefined && !lostLeader;
   if (!takeOver && !isTerminating(pod) && (isOver || stays || mayLeave)) {
-    actions.push(endPod(snapshot, pod, 'condemned'));
+    actions.push(deletionOrHookAction(snapshot, pod, 'condemned'));
   }
   // Do not stop the plan just because the `leave` hook has not succeeded. If it keeps failing,
   // missing members with higher ordinals must still be recreated.

@@ -11,18 +11,18 @@ import { isToMigrate } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
-import { memberBlocker, waitsOfRuns } from '../waits/waits.ts';
-import { isOnTrialInGroup } from './group.ts';
+import { memberBlocker, waitsOfBlockedRanges } from '../waits/waits.ts';
+import { isGroupAwaitingUpdate } from './group.ts';
 import { historyOf, lastRevisionOf } from './history.ts';
 import {
   brokenFromMs,
   cannotRun,
   isBroken,
   isFlapping,
-  steadyFromMs,
+  runningSteadilyFromMs,
   strandedFromMs,
 } from './pod-health.ts';
-import { isBelowPartition, isReached } from './reach.ts';
+import { isBelowPartition, isInUpdateRange } from './reach.ts';
 import { cannotStart } from './unstartable.ts';
 import { failureIn, verificationOf } from './verify.ts';
 
@@ -88,7 +88,7 @@ export function decideDownMembers(
 /** A stalled set updates no member, unless that is the only way to repair it (OS-109). */
 function mayBeUpdated(snapshot: Snapshot, member: Member): boolean {
   const { set } = snapshot;
-  if (!isPausedByStall(set)) return isReached(set, member.ordinal);
+  if (!isPausedByStall(set)) return isInUpdateRange(set, member.ordinal);
   return !isBelowPartition(set, member.ordinal) && cannotStart(snapshot, member);
 }
 
@@ -150,7 +150,7 @@ function firstToTry({ revisions, nowMs }: Snapshot, down: readonly Member[]): Me
  * along does not wait, because that set may need it for a quorum.
  */
 function waitsForGroup(snapshot: Snapshot, { pod, ordinal }: Member): boolean {
-  if (!isOnTrialInGroup(snapshot)) return false;
+  if (!isGroupAwaitingUpdate(snapshot)) return false;
   return historyOf(snapshot).working.has(ordinal) || !pod || !isBroken(pod, snapshot.nowMs);
 }
 
@@ -180,7 +180,7 @@ function neededForQuorum(
 ): Member[] {
   const { nowMs } = snapshot;
   const mayLackQuorum = ({ pod, isDeleting }: Member) =>
-    pod && !isDeleting && !isRunningReady(pod) && steadyFromMs(pod) <= nowMs;
+    pod && !isDeleting && !isRunningReady(pod) && runningSteadilyFromMs(pod) <= nowMs;
   // An updated member that has no working node shows nothing about the revision, so one other
   // member may try it.
   const stranded = unproven.find(({ pod }) => pod && strandedFromMs(pod, nowMs) <= nowMs);
@@ -212,7 +212,7 @@ export function crashingMember(
  * is not ready. The rollout has taken one of the two down, and the blocker may need `member` for
  * its quorum.
  */
-export function mayPass(
+export function mayPassBlocker(
   snapshot: Snapshot,
   member: Member,
   { blocker, downMembers }: { blocker: Member; downMembers: DownMembers },
@@ -221,7 +221,7 @@ export function mayPass(
   if (pod) return downMembers.toUpdate.has(ordinal) || isTerminal(pod);
   if (!blocker.pod || !historyOf(snapshot).revisions.has(ordinal)) return false;
   const hasStalled =
-    !snapshot.set.status?.readyReplicas && steadyFromMs(blocker.pod) <= snapshot.nowMs;
+    !snapshot.set.status?.readyReplicas && runningSteadilyFromMs(blocker.pod) <= snapshot.nowMs;
   return (
     blocker.revisionName !== (downMembers.kept.get(ordinal)?.metadata.name ?? revisionName) ||
     hasStalled
@@ -243,7 +243,7 @@ export function keptWaits(
   const kept = members.flatMap(({ pod, ordinal }, index) =>
     pod && downMembers.kept.has(ordinal) ? index : [],
   );
-  return waitsOfRuns({ members }, kept, {
+  return waitsOfBlockedRanges({ members }, kept, {
     gate: 'RevisionUnproven',
     blocker: memberBlocker(first, undefined),
   });

@@ -29,7 +29,7 @@ export function groupSetToWaitFor({ set, group = [] }: Snapshot): Wait['waitsFor
 }
 
 /** True while another set of the group has updated a member, and is not available again. */
-export function isOnTrialInGroup({ group = [] }: Snapshot): boolean {
+export function isGroupAwaitingUpdate({ group = [] }: Snapshot): boolean {
   return group.some(
     (other) =>
       !isTerminating(other) &&

@@ -1,10 +1,14 @@
 // Finds the remaining work that keeps an OrdinalSet from being `Complete` after all its members are
 // updated (OS-303).
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { lacksItsClass } from '../claims.ts';
+import { hasOutdatedClass } from '../claims.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { leaveFailure } from '../membership/leave.ts';
-import { owedLeaves, owedMessage, troubleOf } from '../membership/restart-to-leave.ts';
+import {
+  pendingLeaves,
+  pendingLeaveMessage,
+  leaveProblemOf,
+} from '../membership/restart-to-leave.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
 import type { GateName } from '../waits/gates.ts';
 
@@ -39,10 +43,10 @@ export function pendingWork(
   if (joining) {
     return { reason: 'Joining', message: `waiting for hooks.join to succeed in ${joining}` };
   }
-  const stuck = owedLeaves(snapshot).find(troubleOf);
-  if (stuck) return { reason: 'ScalingDown', message: owedMessage(snapshot.set, stuck) };
+  const stuck = pendingLeaves(snapshot).find(leaveProblemOf);
+  if (stuck) return { reason: 'ScalingDown', message: pendingLeaveMessage(snapshot.set, stuck) };
   if (condemned.length === 0 && !snapshot.asked) {
-    return members.some(({ ordinal }) => lacksItsClass(snapshot, ordinal))
+    return members.some(({ ordinal }) => hasOutdatedClass(snapshot, ordinal))
       ? MIGRATING_AGAIN
       : undefined;
   }

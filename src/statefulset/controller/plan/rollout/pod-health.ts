@@ -32,14 +32,16 @@ export function problemOf(pod: Pod): string | undefined {
 
 /** True for a pod that cannot start or has crashed, as opposed to one that runs and is unready. */
 export function cannotRun(pod: Pod): boolean {
-  return isTerminal(pod) || (problemOf(pod) !== undefined && steadyFromMs(pod) === Infinity);
+  return (
+    isTerminal(pod) || (problemOf(pod) !== undefined && runningSteadilyFromMs(pod) === Infinity)
+  );
 }
 
 /**
  * The time at which all of the pod's containers will have run for STEADY_MS. It is infinite while
  * any of them is not running.
  */
-export function steadyFromMs({ status }: Pod): number {
+export function runningSteadilyFromMs({ status }: Pod): number {
   if (status?.phase !== 'Running') return Infinity;
   const starts = (status.containerStatuses ?? []).map(
     ({ state }) => parseTime(state?.running?.startedAt) ?? Infinity,
@@ -55,7 +57,7 @@ const hasRestarted = ({ status }: Pod) =>
  * crash-looping container is briefly ready after each restart.
  */
 export const isFlapping = (pod: Pod, nowMs: number) =>
-  hasRestarted(pod) && steadyFromMs(pod) > nowMs;
+  hasRestarted(pod) && runningSteadilyFromMs(pod) > nowMs;
 
 /** True once any container has run. Even an init container may have registered the member. */
 export function hasStarted(pod: Pod): boolean {
@@ -92,7 +94,11 @@ export function strandedFromMs(pod: Pod, nowMs: number): number {
 export function nextHealthChangeMs(pods: readonly Pod[], nowMs: number): number | undefined {
   const nextMs = pods
     .filter((pod) => !isRunningReady(pod) || hasRestarted(pod))
-    .flatMap((pod) => [steadyFromMs(pod), brokenFromMs(pod, nowMs), strandedFromMs(pod, nowMs)])
+    .flatMap((pod) => [
+      runningSteadilyFromMs(pod),
+      brokenFromMs(pod, nowMs),
+      strandedFromMs(pod, nowMs),
+    ])
     .reduce((first, atMs) => (atMs > nowMs ? Math.min(first, atMs) : first), Infinity);
   return nextMs === Infinity ? undefined : nextMs;
 }

@@ -11,10 +11,10 @@ import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
 import type { Member } from '../member.ts';
 import { joinedMembers } from '../membership/join.ts';
-import { wantedLeaverMessage } from '../membership/leave.ts';
+import { stillLeavingMessage } from '../membership/leave.ts';
 import { OTHER_BUDGET } from '../membership/other-budgets.ts';
-import { neededByAll } from '../membership/quorum.ts';
-import { owedLeaves, owedMessage } from '../membership/restart-to-leave.ts';
+import { noSpareMemberMessage } from '../membership/quorum.ts';
+import { pendingLeaves, pendingLeaveMessage } from '../membership/restart-to-leave.ts';
 import { listedOrdinals } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { podWait } from '../waits/waits.ts';
@@ -23,7 +23,7 @@ import { hasFailedMember, isStarting } from './failed-revision.ts';
 import { problemOf } from './pod-health.ts';
 import { groupSetToWaitFor } from './group.ts';
 import { REPLACING, type PendingWork } from './pending-work.ts';
-import { isReached } from './reach.ts';
+import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 import type { Verification } from './verify.ts';
 
@@ -100,10 +100,10 @@ export function reportProgress(
     return reported(work?.reason ?? 'Complete', work?.message);
   }
   const left = members.filter(
-    (member) => (isUpdated || isReached(set, member.ordinal)) && !isDone(member),
+    (member) => (isUpdated || isInUpdateRange(set, member.ordinal)) && !isDone(member),
   );
   if (left.length === 0 && !isGrowing) return reported('Held');
-  const needed = neededByAll(set);
+  const needed = noSpareMemberMessage(set);
   if (
     needed !== undefined &&
     left.length > 0 &&
@@ -123,13 +123,13 @@ export function reportProgress(
  * progress deadline runs during such a wait.
  */
 function obstacleOf(snapshot: Snapshot, members: readonly Member[], held: string | undefined) {
-  const leaving = wantedLeaverMessage(snapshot);
+  const leaving = stillLeavingMessage(snapshot);
   if (held !== undefined)
     return { reason: 'Held', message: leaving ? `${held} Also, ${leaving}` : held };
   if (leaving !== undefined) return { reason: 'Leaving', message: leaving };
-  const impossible = owedLeaves(snapshot).find(({ obstacle }) => obstacle !== undefined);
+  const impossible = pendingLeaves(snapshot).find(({ obstacle }) => obstacle !== undefined);
   if (!impossible || members.some(({ unavailable }) => unavailable)) return undefined;
-  return { reason: 'ScalingDown', message: owedMessage(snapshot.set, impossible) };
+  return { reason: 'ScalingDown', message: pendingLeaveMessage(snapshot.set, impossible) };
 }
 
 function undone({ status }: AnySet, revision: string): Progress {

@@ -12,7 +12,7 @@ export function firstToUpdate({ spec }: AnySet, start: number): number {
 export const isBelowPartition = (set: AnySet, ordinal: number) =>
   ordinal < ordinalStart(set) + (set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
 
-export function isReached(set: AnySet, ordinal: number): boolean {
+export function isInUpdateRange(set: AnySet, ordinal: number): boolean {
   const isRolling = set.spec?.updateStrategy?.type === 'RollingUpdate';
   return isRolling && ordinal >= firstToUpdate(set, ordinalStart(set));
 }

@@ -12,7 +12,14 @@ import { ordinalOf, revisionOf } from '../identity.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { Plan, Snapshot, Task, Wait } from '../snapshot.ts';
 import { countStatus } from '../status.ts';
-import { ownWait, podObject, podWait, setObject, targetOf, waitsOfRuns } from '../waits/waits.ts';
+import {
+  waitForSelf,
+  podObject,
+  podWait,
+  setObject,
+  targetOf,
+  waitsOfBlockedRanges,
+} from '../waits/waits.ts';
 import { SYNC_FAILED } from './conditions.ts';
 
 const PROGRESSING = 'Progressing';
@@ -54,7 +61,7 @@ function refuse(snapshot: Snapshot, status: AnySetStatus): Plan {
   return {
     stages: [],
     status: withProgress(snapshot, status, progress),
-    waits: [ownWait('RecreateGateOff', setObject(snapshot))],
+    waits: [waitForSelf('RecreateGateOff', setObject(snapshot))],
     refusal,
   };
 }
@@ -64,7 +71,7 @@ function recreateWaits(snapshot: Snapshot, { members }: FoundMembers, old: Pod):
   const waitsFor = targetOf('RecreateOldPods', podObject(nameOf(old)));
   const blocker = { waitsFor, sinceMs: undefined };
   const missing = members.flatMap(({ pod }, index) => (pod ? [] : index));
-  const later = waitsOfRuns({ members }, missing, { gate: 'RecreateOldPods', blocker });
+  const later = waitsOfBlockedRanges({ members }, missing, { gate: 'RecreateOldPods', blocker });
   return [...going.filter((wait) => wait !== undefined), ...later];
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { RESIZING } from '../identity.ts';
-import { refusalMark } from './resize.ts';
+import { resizeRefusedAnnotation } from './resize.ts';
 import { buildRevision } from '../revisions.ts';
 import { actionsOf, decide } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember, buildSet, waitTexts } from '../testing/set-builder.ts';
@@ -147,7 +147,8 @@ describe('OS-317: a member is replaced instead of resized', () => {
   });
 
   it('when the server has refused it, until the template changes again', () => {
-    const refused = (revision: string) => (pod: Pod) => marked(pod, refusalMark(revision));
+    const refused = (revision: string) => (pod: Pod) =>
+      marked(pod, resizeRefusedAnnotation(revision));
     expect(textsOn(setWith(LARGE), SMALL, refused('web-new'))).toEqual(REPLACED);
     expect(textsOn(setWith(LARGE), SMALL, refused('web-other'))).toEqual(['resize web-2']);
   });

@@ -6,14 +6,14 @@ import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
 import { isToMigrate } from '../claims.ts';
 import { RESIZING, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
-import { isBuiltAsAsked } from '../new-pod.ts';
+import { matchesOverridesAndVolumes } from '../new-pod.ts';
 import { templateAtRevision } from '../revisions.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { awaitsRestart } from '../volumes/held-growth.ts';
-import { differInComputeOnly, withCompute } from './resized-pod.ts';
+import { differInComputeOnly, withTemplateResources } from './resized-pod.ts';
 
 /** The annotation value for a member that cannot be resized in place to this revision. */
-export const refusalMark = (revision: string): string => `refused ${revision}`;
+export const resizeRefusedAnnotation = (revision: string): string => `refused ${revision}`;
 
 /** The actions that are due, possibly none. Returns undefined if the pod has to be replaced. */
 export function resizeMember(
@@ -52,9 +52,11 @@ export function isBeingResized(snapshot: Snapshot, { pod, ordinal }: Member): bo
 function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefined {
   const { set, revisions } = snapshot;
   const policy = set.spec?.updateStrategy?.rollingUpdate?.podUpdatePolicy;
-  if (policy !== 'InPlaceIfPossible' || !isBuiltAsAsked(set, pod, ordinal)) return undefined;
+  if (policy !== 'InPlaceIfPossible' || !matchesOverridesAndVolumes(set, pod, ordinal))
+    return undefined;
   const { metadata, status } = pod;
-  if (metadata.annotations?.[RESIZING] === refusalMark(nameOf(revisions.update))) return undefined;
+  if (metadata.annotations?.[RESIZING] === resizeRefusedAnnotation(nameOf(revisions.update)))
+    return undefined;
   // Completion can be detected only if the kubelet reports `observedGeneration`.
   if (status?.observedGeneration === undefined || isToMigrate(snapshot, ordinal)) return undefined;
   if (awaitsRestart(snapshot, pod, ordinal)) return undefined;
@@ -62,5 +64,5 @@ function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefi
   if (!built) return undefined;
   const before = memberTemplate(set, ordinal, templateAtRevision(set, built));
   const wanted = memberTemplate(set, ordinal, templateAtRevision(set, revisions.update));
-  return differInComputeOnly(before, wanted) ? withCompute(pod, wanted) : undefined;
+  return differInComputeOnly(before, wanted) ? withTemplateResources(pod, wanted) : undefined;
 }

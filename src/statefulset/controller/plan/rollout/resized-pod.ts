@@ -52,7 +52,7 @@ function withoutAmounts(template: PodTemplateSpec): object {
  * The pod with the template's resources, or the same object if it has them. Undefined: the pod, or
  * a container, would have to restart.
  */
-export function withCompute(pod: Pod, template: PodTemplateSpec): Pod | undefined {
+export function withTemplateResources(pod: Pod, template: PodTemplateSpec): Pod | undefined {
   const wanted = new Map(
     lastingContainers(template).map(({ name, resources }) => [name, resources]),
   );

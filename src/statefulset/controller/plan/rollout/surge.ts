@@ -10,12 +10,12 @@ import { factsOfAll, internedNameOf, specKeyOf } from '../cache/pod-facts.ts';
 import { ordinalOf } from '../identity.ts';
 import { revisionIn } from '../member.ts';
 import { isLeaving } from '../membership/hooks.ts';
-import { neededByAll } from '../membership/quorum.ts';
+import { noSpareMemberMessage } from '../membership/quorum.ts';
 import { desiredOrdinals, ordinalStart, ordinalsWithOffline } from '../ordinals.ts';
 import type { Action, Snapshot, Stage } from '../snapshot.ts';
 import { maxUnavailableOf } from '../update.ts';
 import { groupSetToWaitFor } from './group.ts';
-import { isReached } from './reach.ts';
+import { isInUpdateRange } from './reach.ts';
 import { isResizable } from './resize.ts';
 
 /** Adds the surge replicas that the set needs now to the snapshot. */
@@ -95,7 +95,7 @@ function extraMembers(snapshot: Snapshot, most: number): number {
       const isStaying = !facts.isTerminating && !isLeaving(set, pod);
       if (isExtra(pod) && isStaying && indexWithExtra(ordinal) >= 0) extra++;
       isScaledDown &&= isExtra(pod);
-    } else if (isReached(set, ordinal)) {
+    } else if (isInUpdateRange(set, ordinal)) {
       const isOld = revisionIn(snapshot, facts, specKey) !== update;
       isBegun ||= isOld && !isResizable(snapshot, pod, ordinal);
       if (!isOld && !facts.isTerminating && isAvailableSince(facts, availability)) done++;
@@ -103,11 +103,11 @@ function extraMembers(snapshot: Snapshot, most: number): number {
   }
   if (set.spec?.paused === true) return extra;
   const ordinals = Array.from({ length: count }, (_, index) => ordinalAt(index));
-  const left = ordinals.filter((ordinal) => isReached(set, ordinal)).length - done;
+  const left = ordinals.filter((ordinal) => isInUpdateRange(set, ordinal)).length - done;
   const mayCome = isBegun && isScaledDown && !groupSetToWaitFor(snapshot);
   const wanted = Math.min(mayCome ? most : extra, left);
   // OS-323: no surge if the quorum would still need every member.
-  return wanted > 0 && neededByAll(withExtra(set, wanted)) !== undefined ? 0 : wanted;
+  return wanted > 0 && noSpareMemberMessage(withExtra(set, wanted)) !== undefined ? 0 : wanted;
 }
 
 /**

@@ -16,7 +16,7 @@ export function isLess(size: string | undefined, other: string | undefined): boo
   return compareQuantities(parseQuantity(size), parseQuantity(other)) < 0;
 }
 
-export function ofSize(
+export function withRequestedSize(
   claim: PersistentVolumeClaim,
   storage: string | undefined,
 ): PersistentVolumeClaim {
@@ -26,12 +26,12 @@ export function ofSize(
 }
 
 /** The desired PVC, enlarged to at least the size of the existing one. */
-export function withRoomOf(
+export function withAtLeastSizeOf(
   wanted: PersistentVolumeClaim,
   found: PersistentVolumeClaim | undefined,
 ): PersistentVolumeClaim {
   if (!found) return wanted;
   const sizes = [sizeOf(wanted), sizeOf(found), capacityOf(found)];
   const largest = sizes.reduce((most, size) => (isLess(most, size) ? size : (most ?? size)));
-  return largest === sizeOf(wanted) ? wanted : ofSize(wanted, largest);
+  return largest === sizeOf(wanted) ? wanted : withRequestedSize(wanted, largest);
 }

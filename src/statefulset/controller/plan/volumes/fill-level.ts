@@ -22,7 +22,7 @@ export const percentOf = ({ used, free }: FillLevel): number =>
   Math.ceil((100 * used) / Math.max(used + free, 1));
 
 /** A volume is full when it runs out of either bytes or inodes. */
-export const fullerOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
+export const fullerLevelOf = (bytes: FillLevel, inodes: FillLevel | undefined): FillLevel =>
   inodes && percentOf(inodes) > percentOf(bytes)
     ? { ...bytes, ...inodes, isOfInodes: true }
     : bytes;

@@ -8,14 +8,16 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { buildSnapshot } from '../testing/set-builder.ts';
-import { ofSize, sizeOf } from './claim-size.ts';
+import { withRequestedSize, sizeOf } from './claim-size.ts';
 
-const sized = (name: string, size: string) => ofSize(storedClaim(name), size);
+const sized = (name: string, size: string) => withRequestedSize(storedClaim(name), size);
 const volumeGrowth = { limit: '100Gi' };
 const overrides = [
   {
     ordinals: [0],
-    volumeClaimTemplates: [ofSize(claimTemplate('data') as PersistentVolumeClaim, '50Gi')],
+    volumeClaimTemplates: [
+      withRequestedSize(claimTemplate('data') as PersistentVolumeClaim, '50Gi'),
+    ],
   },
 ];
 

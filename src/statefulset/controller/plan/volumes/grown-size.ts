@@ -8,7 +8,7 @@ import { claimName } from '../claims.ts';
 import { ordinalOf } from '../identity.ts';
 import { ordinalsWithOffline } from '../ordinals.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isLess, ofSize, sizeOf } from './claim-size.ts';
+import { isLess, withRequestedSize, sizeOf } from './claim-size.ts';
 
 /**
  * The largest size to which a PVC has grown, by claim template name. A size that an override
@@ -43,5 +43,5 @@ export function withGrownSize(
     [...grownSizes(snapshot)].find(([name]) => claimName(name, set, ordinal) === nameOf(wanted)) ??
     [];
   const size = isLess(limit, grown) ? limit : grown;
-  return isLess(sizeOf(wanted), size) ? ofSize(wanted, size) : wanted;
+  return isLess(sizeOf(wanted), size) ? withRequestedSize(wanted, size) : wanted;
 }

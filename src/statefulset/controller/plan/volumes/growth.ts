@@ -5,10 +5,10 @@ import { memberClaims } from '../../../../core/api/ordinal/overrides.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimName } from '../claims.ts';
 import type { Member } from '../member.ts';
-import { isReached } from '../rollout/reach.ts';
+import { isInUpdateRange } from '../rollout/reach.ts';
 import type { Action, Snapshot, Task, Wait } from '../snapshot.ts';
 import { claimObject, targetOf } from '../waits/waits.ts';
-import { capacityOf, isLess, ofSize, sizeOf } from './claim-size.ts';
+import { capacityOf, isLess, withRequestedSize, sizeOf } from './claim-size.ts';
 import { awaitsRestart, isGrowthHeld, nextRestartMs } from './held-growth.ts';
 
 export interface Growth {
@@ -43,7 +43,7 @@ export function planGrowth(
     const growing = claims.filter(({ found }) => isLess(capacityOf(found), sizeOf(found)));
     const awaited = new Map(growing.map(({ found }) => [nameOf(found), found]));
     if (small.length > 0 && (!isHeldUp || member.unavailable)) {
-      const update = small.map(({ found, wanted }) => ofSize(found, wanted));
+      const update = small.map(({ found, wanted }) => withRequestedSize(found, wanted));
       growth.tasks.push({ ordinal, actions: [growthOf(podName, update)] });
       // Only the events of an awaited PVC wake the set, so these count as awaited from now on.
       for (const claim of update) awaited.set(nameOf(claim), claim);
@@ -84,7 +84,10 @@ function growthWait(claim: PersistentVolumeClaim): Wait {
  * OS-410: true if the member is restarted immediately to finish an expansion, because it is already
  * down, perhaps with a full volume.
  */
-export function restartsToGrow(snapshot: Snapshot, { pod, ordinal, isDeleting }: Member): boolean {
+export function restartsForExpansion(
+  snapshot: Snapshot,
+  { pod, ordinal, isDeleting }: Member,
+): boolean {
   if (!pod || isDeleting || !awaitsRestart(snapshot, pod, ordinal)) return false;
-  return !isRunningReady(pod) && isReached(snapshot.set, ordinal);
+  return !isRunningReady(pod) && isInUpdateRange(snapshot.set, ordinal);
 }

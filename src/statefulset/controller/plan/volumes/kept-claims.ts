@@ -4,7 +4,7 @@ import { uidOf } from '../../../../core/api/meta/object.ts';
 import { claimChanges, claimsOf } from '../claim-changes.ts';
 import type { FoundMembers } from '../find-members.ts';
 import { ordinalOf } from '../identity.ts';
-import { needsItsClaims } from '../leader/take-over.ts';
+import { mayHoldOnlyCopy } from '../leader/take-over.ts';
 import { retentionPolicy } from '../retention.ts';
 import type { Snapshot, Task } from '../snapshot.ts';
 
@@ -20,7 +20,7 @@ export function planKeptClaims(snapshot: Snapshot, { members }: FoundMembers): T
     const isOwned = ({ metadata }: PersistentVolumeClaim) =>
       metadata.ownerReferences?.some(({ uid }) => uid === uidOf(pod)) === true;
     if (!claimsOf(snapshot, ordinal).some(isOwned)) return [];
-    const isNeeded = needsItsClaims(snapshot, members, pod);
+    const isNeeded = mayHoldOnlyCopy(snapshot, members, pod);
     const changes = claimChanges(snapshot, ordinal, pod, { isNeeded });
     const update = changes.update.filter((claim) => !isOwned(claim));
     const claims = { ...changes, update, create: [], terminating: [] };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { OLD_VOLUME } from '../claims.ts';
-import { COPIED, NEXT_OF, UNCHECKED } from './migration.ts';
+import { COPIED, MIGRATION_SET_ANNOTATION, UNCHECKED } from './migration.ts';
 import {
   actionsOf,
   claimsIn,
@@ -47,7 +47,7 @@ const next = (annotations: Annotations = {}, of = 'fast') =>
   bound('data-web-2-next', {
     of,
     volume: 'of-next',
-    annotations: { ...annotations, [NEXT_OF]: 'web' },
+    annotations: { ...annotations, [MIGRATION_SET_ANNOTATION]: 'web' },
   });
 
 const set = fastSet();

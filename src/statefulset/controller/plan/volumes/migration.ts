@@ -14,7 +14,7 @@ import type { Member, MemberDecision } from '../member.ts';
 import { desiredOrdinals } from '../ordinals.ts';
 import type { ClaimMigration, Snapshot, Stage, Task, Wait } from '../snapshot.ts';
 import { podObject, targetOf } from '../waits/waits.ts';
-import { isLess, sizeOf, withRoomOf } from './claim-size.ts';
+import { isLess, sizeOf, withAtLeastSizeOf } from './claim-size.ts';
 import { isStable } from './stable-members.ts';
 
 /** On the new claim, when all data is in it: the names of the old volume and the new one. */
@@ -26,13 +26,13 @@ export const COPIED = 'apps.ordinal.dev/copied';
 export const UNCHECKED = 'apps.ordinal.dev/unchecked';
 
 /** On the new PVC: the set that it belongs to. Unrelated PVCs may have such names too. */
-export const NEXT_OF = 'apps.ordinal.dev/next-of';
+export const MIGRATION_SET_ANNOTATION = 'apps.ordinal.dev/next-of';
 
 /** The polling interval during a migration, because the helper pod triggers no sync. */
 const POLL_MS = 1000;
 
 /** The name of the new PVC and of the helper pod. */
-export const nextName = (claim: string) => `${claim}-next`;
+export const migrationClaimName = (claim: string) => `${claim}-next`;
 
 export interface CopiedVolumes {
   readonly from: string;
@@ -45,15 +45,19 @@ export function copiedVolumes(next: PersistentVolumeClaim): CopiedVolumes | unde
 }
 
 const isNextOf = (set: AnySet, { metadata }: PersistentVolumeClaim) =>
-  metadata.annotations?.[NEXT_OF] === nameOf(set);
+  metadata.annotations?.[MIGRATION_SET_ANNOTATION] === nameOf(set);
 
 /** Builds the temporary `-next` PVC for the desired PVC `wanted`. */
-export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): PersistentVolumeClaim {
+export function migrationClaim(set: AnySet, wanted: PersistentVolumeClaim): PersistentVolumeClaim {
   const { controller: _none, blockOwnerDeletion: _neither, ...owner } = setReference(set);
   const metadata = {
     namespace: namespaceOf(wanted),
-    name: nextName(nameOf(wanted)),
-    annotations: { [NEXT_OF]: nameOf(set), [UNCHECKED]: 'true', [UNEXAMINED]: 'migration' },
+    name: migrationClaimName(nameOf(wanted)),
+    annotations: {
+      [MIGRATION_SET_ANNOTATION]: nameOf(set),
+      [UNCHECKED]: 'true',
+      [UNEXAMINED]: 'migration',
+    },
     // Deleting this PVC with the set is safe, because its volume is retained until it has been
     // verified to be empty (OS-421).
     ownerReferences: [deletedWith(owner, { is: 'own-copy', of: 'the migration' })],
@@ -63,7 +67,7 @@ export function nextClaim(set: AnySet, wanted: PersistentVolumeClaim): Persisten
 
 /** The set's `-next` PVC for the named PVC, if it exists. */
 function nextOf({ set, claim }: Snapshot, name: string): PersistentVolumeClaim | undefined {
-  const next = claim(nextName(name));
+  const next = claim(migrationClaimName(name));
   return next && isNextOf(set, next) ? next : undefined;
 }
 
@@ -103,7 +107,7 @@ export const keepsOldVolume = ({ set, claim }: Snapshot, { ordinal }: Member) =>
 const isUnchecked = ({ metadata }: PersistentVolumeClaim) =>
   metadata.annotations?.[UNCHECKED] !== undefined;
 
-export function asChecked(next: PersistentVolumeClaim): PersistentVolumeClaim {
+export function withoutUncheckedMark(next: PersistentVolumeClaim): PersistentVolumeClaim {
   const { [UNCHECKED]: _unchecked, ...annotations } = next.metadata.annotations ?? {};
   return { ...next, metadata: { ...next.metadata, annotations } };
 }
@@ -117,7 +121,9 @@ const isOn = (volume: string, claim: PersistentVolumeClaim | undefined) =>
  * (OS-404).
  */
 function enlargedClaims({ set, claim }: Snapshot, ordinal: number): PersistentVolumeClaim[] {
-  return buildClaims(set, ordinal).map((wanted) => withRoomOf(wanted, claim(nameOf(wanted))));
+  return buildClaims(set, ordinal).map((wanted) =>
+    withAtLeastSizeOf(wanted, claim(nameOf(wanted))),
+  );
 }
 
 /**
@@ -143,7 +149,7 @@ export function migrationOf(snapshot: Snapshot, member: Member): ClaimMigration 
 
 /** The wait of a member during its migration. */
 function migrationWait(podName: string, { claim }: ClaimMigration): Wait {
-  const waitsFor = targetOf('VolumeMigrates', podObject(nextName(nameOf(claim))));
+  const waitsFor = targetOf('VolumeMigrates', podObject(migrationClaimName(nameOf(claim))));
   return { object: podObject(podName), gate: 'VolumeMigrates', waitsFor, sinceMs: undefined };
 }
 
@@ -186,7 +192,7 @@ const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, mig
 export function planLeftCopies(snapshot: Snapshot): Stage {
   const { set, claim, copies = [] } = snapshot;
   const tasks = copies.flatMap((next) => {
-    const name = nameOf(next).slice(0, -nextName('').length);
+    const name = nameOf(next).slice(0, -migrationClaimName('').length);
     const { ordinal } = parsePodName(name);
     const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === name);
     if (!isNextOf(set, next) || (wanted && desiredOrdinals(set).indexOf(ordinal) >= 0)) return [];

@@ -4,12 +4,12 @@ import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { earlierOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
 import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
-import { choosesAll } from '../cache/pod-facts.ts';
+import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withLostLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
-import { looksBuiltFrom } from './unbound-claims.ts';
+import { mayBeFromTemplate } from './unbound-claims.ts';
 
 /**
  * Plans the annotation updates. `stages` is the rest of the plan, and members that it writes to are
@@ -19,7 +19,7 @@ export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
-    ...(choosesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
+    ...(selectorMatchesAll(set, pods) ? [] : pods.flatMap((pod) => relabel(snapshot, pod))),
     ...(set.spec?.overrides ? pods.flatMap((pod) => markPod(snapshot, pod)) : []),
   ];
   const isBusy = ({ ordinal }: Task) =>
@@ -41,7 +41,7 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
   const { ordinal } = parsePodName(nameOf(claim));
   const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === nameOf(claim));
   if (!wanted || isTerminating(claim)) return [];
-  const builtFrom = looksBuiltFrom(claim, wanted) && { [BUILT_FROM]: templateMark(wanted) };
+  const builtFrom = mayBeFromTemplate(claim, wanted) && { [BUILT_FROM]: templateMark(wanted) };
   const annotations = { ...builtFrom, ...pruningProtection(claim) };
   const update = [{ ...claim, metadata: { ...claim.metadata, annotations } }];
   const claims = { ...noClaimChanges(podNameOf(set, ordinal)), update };

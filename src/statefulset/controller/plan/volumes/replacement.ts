@@ -8,7 +8,7 @@ import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimNames } from '../claims.ts';
 import type { Member } from '../member.ts';
-import { endPod } from '../membership/hooks.ts';
+import { deletionOrHookAction } from '../membership/hooks.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
 import { isStable } from './stable-members.ts';
 
@@ -103,7 +103,8 @@ export function replacementOf(
     .filter((claim) => !isToBeReplaced(claim))
     .map((claim) => annotated(claim, asked));
   if (update.length > 0) return annotating(podName, update);
-  if (pod && works(member)) return { step: 'prepare', actions: [endPod(snapshot, pod, 'update')] };
+  if (pod && works(member))
+    return { step: 'prepare', actions: [deletionOrHookAction(snapshot, pod, 'update')] };
   const actions = claims
     .filter((claim) => !isTerminating(claim))
     .map((claim): Action => ({ type: 'delete-claim', claim }));

@@ -17,7 +17,7 @@ const wasNeverBound = (claim: PersistentVolumeClaim) =>
  * For a PVC without our template annotation: true if it was never bound and could have been created
  * from the template.
  */
-export function looksBuiltFrom(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
+export function mayBeFromTemplate(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
   const className = wanted.spec?.storageClassName ?? classOf(found);
   const isSame = classOf(found) === className && semanticEqual(sourcesOf(found), sourcesOf(wanted));
   return wasNeverBound(found) && isSame;

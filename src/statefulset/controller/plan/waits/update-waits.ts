@@ -8,7 +8,7 @@ import { firstToUpdate } from '../rollout/reach.ts';
 import type { DownMembers } from '../rollout/down-members.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
-import { setObject, targetOf, waitsOfRuns, type ClosedGate, type Row } from './waits.ts';
+import { setObject, targetOf, waitsOfBlockedRanges, type WaitCause, type Row } from './waits.ts';
 
 type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'downMembers'>;
 
@@ -19,7 +19,7 @@ type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'downMembers'>;
 export function outdatedWaits(
   snapshot: Snapshot,
   row: RowWithRevisions,
-  closed: ClosedGate | undefined,
+  closed: WaitCause | undefined,
 ): Wait[] {
   const { set } = snapshot;
   const { members } = row;
@@ -29,7 +29,7 @@ export function outdatedWaits(
     return { gate, blocker };
   };
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
-    return waitsOfRuns(row, oldPods(row, update), behind('OnDelete'));
+    return waitsOfBlockedRanges(row, oldPods(row, update), behind('OnDelete'));
   }
   const first = indexFrom(members, firstToUpdate(set, ordinalStart(set)));
   // OS-302: leave out an OrdinalSet's members that are down, because their waits are built in
@@ -41,8 +41,8 @@ export function outdatedWaits(
     : old;
   const kept = first > 0 ? oldPods(row, update, { to: first }) : [];
   return [
-    ...(closed ? waitsOfRuns(row, free, closed) : []),
-    ...waitsOfRuns(row, kept, behind(keptBy(set))),
+    ...(closed ? waitsOfBlockedRanges(row, free, closed) : []),
+    ...waitsOfBlockedRanges(row, kept, behind(keptBy(set))),
   ];
 }
 

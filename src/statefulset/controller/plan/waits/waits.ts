@@ -19,7 +19,7 @@ import { GATES, type GateName } from './gates.ts';
 export type Blocker = Pick<Wait, 'waitsFor' | 'sinceMs' | 'opensAtMs'>;
 
 /** A gate, and what has to change for it to open. */
-export interface ClosedGate {
+export interface WaitCause {
   readonly gate: GateName;
   readonly blocker: Blocker;
 }
@@ -38,7 +38,7 @@ export function targetOf(gate: GateName, object: string, wanted?: string): WaitT
 }
 
 /** Builds a wait in which `object` waits for its own state to change. */
-export function ownWait(gate: GateName, object: string, sinceMs?: number): Wait {
+export function waitForSelf(gate: GateName, object: string, sinceMs?: number): Wait {
   return { object, gate, waitsFor: targetOf(gate, object), sinceMs };
 }
 
@@ -52,15 +52,15 @@ export function podWait({ set, nowMs }: Snapshot, pod: Pod): Wait | undefined {
     !isTerminating(pod) && isRunningReady(pod) && isAvailable(pod, { minReadySeconds, nowMs });
   if (settled) return undefined;
   const object = podObject(nameOf(pod));
-  if (isTerminating(pod)) return ownWait('PodTerminating', object, deletedMs(pod));
-  if (isTerminal(pod)) return ownWait('PodTerminal', object);
+  if (isTerminating(pod)) return waitForSelf('PodTerminating', object, deletedMs(pod));
+  if (isTerminal(pod)) return waitForSelf('PodTerminal', object);
   const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready');
   const sinceMs = parseTime(ready?.lastTransitionTime);
   if (!isRunningReady(pod)) {
     const gate = ready?.status === 'True' ? 'PodNotRunning' : 'PodNotReady';
-    return ownWait(gate, object, sinceMs ?? parseTime(pod.metadata.creationTimestamp));
+    return waitForSelf(gate, object, sinceMs ?? parseTime(pod.metadata.creationTimestamp));
   }
-  const wait = ownWait('PodNotAvailable', object, sinceMs);
+  const wait = waitForSelf('PodNotAvailable', object, sinceMs);
   return sinceMs === undefined ? wait : { ...wait, opensAtMs: sinceMs + minReadySeconds * 1000 };
 }
 
@@ -91,9 +91,9 @@ export function hookWaits(tasks: readonly Task[]): Wait[] {
       const { pod, call } = action;
       const object = podObject(nameOf(pod));
       if (call.refusal === undefined)
-        return [ownWait(HOOK_GATES[call.mark] ?? 'LeaderHandsOver', object)];
+        return [waitForSelf(HOOK_GATES[call.mark] ?? 'LeaderHandsOver', object)];
       const ordinals = { first: ordinalOf(pod), last: ordinalOf(pod) };
-      return [{ ...ownWait('HookRefused', object), ordinals }];
+      return [{ ...waitForSelf('HookRefused', object), ordinals }];
     });
 }
 
@@ -126,10 +126,10 @@ export interface Row {
  * Builds one wait for each run of consecutive blocked members. `blocked` has their indexes in
  * ascending order.
  */
-export function waitsOfRuns(
+export function waitsOfBlockedRanges(
   row: Row,
   blocked: readonly number[],
-  { gate, blocker }: ClosedGate,
+  { gate, blocker }: WaitCause,
 ): Wait[] {
   const { waitsFor, sinceMs, opensAtMs } = blocker;
   const opens = opensAtMs === undefined ? {} : { opensAtMs };
@@ -171,6 +171,6 @@ export function unboundWaits(claims: readonly PersistentVolumeClaim[]): Wait[] {
   const unbound = claims.filter(({ status }) => status?.phase !== 'Bound');
   return unbound.map(({ metadata }) => {
     const sinceMs = parseTime(metadata.creationTimestamp);
-    return ownWait('ClaimUnbound', claimObject(metadata.name ?? ''), sinceMs);
+    return waitForSelf('ClaimUnbound', claimObject(metadata.name ?? ''), sinceMs);
   });
 }
