@@ -2,9 +2,9 @@
 import { createClient, createHttpTransport, createOperator, systemClock } from 'ordinalset';
 import type { HttpConnection, Logger } from 'ordinalset';
 import { cassandraOperator, cassandraOperatorWith } from './cassandra/cassandra-operator.ts';
-import { foresee as foreseeCassandra } from './cassandra/foresee.ts';
+import { forecastObjects as foreseeCassandra } from './cassandra/foresee.ts';
 import { mongodbOperator, mongodbOperatorWith } from './mongodb/mongodb-operator.ts';
-import { foresee as foreseeMongoDB } from './mongodb/foresee.ts';
+import { forecastObjects as foreseeMongoDB } from './mongodb/foresee.ts';
 
 export { createOperator, openCluster } from 'ordinalset';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { cassandras } from './cassandra/cassandra-kind.ts';
 import { podsOf as cassandraPods } from './cassandra/pod-template.ts';
 import { mongodbs } from './mongodb/mongodb-kind.ts';
-import { latestLike, podsOf as mongodbPods } from './mongodb/pod-template.ts';
+import { latestEquivalentVariant, podsOf as mongodbPods } from './mongodb/pod-template.ts';
 
 const PODS = {
   MongoDB: (variant: string) =>
@@ -34,7 +34,7 @@ test('--openshift applies to sets that have not run, and the others keep their u
   expect(chooseUserIds(setIn('v3'), { hasRun: false, openshift: true })).toBe('assigned');
   expect(chooseUserIds(setIn('v3'), { hasRun: true, openshift: true })).toBe('fixed');
   expect(chooseUserIds(setIn(assigned), { hasRun: true, openshift: false })).toBe('assigned');
-  expect(latestLike(assigned)).toBe(assigned);
+  expect(latestEquivalentVariant(assigned)).toBe(assigned);
 });
 
 test.each([

@@ -169,8 +169,9 @@ export async function startOperator(
   operator: OperatorDefinition,
   options: TrialOptions = {},
 ): Promise<StartedOperator> {
-  const { startWithItsRights } = await import('./operator/framework/harness/start-operator.ts');
-  const started = await keepAlive(systemClock, startWithItsRights(plane, operator, options));
+  const { startWithOwnPermissions } =
+    await import('./operator/framework/harness/start-operator.ts');
+  const started = await keepAlive(systemClock, startWithOwnPermissions(plane, operator, options));
   const all = complainers.get(plane.client) ?? new Set();
   complainers.set(plane.client, all.add(started.complaints));
   return started;

@@ -11,7 +11,12 @@ import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
 import type { Facts } from './facts.ts';
 import { decommissionTask } from './leaving.ts';
 import { childName, labelsOf, nameOf, namespaceOf } from './names.ts';
-import { buildDisruptionBudget, buildRackSet, buildServices, UNTIL_SECURED } from './objects.ts';
+import {
+  buildDisruptionBudget,
+  buildRackSet,
+  buildServices,
+  CLOSED_UNTIL_SECURED_LABEL,
+} from './objects.ts';
 import type { Context } from './observe.ts';
 import { LATEST_VARIANT, podsOf } from './pod-template.ts';
 
@@ -45,7 +50,7 @@ function isSecured({ cassandra, cached }: Context, { ledger }: Pick<Facts, 'ledg
     namespace: namespaceOf(cassandra),
     name: nameOf(cassandra),
   });
-  const isOpen = service !== undefined && !service.spec?.selector?.[UNTIL_SECURED];
+  const isOpen = service !== undefined && !service.spec?.selector?.[CLOSED_UNTIL_SECURED_LABEL];
   return ledger.stage !== 'new' || (ledger.wasRebuilt === true && isOpen);
 }
 

@@ -1,7 +1,7 @@
 import { admit } from 'ordinalset/testing';
 import { expect, test } from 'vitest';
 import { cassandras } from './cassandra-kind.ts';
-import { foresee } from './foresee.ts';
+import { forecastObjects } from './foresee.ts';
 import { specError } from './validate.ts';
 
 const spec = { version: '5.0.9', racks: ['a', 'b', 'c'], nodes: 3, storage: '100Gi' };
@@ -9,7 +9,7 @@ const shop = (more: object, name = 'shop') =>
   admit(cassandras, { metadata: { name }, spec: { ...spec, ...more } });
 
 test('four lines are a set for each rack, in one rollout, of the official image', async () => {
-  const sets = foresee(await shop({ nodes: 4, zones: { b: 'west' } }), undefined).sets;
+  const sets = forecastObjects(await shop({ nodes: 4, zones: { b: 'west' } }), undefined).sets;
   const told = sets.map(({ metadata, spec: set }) => [
     metadata.name,
     set?.replicas,
@@ -29,14 +29,14 @@ test('four lines are a set for each rack, in one rollout, of the official image'
 test('another size, a snapshot or a replacement restarts no node', async () => {
   const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
   const templateOf = async (given: object) =>
-    foresee(await shop(given), undefined).sets[0]?.spec?.template;
+    forecastObjects(await shop(given), undefined).sets[0]?.spec?.template;
   expect(await templateOf(more)).toEqual(await templateOf({}));
 });
 
 test('a Cassandra of an earlier release gets the new defaults when its pods change anyway', async () => {
   const live = await shop({});
   const templateAfter = async (change: object) =>
-    JSON.stringify(foresee(await shop(change), live).sets[0]?.spec?.template);
+    JSON.stringify(forecastObjects(await shop(change), live).sets[0]?.spec?.template);
   expect(await templateAfter({ nodes: 6 })).not.toMatch(/disk_failure|HEAP_NEWSIZE|docker\.io/);
   const changed = await templateAfter({ jvmOptions: ['-Da=b'] });
   expect(changed).toMatch(/disk_failure_policy.*docker\.io.*HEAP_NEWSIZE/);

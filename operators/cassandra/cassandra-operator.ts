@@ -20,8 +20,8 @@ import { syncCertificates } from './certificates.ts';
 import { newDraft, waitUntilUp } from './draft.ts';
 import type { Facts, Plan } from './facts.ts';
 import { gaugesOf } from './gauges.ts';
-import { withReports } from './joining.ts';
-import { afterRestore, type Ledger } from './ledger.ts';
+import { ledgerWithReports } from './joining.ts';
+import { afterRestore, type RingLedger } from './ledger.ts';
 import { childName, OWNER_LABEL } from './names.ts';
 import { ringData } from './objects.ts';
 import { hasVolume, podsAndClaims, readLedger, readReports, runScript } from './observe.ts';
@@ -64,7 +64,7 @@ async function takeStep(context: Context): Promise<Result> {
   // The ledger must record that a node is empty before the node starts. Otherwise the node's new
   // host ID would be mistaken for another node's data.
   const reports = await readReports(context, stored, objects.pods);
-  const ledger = withReports({ ledger: stored, reports });
+  const ledger = ledgerWithReports({ ledger: stored, reports });
   await store(ledger);
   const { sets, variant } = await applyObjects(
     certificates.hasClientSecret ? context : withoutTls(context),
@@ -107,7 +107,7 @@ async function openLedger(context: Context, claims: Facts['claims']) {
   const restore = lastRestoreOf(rackSet(context, cassandra.spec.racks[0] ?? ''));
   return {
     stored: afterRestore(ledger, restore, cassandra.spec.replace),
-    store: (ledger: Ledger) => configMap.write(ringData(cassandra, ledger)),
+    store: (ledger: RingLedger) => configMap.write(ringData(cassandra, ledger)),
   };
 }
 

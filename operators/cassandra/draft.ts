@@ -2,7 +2,7 @@
 // ledger and add actions. A step returns what it waits for, or undefined to let the next one run.
 import { isPodReady, needsAction, partialRestoreAdvice, podProblem } from 'ordinalset';
 import type { Action, Facts, Wait } from './facts.ts';
-import { isForeignHostId, type Ledger } from './ledger.ts';
+import { isForeignHostId, type RingLedger } from './ledger.ts';
 import { claimName, firstNodes, namespaceOf, podName } from './names.ts';
 import { parseRing, type RingEntry } from './node-output.ts';
 
@@ -15,7 +15,7 @@ export interface Draft extends Facts {
   readonly ring: readonly RingEntry[] | undefined;
 }
 
-export function newDraft(facts: Facts, ledger: Ledger): Draft {
+export function newDraft(facts: Facts, ledger: RingLedger): Draft {
   const { racks, nodes: count } = facts.cassandra.spec;
   const { status } = facts.nodetoolOutput;
   return {
@@ -73,7 +73,11 @@ export function waitUntilNormal(draft: Draft, nodes: readonly string[]): Wait | 
  * Requests a nodetool query on a node other than `about`, which may be down or have an outdated
  * view.
  */
-export function askPeer(draft: Draft, about: string, query: keyof Facts['nodetoolOutput']): Wait {
+export function queryOtherNode(
+  draft: Draft,
+  about: string,
+  query: keyof Facts['nodetoolOutput'],
+): Wait {
   const peers = otherNodes(draft, about);
   const node = peers.find((peer) => isUp(draft, peer));
   const message = `${podName(draft.cassandra, about)} needs another node that is up`;

@@ -2,7 +2,7 @@
 import type { OrdinalSet, PersistentVolumeClaim, Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import type { Login } from './cql.ts';
-import type { Ledger } from './ledger.ts';
+import type { RingLedger } from './ledger.ts';
 import type { NodeReport } from './node-output.ts';
 
 /** A nodetool command. Each starts a JVM, so it runs only when a decision depends on it. */
@@ -12,7 +12,7 @@ type Query = 'status' | 'describecluster';
 export interface Facts {
   readonly cassandra: Cassandra;
   /** The ledger as it is stored in the ConfigMap, without the planner's changes. */
-  readonly ledger: Ledger;
+  readonly ledger: RingLedger;
   readonly sets: readonly OrdinalSet[];
   readonly pods: ReadonlyMap<string, Pod>;
   readonly claims: ReadonlyMap<string, PersistentVolumeClaim>;
@@ -39,7 +39,7 @@ export interface Wait extends Waiting {
 
 export interface Plan {
   /** To be stored after the actions have succeeded. */
-  readonly ledger: Ledger;
+  readonly ledger: RingLedger;
   readonly actions: readonly Action[];
   /** Why the Cassandra is not ready. */
   readonly wait: Wait | undefined;

@@ -7,7 +7,7 @@ import { LATEST_VARIANT, podsOf } from './pod-template.ts';
 import { specError } from './validate.ts';
 
 /** Returns the OrdinalSets as they will be in the end, and notes on the steps that lead there. */
-export function foresee(wanted: Cassandra, live: Cassandra | undefined) {
+export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) {
   const refusal = specError(wanted);
   if (refusal !== undefined) return { sets: [], notes: [], refusal };
   const { racks } = wanted.spec;

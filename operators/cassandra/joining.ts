@@ -1,9 +1,9 @@
 // The steps that add a node to the ring or replace one. Only one node joins at a time.
 import { isTerminating, needsAction } from 'ordinalset';
-import { askPeer, foreignVolume, isUp, otherNodes, ringEntry } from './draft.ts';
+import { queryOtherNode, foreignVolume, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type Draft } from './draft.ts';
 import type { Facts, Wait } from './facts.ts';
-import { addChores, awaitsHostId, type Ledger } from './ledger.ts';
+import { addChores, awaitsHostId, type RingLedger } from './ledger.ts';
 import { podName, purgeCommand, seedList } from './names.ts';
 
 const MAX_SEEDS = 3;
@@ -12,10 +12,10 @@ const MAX_SEEDS = 3;
  * Returns a copy of the ledger, updated from the nodes' reports: which nodes have an empty volume,
  * and which have joined.
  */
-export function withReports({
+export function ledgerWithReports({
   ledger: stored,
   reports,
-}: Pick<Facts, 'ledger' | 'reports'>): Ledger {
+}: Pick<Facts, 'ledger' | 'reports'>): RingLedger {
   const ledger = structuredClone(stored);
   for (const [node, member] of Object.entries(ledger.members)) {
     const { hostId, isWaiting } = reports.get(node) ?? {};
@@ -100,7 +100,7 @@ export function startEmptyNode(draft: Draft): Wait | undefined {
   const underway = replacements.filter((one) => reports.get(one)?.isWaiting === false);
   const busy = waitUntilUp(draft, isReplacement ? underway : others);
   if (busy) return busy;
-  return draft.ring ? joinRing(draft, node) : askPeer(draft, node, 'status');
+  return draft.ring ? joinRing(draft, node) : queryOtherNode(draft, node, 'status');
 }
 
 function joinRing(draft: Draft, node: string): Wait | undefined {

@@ -1,6 +1,6 @@
 // The steps that take a node out of the ring. Only one node leaves at a time.
 import { needsAction } from 'ordinalset';
-import { askPeer, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
+import { queryOtherNode, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type Draft } from './draft.ts';
 import type { Facts, Wait } from './facts.ts';
 import { addChores } from './ledger.ts';
@@ -21,10 +21,10 @@ export function decommissionTask({ ledger, reports }: Pick<Facts, 'ledger' | 're
 /** Records that a node is to leave, if the other nodes can take over its data. */
 export function beginDecommission(draft: Draft, node: string): Wait {
   const { describecluster } = draft.nodetoolOutput;
-  if (describecluster === undefined) return askPeer(draft, node, 'describecluster');
+  if (describecluster === undefined) return queryOtherNode(draft, node, 'describecluster');
   const tooFew = tooFewNodes(draft, node, describecluster);
   if (tooFew) return tooFew;
-  if (!draft.ring) return askPeer(draft, node, 'status');
+  if (!draft.ring) return queryOtherNode(draft, node, 'status');
   const obstacle = noRoom(draft, node) ?? waitUntilNormal(draft, draft.nodes);
   if (obstacle) return obstacle;
   draft.ledger.leaving = node;
@@ -71,7 +71,7 @@ function decommission(draft: Draft, node: string): Wait {
   const message = `Decommissioning ${podName(draft.cassandra, node)}${failure}`;
   if (state === 'running') return { reason: 'Leaving', message };
   // Only the ring knows whether the node has left, whatever nodetool's exit code was.
-  if (!draft.ring) return askPeer(draft, node, 'status');
+  if (!draft.ring) return queryOtherNode(draft, node, 'status');
   if (!ringEntry(draft, node)) return removeFromLedger(draft, node);
 
   const down = waitUntilUp(draft);
@@ -95,7 +95,7 @@ function cancel(draft: Draft, node: string): Wait {
     draft.actions.push({ type: 'restart-pod', node });
     return staying;
   }
-  if (!draft.ring) return askPeer(draft, node, 'status');
+  if (!draft.ring) return queryOtherNode(draft, node, 'status');
   const entry = ringEntry(draft, node);
   if (!entry) return removeFromLedger(draft, node);
 
@@ -114,7 +114,7 @@ export function withdrawUnjoinedNode(draft: Draft): Wait | undefined {
   if (node === undefined || ledger.stage === 'new') return undefined;
   const isBootstrapping = reports.get(node)?.isWaiting === false && !hasForeignData(draft, node);
   if (isBootstrapping) return undefined;
-  if (!ring) return askPeer(draft, node, 'status');
+  if (!ring) return queryOtherNode(draft, node, 'status');
 
   // The node may have joined the ring since the operator last observed it.
   const known = Object.values(ledger.members).map(({ hostId }) => hostId);

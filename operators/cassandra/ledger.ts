@@ -14,13 +14,13 @@ export interface Member {
 }
 
 /** A nodetool command that is due on one node. */
-export interface Chore {
+export interface MaintenanceTask {
   readonly id: string;
   readonly node: string;
   readonly command: string;
 }
 
-export interface Ledger {
+export interface RingLedger {
   /**
    * Cassandra stores the cluster name in its data too, so the name stays the same when the data is
    * restored under another object name.
@@ -46,7 +46,7 @@ export interface Ledger {
   replaced: string[];
   /** The entries of `spec.snapshots` that have been handled. */
   snapshots: string[];
-  chores: Chore[];
+  chores: MaintenanceTask[];
   /** The ID of the newest chore. */
   count: number;
   /** The most recent version that all nodes have run. */
@@ -66,17 +66,17 @@ export interface Ledger {
  * because they referred to the data before the restore, which may bring those host IDs back.
  */
 export function afterRestore(
-  ledger: Ledger,
+  ledger: RingLedger,
   restore: string | undefined,
   replace: readonly string[],
-): Ledger {
+): RingLedger {
   if (restore === undefined || restore === ledger.observedRestore) return ledger;
   const members = structuredClone(ledger.members);
   for (const member of Object.values(members)) delete member.discard;
   return { ...ledger, members, replaced: [...replace], observedRestore: restore, isRestored: true };
 }
 
-export function newLedger(clusterName: string, nodesWithVolumes: readonly string[]): Ledger {
+export function newLedger(clusterName: string, nodesWithVolumes: readonly string[]): RingLedger {
   return {
     clusterName,
     members: Object.fromEntries(nodesWithVolumes.map((node) => [node, {}])),
@@ -90,7 +90,7 @@ export function newLedger(clusterName: string, nodesWithVolumes: readonly string
 }
 
 /** A chore that is already due starts over, because its work so far may be out of date. */
-export function addChores(ledger: Ledger, nodes: readonly string[], command: string): void {
+export function addChores(ledger: RingLedger, nodes: readonly string[], command: string): void {
   const kept = ledger.chores.filter((old) => !nodes.includes(old.node) || old.command !== command);
   ledger.chores = [...kept, ...nodes.map((node) => ({ id: `${++ledger.count}`, node, command }))];
 }

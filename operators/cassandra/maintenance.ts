@@ -1,17 +1,17 @@
 // Plans the chores: snapshots, cleanups, repairs and SSTable upgrades.
 import { cronTimes, type Waiting } from 'ordinalset';
 import { isUp, type Draft } from './draft.ts';
-import { addChores, type Chore } from './ledger.ts';
+import { addChores, type MaintenanceTask } from './ledger.ts';
 import { podName } from './names.ts';
 import type { TaskReport } from './node-output.ts';
 
 /** When every node has repaired its primary ranges, all data have been repaired exactly once. */
 const SCHEDULED_REPAIR = 'repair --full --partitioner-range';
 
-type ReportedChore = Chore & Partial<TaskReport>;
+type ReportedChore = MaintenanceTask & Partial<TaskReport>;
 
-const isScheduledRepair = ({ command }: Chore) => command === SCHEDULED_REPAIR;
-const isSnapshot = ({ command }: Chore) => command.includes('snapshot');
+const isScheduledRepair = ({ command }: MaintenanceTask) => command === SCHEDULED_REPAIR;
+const isSnapshot = ({ command }: MaintenanceTask) => command.includes('snapshot');
 
 /** Adds the chores that the spec and the schedule ask for. */
 export function scheduleChores(draft: Draft, isStable: boolean): void {
@@ -84,7 +84,7 @@ function dropFinishedChores({ ledger, reports, nowMs }: Draft): ReportedChore[] 
   if (all.some(isScheduledRepair) && !due.some(isScheduledRepair)) {
     ledger.lastRepairTime = new Date(nowMs).toISOString();
   }
-  const takesSnapshot = ({ command }: Chore) => command.startsWith('snapshot');
+  const takesSnapshot = ({ command }: MaintenanceTask) => command.startsWith('snapshot');
   if (all.some(takesSnapshot) && !due.some(takesSnapshot)) ledger.lastSnapshotMs = nowMs;
   ledger.chores = due.map(({ id, node, command }) => ({ id, node, command }));
   return due;

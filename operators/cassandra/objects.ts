@@ -1,7 +1,7 @@
 // The Services, the PodDisruptionBudget, the ConfigMap and the OrdinalSets of a Cassandra.
 import { dataRecordAnnotations, variantAnnotations, type OrdinalSet } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
-import { awaitsHostId, type Ledger } from './ledger.ts';
+import { awaitsHostId, type RingLedger } from './ledger.ts';
 import { childName, CQL_PORT, firstNodes, labelsOf, nameOf, rackOf, seedList } from './names.ts';
 import { nodeScript } from './node-script.ts';
 import { podsOf, rackLabels } from './pod-template.ts';
@@ -11,7 +11,7 @@ const MIN_SEEDS = 3;
  * A label that no pod has. It is added to the client Service's selector, so that the Service has no
  * endpoints while Cassandra's default login still works.
  */
-export const UNTIL_SECURED = 'databases.ordinal.dev/closed-until-secured';
+export const CLOSED_UNTIL_SECURED_LABEL = 'databases.ordinal.dev/closed-until-secured';
 
 /** `NAME` lists the ready nodes for clients. Through `NAME-nodes`, all nodes find each other. */
 export function buildServices(cassandra: Cassandra, isSecured = true) {
@@ -22,7 +22,7 @@ export function buildServices(cassandra: Cassandra, isSecured = true) {
       metadata: { name: nameOf(cassandra), labels },
       spec: {
         ...spec,
-        selector: isSecured ? labels : { ...labels, [UNTIL_SECURED]: 'true' },
+        selector: isSecured ? labels : { ...labels, [CLOSED_UNTIL_SECURED_LABEL]: 'true' },
         publishNotReadyAddresses: false,
       },
     },
@@ -42,7 +42,7 @@ export function buildDisruptionBudget(cassandra: Cassandra) {
 }
 
 /** The data of the ConfigMap `NAME-ring`. Nodes read it when they start. */
-export function ringData(cassandra: Cassandra, ledger: Ledger) {
+export function ringData(cassandra: Cassandra, ledger: RingLedger) {
   const { racks } = cassandra.spec;
   const seeds = firstNodes(racks, Math.max(racks.length, MIN_SEEDS)).filter(
     (node) => node in ledger.members && node !== ledger.leaving,

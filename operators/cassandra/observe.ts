@@ -4,7 +4,7 @@ import { persistentVolumeClaims, pods, withCrashLogs } from 'ordinalset';
 import type { KubernetesObject, ReconcileContext } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import type { Facts } from './facts.ts';
-import { awaitsHostId, newLedger, type Ledger } from './ledger.ts';
+import { awaitsHostId, newLedger, type RingLedger } from './ledger.ts';
 import { claimName, firstNodes, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
 import { purgeCommand, rackOf } from './names.ts';
 import { parseReport, type NodeReport } from './node-output.ts';
@@ -70,13 +70,17 @@ export function hasVolume(claims: Facts['claims'], node: string): boolean {
 }
 
 /** Without a stored ledger, the nodes that have a volume are taken to be the ring. */
-export function readLedger(cassandra: Cassandra, claims: Facts['claims'], stored?: string): Ledger {
+export function readLedger(
+  cassandra: Cassandra,
+  claims: Facts['claims'],
+  stored?: string,
+): RingLedger {
   const { racks } = cassandra.spec;
   if (stored === undefined) {
     const nodes = firstNodes(racks, MAX_NODES).filter((node) => hasVolume(claims, node));
     return newLedger(nameOf(cassandra), nodes);
   }
-  const ledger = JSON.parse(stored) as Ledger;
+  const ledger = JSON.parse(stored) as RingLedger;
   const storedRacks = [...new Set(Object.keys(ledger.members).map(rackOf))];
   if (storedRacks.every((rack) => racks.includes(rack))) return ledger;
   const message =
@@ -90,7 +94,7 @@ export function readLedger(cassandra: Cassandra, claims: Facts['claims'], stored
  * Collects a report from each running node. A node that does not answer is left out, and the
  * planner uses the status of its pod to explain the problem.
  */
-export async function readReports(context: Context, ledger: Ledger, podsByNode: Facts['pods']) {
+export async function readReports(context: Context, ledger: RingLedger, podsByNode: Facts['pods']) {
   const reports = new Map<string, NodeReport>();
   const reads = Object.entries(ledger.members).map(async ([node, member]) => {
     const pod = podsByNode.get(node);

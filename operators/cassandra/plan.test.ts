@@ -3,7 +3,7 @@ import type { OrdinalSet, PersistentVolumeClaim, Pod, PodStatus } from 'ordinals
 import { describe, expect, test } from 'vitest';
 import { cassandras, type Cassandra } from './cassandra-kind.ts';
 import type { Action, Facts } from './facts.ts';
-import { newLedger, type Ledger } from './ledger.ts';
+import { newLedger, type RingLedger } from './ledger.ts';
 import { parseReport } from './node-output.ts';
 import { ringData } from './objects.ts';
 import { readLedger } from './observe.ts';
@@ -18,9 +18,9 @@ const READY: PodStatus = { phase: 'Running', conditions: [{ type: 'Ready', statu
 interface Given {
   readonly nodes?: readonly string[];
   readonly spec?: Partial<Cassandra['spec']>;
-  readonly ledger?: Partial<Ledger>;
+  readonly ledger?: Partial<RingLedger>;
   /** In the place of a ledger's member that has joined, a ready pod, its host ID, and `UN`. */
-  readonly members?: Ledger['members'];
+  readonly members?: RingLedger['members'];
   readonly pods?: Record<string, PodStatus | undefined>;
   readonly reports?: Record<string, string | undefined>;
   readonly ring?: Record<string, string | undefined>;
@@ -255,7 +255,7 @@ describe('replacing a node', () => {
 
 describe('volumes with foreign data', () => {
   const FOREIGN = `host ${idOf('other')}`;
-  const allowedHostIds = (ledger: Ledger) => {
+  const allowedHostIds = (ledger: RingLedger) => {
     const cassandra = cassandras.object({ name: 'shop' }, { version: '5.0.9', storage: '1Gi' });
     return ringData(cassandra, ledger)['host-ids'].split('\n');
   };

@@ -2,14 +2,14 @@
 import { findCondition, needsAction } from 'ordinalset';
 import { newDraft, waitUntilUp, type Draft } from './draft.ts';
 import type { Facts, Plan, Wait } from './facts.ts';
-import { addNode, discardReplacedVolumes, startEmptyNode, withReports } from './joining.ts';
+import { addNode, discardReplacedVolumes, startEmptyNode, ledgerWithReports } from './joining.ts';
 import { beginDecommission, continueDecommission } from './leaving.ts';
 import { deleteVolumeOfLeftNode, withdrawUnjoinedNode } from './leaving.ts';
 import { runChores, scheduleChores } from './maintenance.ts';
 import { podName } from './names.ts';
 
 export function plan(facts: Facts): Plan {
-  const draft = newDraft(facts, withReports(facts));
+  const draft = newDraft(facts, ledgerWithReports(facts));
   const wait =
     invalidSet(draft) ??
     // These steps bring nodes back, so they must not wait until all nodes are up.

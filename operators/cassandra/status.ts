@@ -3,7 +3,7 @@ import { updateConditions, waitsForUser, withKstatus, type Waiting } from 'ordin
 import type { Cassandra } from './cassandra-kind.ts';
 import type { RingCertificates } from './certificates.ts';
 import type { Facts, Plan } from './facts.ts';
-import type { Ledger } from './ledger.ts';
+import type { RingLedger } from './ledger.ts';
 import { podName } from './names.ts';
 import type { Context } from './observe.ts';
 
@@ -37,7 +37,7 @@ export function buildStatus({ plan, failure, variant, certificates }: Outcome, c
   };
 }
 
-function ringFields(cassandra: Cassandra, { members, version, lastRepairTime }: Ledger) {
+function ringFields(cassandra: Cassandra, { members, version, lastRepairTime }: RingLedger) {
   const hostIds = Object.entries(members).flatMap(([node, { hostId }]) =>
     hostId ? [[podName(cassandra, node), hostId] as const] : [],
   );

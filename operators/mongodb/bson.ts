@@ -31,7 +31,7 @@ const OPAQUE_SIZES: Readonly<Record<number, number>> = {
 };
 
 /** A value that the operator only compares or sends back, such as an ObjectId or a timestamp. */
-export class Opaque {
+export class OpaqueBsonValue {
   readonly type: number;
   readonly bytes: Buffer;
 
@@ -41,10 +41,10 @@ export class Opaque {
   }
 }
 
-export function timestamp(value: bigint): Opaque {
+export function timestamp(value: bigint): OpaqueBsonValue {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64LE(value);
-  return new Opaque(TYPE.timestamp, bytes);
+  return new OpaqueBsonValue(TYPE.timestamp, bytes);
 }
 
 export function int32(value: number): Buffer {
@@ -82,7 +82,7 @@ function encodeValue(value: unknown): [type: number, ...bytes: Buffer[]] {
     const fitsInt32 = value === (value | 0);
     return fitsInt32 ? [TYPE.int32, int32(value)] : [TYPE.double, double(value)];
   }
-  if (value instanceof Opaque) return [value.type, value.bytes];
+  if (value instanceof OpaqueBsonValue) return [value.type, value.bytes];
   if (Buffer.isBuffer(value)) return [TYPE.binary, int32(value.length), Buffer.of(0), value];
   return [Array.isArray(value) ? TYPE.array : TYPE.document, encode(value as object)];
 }
@@ -104,7 +104,7 @@ export function decode(bytes: Buffer): Document {
 function decodeValue(type: number, bytes: Buffer): [size: number, value: unknown] {
   const opaqueSize = OPAQUE_SIZES[type];
   if (opaqueSize !== undefined)
-    return [opaqueSize, new Opaque(type, bytes.subarray(0, opaqueSize))];
+    return [opaqueSize, new OpaqueBsonValue(type, bytes.subarray(0, opaqueSize))];
   if (type === TYPE.double) return [8, bytes.readDoubleLE()];
   if (type === TYPE.boolean) return [1, bytes[0] === 1];
   if (type === TYPE.null) return [0, null];

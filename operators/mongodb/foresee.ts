@@ -4,11 +4,11 @@ import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, podName } from './names.ts';
 import { buildSet } from './objects.ts';
 import { finalStage } from './pod-stage.ts';
-import { latestLike, LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { latestEquivalentVariant, LATEST_VARIANT, podsOf } from './pod-template.ts';
 import { fcvsOfSpec, versionRefusal } from './versions.ts';
 
 /** Returns the OrdinalSet as it will be in the end, and notes on the steps that lead there. */
-export function foresee(wanted: MongoDB, live: MongoDB | undefined) {
+export function forecastObjects(wanted: MongoDB, live: MongoDB | undefined) {
   const refusal = live && refusedVersion(wanted, live);
   if (refusal) return { sets: [], notes: [], refusal };
   const before = desiredOrdinals(live ?? wanted);
@@ -51,7 +51,7 @@ function variantAfter(wanted: MongoDB, live: MongoDB | undefined): string {
   const variant = live.status?.podTemplateVariant ?? FIRST_VARIANT;
   const liveSet = buildSet(live, { ordinals: [], variant });
   const kept = variantToKeep(liveSet, () => podsOf(wanted, variant, stageAfter(wanted, live)));
-  return kept ?? latestLike(variant);
+  return kept ?? latestEquivalentVariant(variant);
 }
 
 function restoreNotes({ spec }: MongoDB, live: MongoDB | undefined): string[] {

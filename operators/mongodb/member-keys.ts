@@ -18,11 +18,13 @@ export interface MemberKeys {
 type Known = Pick<Facts, 'mongodb' | 'set' | 'pods'>;
 
 /** mongod ignores white space in a key. */
-export const bareKey = (key: string) => key.replaceAll(/\s/g, '');
-const isValid = (key: string) => /^[A-Za-z0-9+/=]{6,1024}$/.test(bareKey(key));
+export const keyWithoutWhitespace = (key: string) => key.replaceAll(/\s/g, '');
+const isValid = (key: string) => /^[A-Za-z0-9+/=]{6,1024}$/.test(keyWithoutWhitespace(key));
 
 const keyfileText = (keys: readonly string[]) =>
-  keys.length === 1 ? keys.join('') : keys.map((key) => `- "${bareKey(key)}"\n`).join('');
+  keys.length === 1
+    ? keys.join('')
+    : keys.map((key) => `- "${keyWithoutWhitespace(key)}"\n`).join('');
 
 function keysIn(keyfile: string): string[] {
   const listed = [...keyfile.matchAll(/^- "(.+)"$/gm)].map(([, key = '']) => key);
@@ -49,7 +51,7 @@ export async function syncMemberKeys(known: Known, context: Context): Promise<Me
 }
 
 const hasOnly = ({ keys }: MemberKeys, wanted: string) =>
-  keys.every((key) => bareKey(key) === bareKey(wanted));
+  keys.every((key) => keyWithoutWhitespace(key) === keyWithoutWhitespace(wanted));
 
 function nextKeys(known: Known, current: MemberKeys, wanted: string): MemberKeys {
   const { keys, revision } = current;
@@ -65,6 +67,6 @@ function nextKeys(known: Known, current: MemberKeys, wanted: string): MemberKeys
   }
   if (!haveAllPods(known, ({ keyfileRevision }) => keyfileRevision === revision)) return current;
   // mongod takes two keys at most, so a third one waits for the next round.
-  const isAccepted = keys.some((key) => bareKey(key) === bareKey(wanted));
+  const isAccepted = keys.some((key) => keyWithoutWhitespace(key) === keyWithoutWhitespace(wanted));
   return { keys: isAccepted ? [wanted] : keys.slice(1), revision: revision + 1 };
 }

@@ -1,5 +1,5 @@
 // Asks one member for its state, its replica set configuration and the end of its oplog.
-import { timestamp, type Opaque } from './bson.ts';
+import { timestamp, type OpaqueBsonValue } from './bson.ts';
 import { errorCode, type RunCommand } from './session.ts';
 
 export interface MemberConfig {
@@ -16,12 +16,12 @@ export interface ReplicaSetConfig {
   readonly _id: string;
   readonly version: number;
   readonly members: readonly MemberConfig[];
-  readonly settings?: { readonly replicaSetId?: Opaque };
+  readonly settings?: { readonly replicaSetId?: OpaqueBsonValue };
 }
 
 /** Identifies an oplog entry by its timestamp and its election term. */
 export interface OpTime {
-  readonly ts: Opaque;
+  readonly ts: OpaqueBsonValue;
   readonly t?: number;
 }
 
@@ -34,13 +34,13 @@ interface Peer {
   /** In seconds. For `self`, it counts from the start of mongod. */
   readonly uptime?: number;
   /** When the last heartbeat to it was answered or has failed. */
-  readonly lastHeartbeat?: Opaque;
+  readonly lastHeartbeat?: OpaqueBsonValue;
   /** The last write that it has applied. */
   readonly optime?: OpTime;
 }
 
 interface Status {
-  readonly date?: Opaque;
+  readonly date?: OpaqueBsonValue;
   readonly term: number;
   readonly members: readonly Peer[];
 }
@@ -61,7 +61,7 @@ export interface MemberReport {
   /** The states of all members, as this member sees them. */
   readonly peers?: readonly Peer[] | undefined;
   /** The time of the report, by the clock of this member. */
-  readonly date?: Opaque | undefined;
+  readonly date?: OpaqueBsonValue | undefined;
   readonly lastWrite?: OpTime | undefined;
   /** The version of mongod and the feature compatibility version, if the member has all data. */
   readonly version?: string;

@@ -24,7 +24,7 @@ import { syncCertificates } from './certificates.ts';
 import { disownSecrets } from './credentials.ts';
 import { primaryOf, type Step } from './facts.ts';
 import { gaugesOf } from './gauges.ts';
-import { bareKey, syncMemberKeys } from './member-keys.ts';
+import { keyWithoutWhitespace, syncMemberKeys } from './member-keys.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
 import { observe, podsOfSet, type Context } from './observe.ts';
@@ -80,7 +80,11 @@ async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
   waitForRestore(known.pods.values());
   const keyfile = await syncMemberKeys(known, context);
   const [key = ''] = keyfile.keys;
-  const { facts: observed, sessions } = await observe(known, keyfile.keys.map(bareKey), context);
+  const { facts: observed, sessions } = await observe(
+    known,
+    keyfile.keys.map(keyWithoutWhitespace),
+    context,
+  );
 
   await markPods(observed, context);
   await markClaims(observed, context);

@@ -18,7 +18,7 @@ import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, desiredOrdinals, nameOf, namespaceOf, ordinalInName } from './names.ts';
 import { OWNER_LABEL, podName, PORT } from './names.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
-import { errorCode, logIn, overTls, type RunCommand } from './session.ts';
+import { errorCode, logIn, wrapInTls, type RunCommand } from './session.ts';
 import { identifyMembers } from './volumes.ts';
 
 const AUTHENTICATION_FAILED = 18;
@@ -106,7 +106,7 @@ async function ask(pod: Pod, keys: readonly string[], context: Context): Promise
     const target = { namespace, pod: name, port: PORT, signal };
     const open = async () => {
       const socket = await context.connect(context.connection, target);
-      return usesTls(stageOf(pod).tlsMode) ? overTls(socket) : socket;
+      return usesTls(stageOf(pod).tlsMode) ? wrapInTls(socket) : socket;
     };
     const run = await logInWithAny(open, keys);
     return { run, report: await readReport(run) };

@@ -3,7 +3,7 @@ import { systemClock } from 'ordinalset';
 import type { OrdinalSet, PersistentVolumeClaim, Pod } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
-import { Opaque, timestamp, type Document } from './bson.ts';
+import { OpaqueBsonValue, timestamp, type Document } from './bson.ts';
 import { highestTerm } from './election-term.ts';
 import { startingOrdinals, type Facts } from './facts.ts';
 import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
@@ -49,7 +49,10 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
     votes: 1,
     priority: 1,
   }));
-  const replicaSetId = new Opaque(7, Buffer.from(foreign.includes(ordinal) ? THEIRS : OURS, 'hex'));
+  const replicaSetId = new OpaqueBsonValue(
+    7,
+    Buffer.from(foreign.includes(ordinal) ? THEIRS : OURS, 'hex'),
+  );
   const peers = configured.map((peer) => ({
     name: hostOf(mongodb, peer),
     stateStr: (states as Record<number, string>)[peer] ?? DOWN,
@@ -61,7 +64,7 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
     isCommitted: true,
     term: 2,
     peers: state === 'REMOVED' ? undefined : peers,
-    lastWrite: { t: 2, ts: new Opaque(17, Buffer.alloc(8)) },
+    lastWrite: { t: 2, ts: new OpaqueBsonValue(17, Buffer.alloc(8)) },
   };
 }
 
@@ -206,7 +209,7 @@ describe('volumes', () => {
       const context = { clock: { ...systemClock, now: () => nowMs }, divergedAfterMs: 30_000 };
       const seen = divergenceOf(
         mongodb,
-        { ordinal: 1, t, ts: new Opaque(17, Buffer.alloc(8)) },
+        { ordinal: 1, t, ts: new OpaqueBsonValue(17, Buffer.alloc(8)) },
         context,
       );
       return planned({ ...back, facts: { diverged: new Map([[1, seen]]) } }).text;
@@ -262,7 +265,8 @@ describe('volumes', () => {
 });
 
 describe('the readiness of a restarted member', () => {
-  const dateOf = (ms: number) => new Opaque(9, Buffer.from(BigInt64Array.of(BigInt(ms)).buffer));
+  const dateOf = (ms: number) =>
+    new OpaqueBsonValue(9, Buffer.from(BigInt64Array.of(BigInt(ms)).buffer));
   const REACHED = { observer: 0, stateStr: 'SECONDARY', ageMs: 1000, uptime: 4, gate: 'False' };
 
   test.each([

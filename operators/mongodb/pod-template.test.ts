@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import type { LimitRange, ResourceQuota } from 'ordinalset';
 import { expect, test } from 'vitest';
-import { foresee } from './foresee.ts';
+import { forecastObjects } from './foresee.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { buildSet } from './objects.ts';
 import { latestVariantFor, LATEST_VARIANT, podsOf } from './pod-template.ts';
@@ -44,13 +44,13 @@ test.each([
 
 test('a MongoDB of an earlier release gets the new defaults when its pods change anyway', () => {
   const imageAfter = (spec: Partial<MongoDB['spec']>) =>
-    foresee(shop(spec), shop()).sets[0]?.spec.template.spec?.containers[0]?.image;
+    forecastObjects(shop(spec), shop()).sets[0]?.spec.template.spec?.containers[0]?.image;
   expect(imageAfter({ members: 5, storage: '20Gi' })).toBe('mongo:8.0');
   expect(imageAfter({ args: ['--quiet'] })).toBe('docker.io/library/mongo:8.0');
 });
 
 test('a forecast has the FCVs that the operator records for restores', () => {
-  const annotations = foresee(shop(), shop()).sets[0]?.metadata.annotations;
+  const annotations = forecastObjects(shop(), shop()).sets[0]?.metadata.annotations;
   expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
 });
 

@@ -26,7 +26,7 @@ const isBeforeV4 = (variant: string) => /^v[123]\b/.test(variant);
  * The latest variant that corresponds to `variant`: with default requests and with fixed user IDs
  * if `variant` has them, and otherwise without.
  */
-export const latestLike = (variant: string) =>
+export const latestEquivalentVariant = (variant: string) =>
   withUserIds(
     variant.includes(WITHOUT_REQUESTS) ? LATEST_WITHOUT_REQUESTS : LATEST_VARIANT,
     userIdsOf(variant),

@@ -49,7 +49,7 @@ export async function* readMessages(stream: Duplex): AsyncGenerator<Document, vo
  * The certificate is not verified, because the operator has to reach a member whose certificate has
  * expired. The API server has chosen the pod, and SCRAM proves that the member knows the key.
  */
-export function overTls(socket: Duplex): Duplex {
+export function wrapInTls(socket: Duplex): Duplex {
   const stream = connect({ socket, rejectUnauthorized: false });
   socket.on('error', (error) => stream.destroy(error));
   // A pending read receives the error. This listener prevents an unhandled error when the
@@ -57,7 +57,7 @@ export function overTls(socket: Duplex): Duplex {
   return stream.on('error', () => {});
 }
 
-export function commandsOver(stream: Duplex): RunCommand {
+export function commandRunnerFor(stream: Duplex): RunCommand {
   const replies = readMessages(stream);
   return async <T>(command: Document, database = 'admin') => {
     // Without a read preference, a secondary refuses to read.
@@ -81,7 +81,7 @@ export async function logIn(
   user = '__system',
   database = 'local',
 ): Promise<RunCommand> {
-  const run = commandsOver(stream);
+  const run = commandRunnerFor(stream);
   const start = { saslStart: 1, mechanism: 'SCRAM-SHA-256', options: { skipEmptyExchange: true } };
   await logInByScram({ user, password }, async (text, isFirst) => {
     const command = isFirst ? start : { saslContinue: 1, conversationId: 1 };

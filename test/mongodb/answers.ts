@@ -11,7 +11,7 @@ import { mongodbs } from '../../operators/mongodb/mongodb-kind.ts';
 import { hostOf } from '../../operators/mongodb/names.ts';
 import { buildService, buildSet } from '../../operators/mongodb/objects.ts';
 import { LATEST_VARIANT } from '../../operators/mongodb/pod-template.ts';
-import { commandsOver, type RunCommand } from '../../operators/mongodb/session.ts';
+import { commandRunnerFor, type RunCommand } from '../../operators/mongodb/session.ts';
 import { atMember, newNamespace, type World } from './world.ts';
 
 const KEY = 'aKeyOfTheMembers';
@@ -56,7 +56,7 @@ const STEP_DOWN = { replSetStepDown: 60, secondaryCatchUpPeriodSecs: 1 };
 
 async function alone(world: World, { namespace, at, becomes, member, answers }: Members) {
   const stranger = await world.connect(namespace, 'bare-0', AbortSignal.timeout(60_000));
-  const ask = commandsOver(stranger);
+  const ask = commandRunnerFor(stranger);
   expect(await ask({ hello: 1 })).toMatchObject({ isWritablePrimary: false, secondary: false });
   expect(await codeOf(ask({ fsync: 1 }))).toBe(13);
   stranger.destroy();

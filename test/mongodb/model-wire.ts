@@ -1,7 +1,7 @@
 // A member of the model as a client meets it: logins and commands in MongoDB's wire protocol.
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { Duplex, PassThrough } from 'node:stream';
-import { Opaque, type Document } from '../../operators/mongodb/bson.ts';
+import { OpaqueBsonValue, type Document } from '../../operators/mongodb/bson.ts';
 import type { ReplicaSetConfig as Config } from '../../operators/mongodb/member-report.ts';
 import { encodeMessage, readMessages } from '../../operators/mongodb/session.ts';
 import { refuse, type Mongod, type ReplicaSets } from './replica-set-model.ts';
@@ -82,7 +82,11 @@ function setCommands(sets: ReplicaSets, server: Mongod): Commands {
   const config = () => {
     const stored = server.disk.config ?? refuse('NotYetInitialized', 'no replset config');
     const id = Buffer.from(stored.setNumber.toString(16).padStart(24, '0'), 'hex');
-    return { ...stored, setNumber: undefined, settings: { replicaSetId: new Opaque(7, id) } };
+    return {
+      ...stored,
+      setNumber: undefined,
+      settings: { replicaSetId: new OpaqueBsonValue(7, id) },
+    };
   };
   return {
     hello: () => ({
@@ -112,10 +116,10 @@ function setCommands(sets: ReplicaSets, server: Mongod): Commands {
 }
 
 /** The entry with a timestamp, or the last one. The timestamp's counter is its position. */
-function findInOplog(oplog: readonly number[], filter: { ts: Opaque } | undefined) {
+function findInOplog(oplog: readonly number[], filter: { ts: OpaqueBsonValue } | undefined) {
   const position = filter?.ts.bytes.readUInt32LE() ?? oplog.length;
   const t = oplog[position - 1];
-  const ts = new Opaque(17, Buffer.from(Uint32Array.of(position, 1).buffer));
+  const ts = new OpaqueBsonValue(17, Buffer.from(Uint32Array.of(position, 1).buffer));
   return t === undefined ? [] : [{ t, ts }];
 }
 
@@ -146,7 +150,8 @@ function dataCommands(sets: ReplicaSets, server: Mongod): Commands {
     insert: write((data, { documents }) => data.rows.push(...(documents as unknown[]))),
     find({ find, filter }) {
       const { oplog = [], rows = [] } = server.disk.data ?? {};
-      const firstBatch = find === 'oplog.rs' ? findInOplog(oplog, filter as { ts: Opaque }) : rows;
+      const firstBatch =
+        find === 'oplog.rs' ? findInOplog(oplog, filter as { ts: OpaqueBsonValue }) : rows;
       return { cursor: { firstBatch } };
     },
     getDefaultRWConcern: () => ({

@@ -14,7 +14,7 @@ import type { KubernetesObject } from 'ordinalset';
 import { waitFor, type ControlPlane } from 'ordinalset/testing';
 import { mongodbs, type MongoDB } from '../../operators/mongodb/mongodb-kind.ts';
 import { stageOf, usesTls } from '../../operators/mongodb/pod-stage.ts';
-import { logIn, overTls, type RunCommand } from '../../operators/mongodb/session.ts';
+import { logIn, wrapInTls, type RunCommand } from '../../operators/mongodb/session.ts';
 import { until } from '../e2e/until.ts';
 
 export type Spec = Parameters<typeof mongodbs.object>[1];
@@ -161,7 +161,7 @@ export class Database {
     );
     const connect: World['connect'] = async (...target) => {
       const socket = await this.#world.connect(...target);
-      return usesTls(tlsMode) ? overTls(socket) : socket;
+      return usesTls(tlsMode) ? wrapInTls(socket) : socket;
     };
     return await atMember(
       { ...this.#world, connect },

@@ -9,7 +9,7 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { untilStopped } from '../../core/base/until-stopped.ts';
 import {
   createOperator,
-  durationsFit,
+  areLeaseDurationsValid,
   RETRY_JITTER,
 } from '../../operator/framework/create-operator.ts';
 import type { OperatorDefinition } from '../../operator/framework/define-operator.ts';
@@ -112,7 +112,7 @@ function leaseOf(options: ControllerCommandOptions) {
     renewDeadlineMs: options.leaderElectRenewDeadline,
     retryPeriodMs: options.leaderElectRetryPeriod,
   };
-  if (durationsFit(lease)) return lease;
+  if (areLeaseDurationsValid(lease)) return lease;
   throw new OrdinalError('ORD_LEADER_ELECTION', 'the leader election durations are inconsistent', {
     action:
       'make --leader-elect-lease-duration longer than --leader-elect-renew-deadline, and that ' +

@@ -47,7 +47,7 @@ interface Measuring {
   readonly workers: number;
 }
 
-export function measured(reconcile: Reconcile, options: Measuring): Reconcile {
+export function withReconcileMetrics(reconcile: Reconcile, options: Measuring): Reconcile {
   const { name, metrics, clock, workers } = options;
   const labels = { controller: name };
   const queue = { ...labels, name };

@@ -200,7 +200,9 @@ function managerOf(options: OperatorOptions, { tools, informers, onLost }: Parts
  */
 export const RETRY_JITTER = 1.2;
 
-export function durationsFit(times: Required<Pick<LeaderElectionOptions, Durations>>): boolean {
+export function areLeaseDurationsValid(
+  times: Required<Pick<LeaderElectionOptions, Durations>>,
+): boolean {
   const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = times;
   const retryMs = RETRY_JITTER * retryPeriodMs;
   return leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryMs && retryMs > 0;
@@ -208,7 +210,7 @@ export function durationsFit(times: Required<Pick<LeaderElectionOptions, Duratio
 
 function checkDurations(times: Pick<LeaderElectionOptions, Durations>): void {
   const { leaseDurationMs = 15_000, renewDeadlineMs = 10_000, retryPeriodMs = 2_000 } = times;
-  if (durationsFit({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
+  if (areLeaseDurationsValid({ leaseDurationMs, renewDeadlineMs, retryPeriodMs })) return;
   const given = `lease ${leaseDurationMs}, renewal ${renewDeadlineMs}, retry ${retryPeriodMs} ms`;
   throw new OrdinalError(
     'ORD_OPERATOR',

@@ -48,7 +48,7 @@ export function definitionsOf(operator: OperatorDefinition): CustomResourceDefin
   return [...kinds.map(({ definition }) => definition), ...definitions];
 }
 
-export function workingRights({ controllers, uses = [] }: OperatorDefinition): Right[] {
+export function controllerPermissionsOf({ controllers, uses = [] }: OperatorDefinition): Right[] {
   const ofControllers = controllers.flatMap(({ rights = [] }) => rights);
   return [...ofControllers, ...uses, may(events, 'create', 'patch')];
 }
@@ -58,5 +58,5 @@ export function workingRights({ controllers, uses = [] }: OperatorDefinition): R
  * certificate.
  */
 export function rightsOf(operator: OperatorDefinition): PolicyRule[] {
-  return policyRules(workingRights(operator));
+  return policyRules(controllerPermissionsOf(operator));
 }

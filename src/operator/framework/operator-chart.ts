@@ -29,7 +29,7 @@ export interface ChartTemplate {
 export const chartAction = (expression: string) =>
   `CHART_ACTION_${Buffer.from(expression).toString('hex')}`;
 
-export const CHART_PLACE = {
+export const CHART_PLACEHOLDERS = {
   image: chartAction(
     'required "image: specify the container image of the operator" .Values.image | quote',
   ),
@@ -52,7 +52,7 @@ export function operatorChart(
   operator: OperatorDefinition,
   { version, image, replicas = 2, ...options }: ManifestOptions & { readonly version: string },
 ): Record<string, string> {
-  const objects = operatorManifests(operator, { ...options, ...CHART_PLACE });
+  const objects = operatorManifests(operator, { ...options, ...CHART_PLACEHOLDERS });
   const templates = { operator: { objects } };
   const { resources } = options;
   return chartFiles({ name: operator.name, version, image, replicas, resources, templates });

@@ -5,13 +5,13 @@ import type { ResourceRequirements } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../core/api/other-resources.ts';
 import { events, leases, secrets } from '../../core/api/resources.ts';
-import { workingRights, type OperatorDefinition } from './define-operator.ts';
+import { controllerPermissionsOf, type OperatorDefinition } from './define-operator.ts';
 import {
   conversionOf,
   convertedKinds,
   hasWebhooks,
   webhookConfigurations,
-  type Callee,
+  type WebhookTarget,
 } from './webhooks/webhook-objects.ts';
 import { secretNameOf, WEBHOOK_PORT } from './webhooks/webhook-server.ts';
 
@@ -71,7 +71,10 @@ export function operatorManifests(
   ];
 }
 
-function calleeOf({ name }: OperatorDefinition, { namespace, namespaces = [] }: Place): Callee {
+function calleeOf(
+  { name }: OperatorDefinition,
+  { namespace, namespaces = [] }: Place,
+): WebhookTarget {
   return { name, namespaces, at: { namespace, name } };
 }
 
@@ -90,7 +93,7 @@ export function rightsObjects(operator: OperatorDefinition, place: Place): Manif
       { apiVersion, kind: `${kind}Binding`, metadata, roleRef, subjects },
     ];
   };
-  const working = workingRights(operator);
+  const working = controllerPermissionsOf(operator);
   const local = working.filter(({ namespaced }) => namespaced && namespaces.length > 0);
   const everywhere = working.filter((right) => !local.includes(right));
   return [

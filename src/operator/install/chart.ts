@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { VERSION } from '../../core/base/version.ts';
 import {
-  CHART_PLACE,
+  CHART_PLACEHOLDERS,
   chartAction,
   chartFiles,
   keptByHelm,
@@ -24,7 +24,7 @@ const KINDS_SCHEMA = { type: 'array', minItems: 1, uniqueItems: true, items: { e
 
 /** The files of the chart, by their paths. */
 export function controllerChart(options: InstallOptions): Record<string, string> {
-  const place = { ...CHART_PLACE, openshift: options.openshift };
+  const place = { ...CHART_PLACEHOLDERS, openshift: options.openshift };
   const all = objectsFor(ALL_KINDS, place);
   const operators = operatorsOf(options).map((name) => {
     const objects = databaseOperatorObjects(name, place);
@@ -54,7 +54,7 @@ export function controllerChart(options: InstallOptions): Record<string, string>
   });
 }
 
-function objectsFor(kinds: readonly SetKindName[], place = CHART_PLACE): KubernetesObject[] {
+function objectsFor(kinds: readonly SetKindName[], place = CHART_PLACEHOLDERS): KubernetesObject[] {
   return controllerObjects(kinds, place, chartAction('join "," .Values.kinds'));
 }
 

@@ -41,7 +41,7 @@ const COMPLAINTS_MAX = 5;
  * Starts the operator with only its declared permissions. `complaints` returns its latest errors
  * and the permissions that it lacks.
  */
-export async function startWithItsRights(
+export async function startWithOwnPermissions(
   plane: Plane,
   operator: OperatorDefinition,
   { leaderElection, logger = silentLogger, ...options }: TrialOptions,

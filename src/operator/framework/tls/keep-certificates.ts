@@ -13,7 +13,7 @@ import {
   pemBlocks,
   readKeyMaterial,
   rootOf,
-  type Demands,
+  type KeyMaterialRequirements,
   type KeyMaterial,
 } from './key-material.ts';
 import { nextMaterial } from './next-material.ts';
@@ -41,7 +41,7 @@ export const certificateRights = [
   may([pods, 'exec'], 'get', 'create'),
 ];
 
-export interface CertificateOptions extends Pick<Demands, 'requiredNames'> {
+export interface CertificateOptions extends Pick<KeyMaterialRequirements, 'requiredNames'> {
   /**
    * The user's TLS settings. If undefined, an existing certificate from `peerCertificates` is kept
    * until its last year of validity.

@@ -78,7 +78,7 @@ export function listsNames(certificate: string, names: readonly string[]): boole
 export const asPkcs8 = (key: string) =>
   createPrivateKey(key).export({ type: 'pkcs8', format: 'pem' }).toString();
 
-export interface Demands {
+export interface KeyMaterialRequirements {
   /** The certificate must be valid for one name of each list. */
   readonly requiredNames: readonly (readonly string[])[];
   readonly nowMs: number;
@@ -90,7 +90,7 @@ export interface Demands {
  */
 export function readKeyMaterial(
   data: Readonly<Record<string, string>>,
-  demands: Demands,
+  demands: KeyMaterialRequirements,
 ): KeyMaterial | string {
   const missing = ['tls.crt', 'tls.key', 'ca.crt'].find((entry) => !data[entry]);
   if (missing) return `the entry ${missing} is missing`;
@@ -122,7 +122,10 @@ function keyProblem(leaf: X509Certificate, text: string): string | undefined {
   return `the key must be ECDSA, or RSA with at least ${RSA_BITS_MIN} bits`;
 }
 
-function chainProblem(chain: readonly X509Certificate[], { nowMs }: Demands): string | undefined {
+function chainProblem(
+  chain: readonly X509Certificate[],
+  { nowMs }: KeyMaterialRequirements,
+): string | undefined {
   if (chain.length === 0) return 'the certificate does not lead to a root CA in ca.crt';
   for (const [index, one] of chain.entries()) {
     const what = index === 0 ? 'the certificate' : 'a CA of the certificate';
@@ -133,7 +136,10 @@ function chainProblem(chain: readonly X509Certificate[], { nowMs }: Demands): st
   return undefined;
 }
 
-function useProblem(leaf: X509Certificate, { requiredNames }: Demands): string | undefined {
+function useProblem(
+  leaf: X509Certificate,
+  { requiredNames }: KeyMaterialRequirements,
+): string | undefined {
   if (Date.parse(leaf.validFrom) === 0)
     return 'the certificate begins at the epoch, which mongod takes for an error';
   // A certificate without the extended key usage extension is valid for every use.

@@ -23,7 +23,7 @@ const AGAIN_MS = 250;
  * Passes incoming calls to `server`. Throws if the first tunnel is refused, as it is by any cluster
  * but Ordinal's.
  */
-export async function keepLines(server: Server, options: LineOptions): Promise<void> {
+export async function keepTunnelsOpen(server: Server, options: LineOptions): Promise<void> {
   const { clock, signal } = options;
   const keep = async (first?: Line) => {
     for (let opened = first; !signal.aborted; opened = undefined) {

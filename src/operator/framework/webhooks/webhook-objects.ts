@@ -13,7 +13,7 @@ import type { Webhook } from './webhook-for.ts';
 export type Step = 'mutate' | 'validate';
 
 /** How the API server gets to the webhooks. */
-export interface Callee {
+export interface WebhookTarget {
   /** The name of the webhook configurations. */
   readonly name: string;
   readonly at: { readonly url: string } | { readonly namespace: string; readonly name: string };
@@ -42,14 +42,14 @@ export function hasWebhooks(operator: OperatorDefinition): boolean {
   return (operator.webhooks ?? []).length > 0 || convertedKinds(operator).length > 0;
 }
 
-export function conversionOf(callee: Callee): CustomResourceConversion {
+export function conversionOf(callee: WebhookTarget): CustomResourceConversion {
   const clientConfig = clientConfigOf(callee, CONVERT_PATH);
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
 export function webhookConfigurations(
   { webhooks = [] }: OperatorDefinition,
-  callee: Callee,
+  callee: WebhookTarget,
 ): { resource: ResourceDefinition; object: KubernetesObject & { webhooks: Entry[] } }[] {
   const steps = [
     ['mutate', mutatingWebhooks],
@@ -71,7 +71,7 @@ export function webhookConfigurations(
 
 function entryOf(
   webhook: Webhook,
-  { step, index, callee }: { step: Step; index: number; callee: Callee },
+  { step, index, callee }: { step: Step; index: number; callee: WebhookTarget },
 ): Entry & Record<string, unknown> {
   const { resource, operations = ['CREATE', 'UPDATE'], matchLabels } = webhook;
   const path = pathOf(step, webhook, index);
@@ -93,7 +93,10 @@ function entryOf(
   };
 }
 
-function namespaceTerms({ group }: ResourceDefinition, { at, namespaces }: Callee): object[] {
+function namespaceTerms(
+  { group }: ResourceDefinition,
+  { at, namespaces }: WebhookTarget,
+): object[] {
   const key = 'kubernetes.io/metadata.name';
   // For built-in kinds, exempt kube-system and the operator's own namespace. An operator whose
   // webhook had to admit its own pods could never restart.
@@ -106,7 +109,7 @@ function namespaceTerms({ group }: ResourceDefinition, { at, namespaces }: Calle
 }
 
 function clientConfigOf(
-  { at, trusted }: Callee,
+  { at, trusted }: WebhookTarget,
   path: string,
 ): AdmissionregistrationV1WebhookClientConfig {
   return {

@@ -15,13 +15,13 @@ import type { HttpConnection } from '../../../core/client/connection/http-transp
 import type { OperatorDefinition } from '../define-operator.ts';
 import { close, listen } from '../listen.ts';
 import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';
-import { keepLines } from './keep-lines.ts';
+import { keepTunnelsOpen } from './keep-lines.ts';
 import { webhookHandler, type HandlerTools } from './webhook-handler.ts';
 import {
   conversionOf,
   convertedKinds,
   webhookConfigurations,
-  type Callee,
+  type WebhookTarget,
 } from './webhook-objects.ts';
 
 export interface WebhookPlace {
@@ -68,7 +68,7 @@ class WebhookServer {
   readonly #client: Client;
   readonly #server: Server;
   readonly #lines = new AbortController();
-  #callee: Callee | undefined;
+  #callee: WebhookTarget | undefined;
   #certificates: Certificates | undefined;
   #work: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
@@ -130,7 +130,7 @@ class WebhookServer {
     const { signal } = this.#lines;
     setMaxListeners(0, signal);
     try {
-      await keepLines(this.#server, { name, connection: place.over, clock, signal });
+      await keepTunnelsOpen(this.#server, { name, connection: place.over, clock, signal });
       return `https://${name}${WEBHOOK_TUNNEL_DOMAIN}`;
     } catch (error) {
       logger.warn('webhooks listen on the loopback address; a remote cluster needs --webhook-url', {
@@ -150,7 +150,7 @@ class WebhookServer {
     return url?.href.replace(/\/$/, '') ?? `https://127.0.0.1:${port}`;
   }
 
-  #again(callee: Callee): void {
+  #again(callee: WebhookTarget): void {
     this.#timer = this.#tools.clock.schedule(REFRESH_MS, () => {
       if (this.#state === 'stopped') return;
       const warn = (error: unknown) =>
@@ -163,7 +163,7 @@ class WebhookServer {
     });
   }
 
-  async #refresh(callee: Callee): Promise<void> {
+  async #refresh(callee: WebhookTarget): Promise<void> {
     const { all, shown } = (this.#certificates = await this.#renewed(callee));
     this.#server.setSecureContext({ cert: shown.certificate, key: shown.key });
     const trusting = { ...callee, trusted: all.map(({ certificate }) => certificate).join('') };
@@ -189,7 +189,7 @@ class WebhookServer {
   /**
    * In a cluster, the replicas share the certificates through a Secret. The first to write it wins.
    */
-  async #renewed(callee: Callee): Promise<Certificates> {
+  async #renewed(callee: WebhookTarget): Promise<Certificates> {
     const { at } = callee;
     const nowMs = this.#tools.clock.now();
     if ('url' in at) {
