@@ -21,7 +21,7 @@ import {
   type Target,
 } from '../cluster/faults/inject-faults.ts';
 import { durationText } from '../tools/explain/explanation-text.ts';
-import { foretellLoss } from './node-loss.ts';
+import { forecastNodeLoss } from './node-loss.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { ordinalCommand } from '../core/shell/printed-commands.ts';
@@ -52,7 +52,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
     const cure = lasts ? `; to heal it, run: ${healCommandOf(target, options)}` : '';
     say(`${formatTarget(target)} ${what}${cure}`);
     const isNode = target.resource.kind === 'Node';
-    if (isNode) (await foretellLoss(client, target.name)).forEach(say);
+    if (isNode) (await forecastNodeLoss(client, target.name)).forEach(say);
   }
 }
 

@@ -2,7 +2,7 @@
 import { Command } from 'commander';
 import { OrdinalError, errorMessage } from '../core/base/errors.ts';
 import { addExamples } from './examples-in-help.ts';
-import { meantBy } from './other-words.ts';
+import { suggestedCommand } from './other-words.ts';
 import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { tolerateUnreadOutput } from '../cluster/host/unread-output.ts';
 import { VERSION } from '../core/base/version.ts';
@@ -63,7 +63,7 @@ function assertKnown(program: Command, typed: string): void {
   const isKnown = program.commands.some(
     (command) => command.name() === typed || command.aliases().includes(typed),
   );
-  const meant = isKnown ? undefined : meantBy(typed);
+  const meant = isKnown ? undefined : suggestedCommand(typed);
   if (meant === undefined) return;
   const hint = `(Did you mean ${withLocalInvocation(meant)}?)`;
   program.error(`error: unknown command '${typed}'\n${hint}`);

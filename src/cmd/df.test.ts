@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolumeClaim } from '../core/api/generated/types.ts';
-import { fillOf } from './df.ts';
+import { claimUsagesOf } from './df.ts';
 
 const claim = (name: string): PersistentVolumeClaim => ({
   apiVersion: 'v1',
@@ -17,7 +17,7 @@ test('a PVC has the usage of its mount, and its pods; without a mount it has onl
     { pods: ['a', 'b'].map((name) => ({ podRef: { namespace: 'default', name }, volume })) },
     {},
   ];
-  expect(fillOf([claim('data'), claim('unused')], told)).toEqual([
+  expect(claimUsagesOf([claim('data'), claim('unused')], told)).toEqual([
     {
       namespace: 'shop',
       claim: 'data',
@@ -47,7 +47,7 @@ test.each([
 ])('a PVC of 1Gi on $what', ({ volume, node, isShared }) => {
   const pvcRef = { namespace: 'shop', name: 'data' };
   const pods = [{ podRef: { namespace: 'shop', name: 'a' }, volume: [{ pvcRef, ...volume }] }];
-  const [fill] = fillOf([claim('data')], [{ node: { fs: node }, pods }]);
+  const [fill] = claimUsagesOf([claim('data')], [{ node: { fs: node }, pods }]);
   const { availableBytes } = volume;
   const figures = isShared
     ? { capacityBytes: GIB, availableBytes, sharesFileSystem: true }

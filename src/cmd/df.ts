@@ -22,7 +22,7 @@ export interface DfOptions extends ClusterOptions {
   readonly output: 'text' | 'json';
 }
 
-export interface ClaimFill extends Usage {
+export interface ClaimUsage extends Usage {
   readonly namespace: string;
   readonly claim: string;
   /** The volume's capacity, or the requested size if no pod has it mounted. */
@@ -37,7 +37,7 @@ export async function df(options: DfOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
   const place = options.allNamespaces ? {} : { namespace };
   const { items: claims } = await client.resource(persistentVolumeClaims).list(place);
-  const fills = fillOf(claims, await summaries(client));
+  const fills = claimUsagesOf(claims, await summaries(client));
   if (options.output === 'json') process.stdout.write(`${JSON.stringify(fills, null, 2)}\n`);
   else
     process.stdout.write(fills.length === 0 ? 'no PersistentVolumeClaims found\n' : table(fills));
@@ -59,10 +59,10 @@ export async function summaries(client: Client): Promise<NodeSummary[]> {
   return (await Promise.all(answers)).flat();
 }
 
-export function fillOf(
+export function claimUsagesOf(
   claims: readonly PersistentVolumeClaim[],
   told: readonly NodeSummary[],
-): ClaimFill[] {
+): ClaimUsage[] {
   const mounts = told.flatMap(mountedClaims);
   return claims.map((claim) => {
     const own = mounts.filter(({ key }) => key === keyOf(claim));
@@ -79,7 +79,7 @@ export function fillOf(
   });
 }
 
-function table(fills: readonly ClaimFill[]): string {
+function table(fills: readonly ClaimUsage[]): string {
   const bytes = (value?: number) => (value === undefined ? '-' : formatBinary(value));
   const percent = (value?: number) => (value === undefined ? '-' : `${value}%`);
   const text = textTable([

@@ -17,7 +17,7 @@ const NAMED_MAX = 5;
 const SETS = ['StatefulSet', 'OrdinalSet'];
 
 /** Returns lines that predict what happens to the pods of an unreachable node. */
-export async function foretellLoss(client: Client, node: string): Promise<string[]> {
+export async function forecastNodeLoss(client: Client, node: string): Promise<string[]> {
   const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${node}` });
   const all = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
   if (all.length === 0) return ['  no pods were running on the node'];

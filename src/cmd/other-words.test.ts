@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { meantBy } from './other-words.ts';
+import { suggestedCommand } from './other-words.ts';
 
 test.each([
   ['start', 'ordinal up'],
@@ -7,5 +7,5 @@ test.each([
   ['get', 'kubectl get'],
   ['upp', undefined], // commander knows that
 ])('for the unknown command %s, the suggestion is %s', (typed, meant) =>
-  expect(meantBy(typed)).toBe(meant),
+  expect(suggestedCommand(typed)).toBe(meant),
 );

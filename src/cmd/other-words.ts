@@ -23,7 +23,7 @@ const OF_KUBECTL =
   'patch port-forward proxy replace scale set taint top uncordon wait';
 
 /** The whole command that was probably meant: `ordinal up`, `kubectl get`. */
-export function meantBy(typed: string): string | undefined {
+export function suggestedCommand(typed: string): string | undefined {
   if (OF_KUBECTL.split(' ').includes(typed)) return `kubectl ${typed}`;
   const found = Object.entries(WORDS).find(([, others]) => others.includes(typed));
   return found && `ordinal ${found[0]}`;

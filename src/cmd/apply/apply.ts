@@ -15,7 +15,7 @@ import { readServer } from '../../tools/explain/read-facts.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { labelOf } from '../../tools/lint/plan/object-names.ts';
 import { readFilesBesideOptions } from '../../tools/lint/render/resolve-sources.ts';
-import { foresee } from '../explain/foresee.ts';
+import { forecastOperatorObjects } from '../explain/foresee.ts';
 import { warn } from '../until-interrupted.ts';
 import { followApply } from './follow-apply.ts';
 
@@ -42,7 +42,11 @@ export async function apply(options: ApplyCommandOptions): Promise<void> {
   assertNamespace(manifests, options.namespace, placeOf);
   const cluster = await connect(options);
   const writeStep = stepWriter(options);
-  const review = await reviewApply(cluster, manifests, { clock: systemClock, writeStep, foresee });
+  const review = await reviewApply(cluster, manifests, {
+    clock: systemClock,
+    writeStep,
+    foresee: forecastOperatorObjects,
+  });
   assertAccepted(review, placeOf);
   for (const { object, message } of [...review.warnings, ...review.losses]) {
     warn(terminalLine(`warning: ${object}: ${message.replace(/^warning: /, '')}`));

@@ -7,7 +7,7 @@ import { displayPath } from '../../tools/backup/files/file-paths.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { sameCommandFor } from './source-options.ts';
+import { sameCommandForBackup } from './source-options.ts';
 
 export interface FileOptions extends OutputOption {
   readonly path?: readonly string[];
@@ -20,7 +20,7 @@ const sourceOf = (from: string, set: string | undefined, options: FileOptions) =
   ...options,
   from,
   set,
-  commandFor: sameCommandFor(from),
+  commandFor: sameCommandForBackup(from),
   paths: options.path,
   identityFiles: options.identity,
   environment: process.env,

@@ -9,7 +9,7 @@ import { release } from './prune.ts';
 import { type RestoreCommandOptions, restoreFrom } from './restore.ts';
 import { verify, type VerifyCommandOptions } from './verify.ts';
 
-export type EarlierOptions = RestoreCommandOptions &
+export type LegacyRestoreOptions = RestoreCommandOptions &
   VerifyCommandOptions &
   ListOptions &
   FileOptions & {
@@ -21,7 +21,7 @@ export type EarlierOptions = RestoreCommandOptions &
   };
 
 /** Chooses the function that `ordinal restore` runs for these options. */
-export function commandFor(options: EarlierOptions) {
+export function restoreActionFor(options: LegacyRestoreOptions) {
   const { extractTo: to } = options;
   refuseStrayOptions(options);
   if (options.list) return printBackups;
@@ -34,7 +34,7 @@ export function commandFor(options: EarlierOptions) {
   return options.abort ? abort : restoreFrom;
 }
 
-function refuseStrayOptions(options: EarlierOptions): void {
+function refuseStrayOptions(options: LegacyRestoreOptions): void {
   if (
     !options.verify &&
     (options.run !== undefined || options.withoutIsolation || hasRules(options))

@@ -13,7 +13,7 @@ export interface SourceOptions extends ClusterOptions, OutputOption {
 }
 
 /** Writes this command again, for one backup in its source. */
-export const sameCommandFor = (from: string) => (backup: string) => {
+export const sameCommandForBackup = (from: string) => (backup: string) => {
   const words = process.argv.slice(2);
   const source = `${from.replace(/\/+$/, '')}/${backup}`;
   const at = words.indexOf(from, 1);
@@ -28,7 +28,7 @@ export const withSource = <Options extends SourceOptions>(
   ...options,
   from,
   set,
-  commandFor: sameCommandFor(from),
+  commandFor: sameCommandForBackup(from),
   identityFiles: options.identity,
   timeoutMs: options.timeout,
   minReadyMs: options.minReady,

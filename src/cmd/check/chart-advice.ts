@@ -15,7 +15,7 @@ import { showMilestone, showProgress } from './progress.ts';
  * Finds the chart settings that make the wanted changes. Never throws, because the report must be
  * printed even after Ctrl-C.
  */
-export async function settingsFor(
+export async function chartSettingsFor(
   source: ApplicationSource,
   changes: readonly WantedChange[],
   tools: Tools,
@@ -25,12 +25,12 @@ export async function settingsFor(
   return await findSettings(source, changes, tools).catch(() => ({}));
 }
 
-export async function showGaps(
+export async function printEvidenceGaps(
   gaps: readonly EvidenceGap[],
   source: ApplicationSource,
   tools: Tools,
 ): Promise<void> {
-  const settings = await settingsFor(
+  const settings = await chartSettingsFor(
     source,
     gaps.flatMap(({ wanted }) => wanted ?? []),
     tools,

@@ -44,14 +44,20 @@ import { lintText } from '../../tools/lint/report/text.ts';
 import { errorText } from '../command-line.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { settingsFor, showGaps } from './chart-advice.ts';
-import { repeatedWords, type CheckFlags } from './check-flags.ts';
+import { chartSettingsFor, printEvidenceGaps } from './chart-advice.ts';
+import { repeatArguments, type CheckFlags } from './check-flags.ts';
 import { clusterCounter, clusterSourceOf } from './clusters.ts';
 import { dryRunStores } from './dry-run.ts';
 import { printReport, printStores } from './print-report.ts';
 import { showMilestone, showProgress, showResult, showWait } from './progress.ts';
 import { readApplication } from './read-application.ts';
-import { assertWritable, httpOf, setupOf, workloadOf, workOf } from './read-input.ts';
+import {
+  assertWritable,
+  httpEntriesFromFile,
+  setupPreparationOf,
+  workloadOf,
+  checkWorkOf,
+} from './read-input.ts';
 import { readRecord, saveRecord, saveSchedule } from './saved-files.ts';
 
 interface Invocation {
@@ -83,7 +89,7 @@ export async function check(command: Command): Promise<number> {
     if (flags.fromHistory !== undefined) return judgeAgain(flags.fromHistory, flags, limits);
     folder = selfDeletingFolder();
     const tools = { signal, environment: process.env, folder: folder.path };
-    const http = httpOf(optionsFile);
+    const http = httpEntriesFromFile(optionsFile);
     const passwords = [flags.password, ...http.map(({ credentials }) => credentials.password)];
     const tokens = http.flatMap(({ requests }) => secretsInRequests(requests));
     const secrets = new Set([...passwords.filter((one) => one !== undefined), ...tokens]);
@@ -134,7 +140,7 @@ const limitsOf = (
 
 async function run(invocation: Invocation): Promise<number> {
   const { flags, tools, secrets } = invocation;
-  const [work, workload] = [workOf(flags), workloadOf(flags, invocation.http)];
+  const [work, workload] = [checkWorkOf(flags), workloadOf(flags, invocation.http)];
   if (!flags.dryRun) showProgress('reading the application');
   const sources = await readApplication(invocation.command, tools);
   if (flags.dryRun) {
@@ -155,7 +161,7 @@ async function run(invocation: Invocation): Promise<number> {
   const finish = async (outcome: Omit<CheckRecord, 'seconds'>, isComplete: boolean) => {
     const record = { ...outcome, findings, seconds: toSeconds(performance.now() - startMs) };
     const report = reportOf(record, rerunOf(invocation, record));
-    const settings = await settingsFor(sources.current, wantedChangesOf(report), tools);
+    const settings = await chartSettingsFor(sources.current, wantedChangesOf(report), tools);
     showProgress('');
     printReport(withChartSettings(report, settings, word), flags, {
       applications,
@@ -197,7 +203,8 @@ async function optionsOf(
     installer: installerOf(current, previous),
     previous: previous && installerOf(previous),
     rendered: current.kind === 'chart' ? renderingInstaller(current) : undefined,
-    setup: flags.setup === undefined ? undefined : await setupOf(flags.setup, flags, tools),
+    setup:
+      flags.setup === undefined ? undefined : await setupPreparationOf(flags.setup, flags, tools),
     postInstall: flags.postInstall,
     afterRestart: flags.afterRestart,
     limits,
@@ -211,7 +218,7 @@ async function optionsOf(
     onProgress: showProgress,
     onMilestone: showMilestone,
     onWait: showWait,
-    onGaps: (gaps) => showGaps(gaps, current, tools),
+    onGaps: (gaps) => printEvidenceGaps(gaps, current, tools),
   };
 }
 
@@ -251,7 +258,7 @@ async function printFindings(
  * that `--explore` found, because that command needs the file.
  */
 function rerunOf({ command, flags, secrets }: Invocation, { exploration }: CheckRecord) {
-  const words = repeatedWords(command, hiding(secrets));
+  const words = repeatArguments(command, hiding(secrets));
   const { seed = flags.seed ?? 0, failure } = exploration ?? {};
   const saved = failure ? saveOrWarn(() => saveSchedule(failure.steps, seed)) : flags.replay;
   return (name: RunName) => {

@@ -23,7 +23,7 @@ import { readSchedule } from './saved-files.ts';
 
 const RANDOM_SEEDS = 1_000_000;
 
-export function workOf({ only, skip, explore, seed, replay, context }: CheckFlags): CheckWork {
+export function checkWorkOf({ only, skip, explore, seed, replay, context }: CheckFlags): CheckWork {
   if ([only ?? skip, explore, replay].filter((one) => one !== undefined).length > 1) {
     throw inputError('use only one of --explore, --replay, and --only with --skip');
   }
@@ -42,7 +42,7 @@ export function workOf({ only, skip, explore, seed, replay, context }: CheckFlag
   return { scenarios };
 }
 
-export function httpOf(options: OptionsFile | undefined): HttpEntry[] {
+export function httpEntriesFromFile(options: OptionsFile | undefined): HttpEntry[] {
   try {
     return httpEntriesOf(options?.http ?? null);
   } catch (error) {
@@ -67,7 +67,7 @@ export function workloadOf(flags: CheckFlags, http: readonly HttpEntry[]): Workl
   return { workload, commands, http, clientImage, user, password, passwordSecret };
 }
 
-export async function setupOf(
+export async function setupPreparationOf(
   setup: string,
   flags: CheckFlags,
   tools: ToolsWithFolder,

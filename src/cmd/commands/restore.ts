@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal restore`.
 import { Command, Option } from 'commander';
-import type { EarlierOptions } from '../backup/earlier-spellings.ts';
+import type { LegacyRestoreOptions } from '../backup/earlier-spellings.ts';
 import { outputWritten } from '../print-untrusted.ts';
 import {
   addClusterOptions,
@@ -65,14 +65,18 @@ export function restoreCommand(): Command {
   return command
     .addOption(outputOption())
     .action(
-      async (source: string | undefined, set: string | undefined, options: EarlierOptions) => {
+      async (
+        source: string | undefined,
+        set: string | undefined,
+        options: LegacyRestoreOptions,
+      ) => {
         if (source === undefined && !options.abort)
           command.error("error: missing required argument 'source'");
         if (options.allNamespaces && set !== undefined)
           command.error(`error: --all-namespaces cannot be used with ${set}`);
-        const { commandFor } = await import('../backup/earlier-spellings.ts');
+        const { restoreActionFor } = await import('../backup/earlier-spellings.ts');
         const { explainForbidden } = await import('../forbidden.ts');
-        await commandFor(options)(source ?? '', set, options).catch(explainForbidden);
+        await restoreActionFor(options)(source ?? '', set, options).catch(explainForbidden);
         await outputWritten();
         process.exit();
       },

@@ -6,7 +6,7 @@ import type { ForecastOptions } from '../../tools/explain/forecast.ts';
 type Foresight = Pick<ForecastOptions, 'foresee'>;
 
 /** The operator's name is the resource's kind in lower case. */
-export const foresee: NonNullable<Foresight['foresee']> = (wanted, live) => {
+export const forecastOperatorObjects: NonNullable<Foresight['foresee']> = (wanted, live) => {
   if (!wanted.apiVersion.startsWith(`${DATABASES_GROUP}/`)) return undefined;
   const { operators } = loadOperators<{ operators: Record<string, Foresight> }>();
   return operators[wanted.kind.toLowerCase()]?.foresee?.(wanted, live);

@@ -38,7 +38,7 @@ export function objectOf(words: readonly string[]): WhyOptions['object'] | strin
  * Resolves arguments such as `cassandra/shop`, `cassandra shop` or `cassandras` to a custom
  * resource. Undefined if they name no custom kind.
  */
-export async function customOf(
+export async function customResourceOf(
   words: readonly string[],
   open: () => Client,
 ): Promise<WhyOptions['custom']> {

@@ -19,7 +19,7 @@ import { identityOf } from '../../tools/lint/plan/object-names.ts';
 import { effectOnSet } from '../../tools/owners/plan/recreation.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
-export interface Leaving extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
+export interface RemovedObject extends Pick<Forecast, 'object' | 'namespace' | 'fields'> {
   readonly change: 'delete' | 'keep';
 }
 
@@ -103,7 +103,7 @@ function hidden(fields: readonly FieldChange[], secrets: readonly string[]): Fie
   });
 }
 
-function leavingOf(object: KubernetesObject, effect: Effect): Leaving {
+function leavingOf(object: KubernetesObject, effect: Effect): RemovedObject {
   const isKept = /^(leave|update)$/.test(effect.outcomeOf(object)?.action ?? '');
   const namespace = namespaceOf(object);
   return {
@@ -114,7 +114,7 @@ function leavingOf(object: KubernetesObject, effect: Effect): Leaving {
   };
 }
 
-export function leavingLine({ object, namespace, change }: Leaving): string {
+export function removedObjectLine({ object, namespace, change }: RemovedObject): string {
   const place = namespace === undefined ? '' : ` in ${namespace}`;
   const fate = change === 'keep' ? 'is kept' : 'will be deleted';
   return `${object.toLowerCase()}${place} leaves the release, and ${fate}`;

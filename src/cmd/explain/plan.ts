@@ -6,7 +6,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { forecast, type Forecast } from '../../tools/explain/forecast.ts';
-import { foresee } from './foresee.ts';
+import { forecastOperatorObjects } from './foresee.ts';
 import { forecastText } from './forecast-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { inputError } from '../../tools/lint/render/application-source.ts';
@@ -27,7 +27,7 @@ import type { WrittenFinding } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
 import { applyOptionsFile } from '../options-file.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { leavingLine, planRelease, type Leaving } from './plan-release.ts';
+import { removedObjectLine, planRelease, type RemovedObject } from './plan-release.ts';
 
 interface PlanCommandOptions extends ClusterOptions, Omit<ApplicationFlags, 'namespace'> {
   readonly output: 'text' | 'json' | 'yaml';
@@ -52,7 +52,7 @@ export async function plan(command: Command): Promise<number> {
     text: () =>
       [
         forecastText(forecasts),
-        ...leaving.map((one) => `${terminalLine(leavingLine(one))}\n`),
+        ...leaving.map((one) => `${terminalLine(removedObjectLine(one))}\n`),
         hasFindings ? `\n${lintText(report)}` : '',
       ].join(''),
   }[flags.output]();
@@ -72,7 +72,7 @@ async function planOf(flags: PlanCommandOptions, accepted: readonly Acceptance[]
   const cluster = openCluster(flags);
   const { client, namespace } = cluster;
   const writeStep = stepWriter(flags, onlyFileOf(flags));
-  const options = { clock: systemClock, namespace, writeStep, foresee };
+  const options = { clock: systemClock, namespace, writeStep, foresee: forecastOperatorObjects };
   if (!manifests)
     return { ...(await planRelease(flags, { cluster, accepted, options })), namespace };
   const forecasts = await forecast(client, manifests, options);
@@ -129,7 +129,7 @@ async function built(kustomization: string) {
  * object without an entry, such as a hook, gets a new one.
  */
 function withFindings(
-  entries: readonly (Forecast | Leaving)[],
+  entries: readonly (Forecast | RemovedObject)[],
   all: readonly WrittenFinding[],
 ): object[] {
   const keyOf = ({ object, namespace }: Pick<Forecast, 'object' | 'namespace'>) =>

@@ -13,7 +13,7 @@ import type { Explanation } from '../../tools/explain/written.ts';
 import { explanationText } from '../../tools/explain/explanation-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { customOf, exists, findObject, objectOf } from './named-object.ts';
+import { customResourceOf, exists, findObject, objectOf } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 
@@ -30,7 +30,7 @@ export interface WhyCommandOptions extends ClusterOptions {
  * everything that is unhealthy is explained.
  */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
-  const custom = await customOf(words, () => openCluster(options).client);
+  const custom = await customResourceOf(words, () => openCluster(options).client);
   const named = custom ? undefined : objectOf(words);
   if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);
   const { client, namespace } = openCluster(options);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { podInNeed } from './image-remove.ts';
+import { podThatNeedsImage } from './image-remove.ts';
 
 const [one, other] = ['docker.io/library/app:1', 'docker.io/library/app:latest'];
 const image = { id: `sha256:${'a'.repeat(64)}`, references: [one, other] };
@@ -8,13 +8,13 @@ const plain = { pod: 'default/plain', image: 'app' };
 
 test('podInNeed() returns a pod that refers to the image by the name that is being removed', () => {
   const users = [byTag, plain];
-  expect(podInNeed({ image, reference: one }, users)).toBe(byTag.pod);
-  expect(podInNeed({ image, reference: other }, users)).toBe(plain.pod);
+  expect(podThatNeedsImage({ image, reference: one }, users)).toBe(byTag.pod);
+  expect(podThatNeedsImage({ image, reference: other }, users)).toBe(plain.pod);
 });
 
 test('podInNeed() returns nothing if pods refer to the image by a name that remains', () => {
-  expect(podInNeed({ image, reference: other }, [byTag])).toBeUndefined();
-  expect(podInNeed({ image, reference: image.id }, [byTag])).toBe(byTag.pod);
+  expect(podThatNeedsImage({ image, reference: other }, [byTag])).toBeUndefined();
+  expect(podThatNeedsImage({ image, reference: image.id }, [byTag])).toBe(byTag.pod);
   const last = { ...image, references: [other] };
-  expect(podInNeed({ image: last, reference: other }, [byTag])).toBe(byTag.pod);
+  expect(podThatNeedsImage({ image: last, reference: other }, [byTag])).toBe(byTag.pod);
 });

@@ -19,7 +19,7 @@ export async function removeImages(dataDir: string, names: readonly string[]): P
   const users = store?.users();
   const references = names.map((name) => {
     const found = findImage(images, name);
-    const pod = podInNeed(found, users?.get(found.image.id) ?? []);
+    const pod = podThatNeedsImage(found, users?.get(found.image.id) ?? []);
     if (pod === undefined) return found.reference;
     throw new OrdinalError('ORD_IMAGE_IN_USE', `${name} is in use by the pod ${pod}`, {
       action: 'delete the pods that use it first',
@@ -35,7 +35,7 @@ export async function removeImages(dataDir: string, names: readonly string[]): P
 /**
  * Finds a pod that would lose its image. Pods that use another of the image's names are unaffected.
  */
-export function podInNeed(
+export function podThatNeedsImage(
   { image, reference }: { image: Pick<StoredImage, 'id' | 'references'>; reference: string },
   users: readonly ImageUser[],
 ): string | undefined {

@@ -15,7 +15,7 @@ import {
   heading,
   paragraph,
   questionText,
-  wordsText,
+  glossaryText,
 } from './lesson-text.ts';
 
 export interface LearnOptions {
@@ -91,7 +91,7 @@ async function teach(lesson: Lesson, progress: Progress, signal: AbortSignal): P
       const guess = await learner.guess(experiment.choices.length);
       if (guess === 'quit') return false;
       say('\n');
-      if (experiment.laterWords) say(`${wordsText(experiment.laterWords)}\n`);
+      if (experiment.laterWords) say(`${glossaryText(experiment.laterWords)}\n`);
       const findings = await lesson.run(experiment.id, (event) => say(eventText(event)));
       say(answerText(experiment, guess, findings));
       progress.guesses += Number(guess !== undefined);

@@ -27,7 +27,7 @@ export function heading(title: string): string {
   return `\n${title}\n${'='.repeat(title.length)}\n`;
 }
 
-export function wordsText(words: Experiment['words']): string {
+export function glossaryText(words: Experiment['words']): string {
   const width = Math.max(0, ...words.map(({ word }) => word.length));
   return words.map(({ word, meaning }) => paragraph(meaning, `  ${word.padEnd(width)}  `)).join('');
 }
@@ -35,7 +35,7 @@ export function wordsText(words: Experiment['words']): string {
 /** The text that is shown before the learner guesses. */
 export function questionText({ words, intro, manifests, question, choices }: Experiment): string {
   const parts = [
-    wordsText(words),
+    glossaryText(words),
     ...manifests.map((name) => `${name}:\n${MANIFESTS[name].replace(/^(?=.)/gm, '  │ ')}`),
     paragraph(intro),
     paragraph(question) + choices.map((choice, at) => paragraph(choice, `  ${at + 1}) `)).join(''),
@@ -43,12 +43,12 @@ export function questionText({ words, intro, manifests, question, choices }: Exp
   return `\n${parts.filter((part) => part !== '').join('\n')}`;
 }
 
-export function typed(command: Command): string {
+export function typedCommand(command: Command): string {
   return command.program === 'ordinal' ? ordinalCommand(...command.args) : commandText(command);
 }
 
 export function eventText(event: LessonEvent): string {
-  if (event.type === 'command') return `  $ ${typed(event.command)}\n`;
+  if (event.type === 'command') return `  $ ${typedCommand(event.command)}\n`;
   if (event.type === 'happening') return `      · ${terminalLine(event.happening.message)}\n`;
   return event.lines.map((line) => `    ${terminalLine(line)}\n`).join('');
 }

@@ -3,7 +3,7 @@ import { shellWord } from '../../core/base/pure/shell-words.ts';
 import { servePage, type PageOptions } from '../dashboard/serve-dashboard.ts';
 import type { LearnOptions } from './in-terminal.ts';
 import { startLessonCluster } from '../../tools/lesson/lesson-cluster.ts';
-import { typed } from './lesson-text.ts';
+import { typedCommand } from './lesson-text.ts';
 
 /**
  * Serves the lesson until it is interrupted, and resolves once its cluster is deleted. Throws the
@@ -17,7 +17,7 @@ export async function learnOnPage(options: LearnOptions & PageOptions): Promise<
   try {
     await servePage(
       { kubeconfig: kubeconfigPath, namespace: 'default', port, open },
-      { lesson: { lesson, entrance, typed }, place: `#/learn/${step}` },
+      { lesson: { lesson, entrance, typed: typedCommand }, place: `#/learn/${step}` },
     );
   } finally {
     await running.stop();

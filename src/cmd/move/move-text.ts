@@ -55,7 +55,7 @@ export function eventText(event: MoveEvent): string {
  * Returns the message for a finished move. `left` is the state of the source cluster, and `access`
  * has the options that select the source cluster.
  */
-export function arrivalText(
+export function finishedMoveText(
   { from, to, name }: MoveRequest,
   left: SideView | undefined,
   access: ClusterOptions,

@@ -18,10 +18,10 @@ import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
 import { readSide, type Site } from '../../tools/move/site.ts';
 import type { MoveRequest } from '../../tools/move/situation.ts';
-import { fillOf, summaries } from '../df.ts';
+import { claimUsagesOf, summaries } from '../df.ts';
 import { printFirstLine } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
-import { arrivalText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
+import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { answeringClient } from '../../tools/move/answering-client.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
@@ -102,7 +102,9 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const left = arrival.left && (await readSide(request.from, arrival.left));
   // The printed commands name their context, because the current context may have the live set, now
   // or by the time the user pastes them.
-  print(arrivalText(request, left, isBack ? other : { ...options, ...(context && { context }) }));
+  print(
+    finishedMoveText(request, left, isBack ? other : { ...options, ...(context && { context }) }),
+  );
   if (arrival.losses) throw lossOf(arrival.losses);
 }
 
@@ -123,7 +125,10 @@ async function printPlan(
       `${request.name.name} already runs in ${request.to.name}; there is nothing to move\n`,
     );
   // Without permission to query nodes, the PVCs' sizes are used.
-  const fills = fillOf(seen.side.claims, await summaries(request.from.client).catch(() => []));
+  const fills = claimUsagesOf(
+    seen.side.claims,
+    await summaries(request.from.client).catch(() => []),
+  );
   const usedBytes = new Map(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),
   );
