@@ -27,7 +27,7 @@ import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 import { restoredMarks } from '../../src/core/api/ordinal/restore-marks.ts';
 import {
-  checkStillThere,
+  assertClaimsStillExist,
   patchClaim,
 } from '../../src/tools/backup/restore/claims/claim-identity.ts';
 
@@ -356,6 +356,8 @@ test('a restore in place fails if another one has written to its PVC since', asy
   const claim = await cluster.create(persistentVolumeClaims, claimOf(namespace, 'data'));
   const annotations = restoredMarks('second', claim.metadata.uid!);
   await patchClaim(cluster.client, claim, { annotations });
-  await checkStillThere(cluster.client, [claim], 'second');
-  await expect(checkStillThere(cluster.client, [claim], 'first')).rejects.toThrow('written second');
+  await assertClaimsStillExist(cluster.client, [claim], 'second');
+  await expect(assertClaimsStillExist(cluster.client, [claim], 'first')).rejects.toThrow(
+    'written second',
+  );
 });

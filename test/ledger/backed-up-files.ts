@@ -6,7 +6,7 @@ import { OrdinalError } from '../../src/core/base/errors.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
 import { openFiles, type FileSource } from '../../src/tools/backup/files/backup-files.ts';
 import { extractFiles } from '../../src/tools/backup/files/extract-files.ts';
-import { openPlace } from '../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../src/tools/backup/storage/open-place.ts';
 import { countedFile, filesIn, type CountedFiles } from './data-ledger.ts';
 
 export async function backedUpFiles(
@@ -14,7 +14,7 @@ export async function backedUpFiles(
   environment: Record<string, string | undefined> = {},
 ): Promise<CountedFiles> {
   const files: string[] = [];
-  for (const name of await (await openPlace(location, environment)).place.list()) {
+  for (const name of await (await openLocation(location, environment)).place.list()) {
     const source = { from: `${location}/${name}`, environment, allowFailed: true };
     // A backup that is damaged or unfinished has nothing.
     files.push(...((await filesOf(source).catch(unlessRefused)) ?? []));

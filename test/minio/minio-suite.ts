@@ -1,7 +1,7 @@
 // `npm run minio`: the tests of a bucket, and the commands, against a real MinIO.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { s3Client } from '../../src/tools/backup/storage/s3/s3-client.ts';
-import { s3Place } from '../../src/tools/backup/storage/s3/s3-place.ts';
+import { s3Location } from '../../src/tools/backup/storage/s3/s3-place.ts';
 import { s3Settings, type S3Settings } from '../../src/tools/backup/storage/s3/s3-settings.ts';
 import {
   DATA,
@@ -36,7 +36,7 @@ describe.each(['plain', 'locked'])('the bucket %s', (bucket) => {
   placeConformance({
     open() {
       prefix = `some/where ${places++}+*&`;
-      return s3Place(s3Client(bucket, settings), prefix, Date.now);
+      return s3Location(s3Client(bucket, settings), prefix, Date.now);
     },
     leftovers: async () =>
       (await s3Client(bucket, settings).list(`${prefix}/${SECOND}`)).map(({ key }) => key),
@@ -45,7 +45,7 @@ describe.each(['plain', 'locked'])('the bucket %s', (bucket) => {
 
 it('a damaged part is not reused', async () => {
   const client = s3Client('plain', settings);
-  const place = s3Place(client, 'damaged', Date.now);
+  const place = s3Location(client, 'damaged', Date.now);
   await write(place, FIRST);
   await client.put(`damaged/${FIRST}/${PART}`, Buffer.from('data of a valume'));
   expect(await write(place, SECOND, FIRST)).toBe(false);
@@ -54,7 +54,7 @@ it('a damaged part is not reused', async () => {
 
 it('the region is corrected by the answer, and a wrong key is reported', async () => {
   const placeWith = (changes: Partial<S3Settings>) =>
-    s3Place(s3Client('plain', { ...settings, ...changes }), 'region', Date.now);
+    s3Location(s3Client('plain', { ...settings, ...changes }), 'region', Date.now);
   await write(placeWith({ region: 'us-west-2' }), FIRST);
   expect(await placeWith({ region: 'us-east-1' }).list()).toEqual([FIRST]);
   const credentials = async () => ({ ...(await settings.credentials()), secretAccessKey: 'no' });

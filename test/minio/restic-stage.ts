@@ -14,7 +14,7 @@ import { operationContextOf } from '../../src/core/volume-copy/operation-context
 import { writeBackup, type NewBackup } from '../../src/tools/backup/create/write-backup.ts';
 import { readBackup } from '../../src/tools/backup/format/read-backup.ts';
 import type { BackupOutput } from '../../src/tools/backup/create/part-writer.ts';
-import { openPlace } from '../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../src/tools/backup/storage/open-place.ts';
 
 interface BackupOptions extends Partial<NewBackup> {
   readonly namespace?: string;
@@ -97,7 +97,7 @@ export class ResticStage {
     },
   } as unknown as OpenCluster;
 
-  open = () => openPlace(`restic:${this.base}`, this.environment, this.work);
+  open = () => openLocation(`restic:${this.base}`, this.environment, this.work);
 
   async backUp({ namespace = 'shop', isRaw, copy, ...options }: BackupOptions = {}) {
     const claim: PersistentVolumeClaim = {

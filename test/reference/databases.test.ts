@@ -10,7 +10,7 @@ import {
   REJECTS,
   type Condition,
   type Operator,
-  type Reaction,
+  type OperatorReaction,
 } from '../../src/tools/catalog/plan/operator.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
@@ -99,7 +99,7 @@ function ephemeralRowOf({ kinds, when }: EphemeralResource): string[] {
 }
 
 function sectionOf(operator: Operator): string[] {
-  const row = (change: string, reaction: (Reaction & { needsOne?: true }) | undefined) => {
+  const row = (change: string, reaction: (OperatorReaction & { needsOne?: true }) | undefined) => {
     if (!reaction) return [];
     const finding = `${reaction.severity}${reaction.needsOne ? '; error if none stays' : ''}`;
     return [[change, `It ${escaped(reaction.effect)}.`, finding]];

@@ -4,7 +4,10 @@ import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
-import { waysOn, unfinishedText } from '../../tools/backup/plan/unfinished-restore.ts';
+import {
+  finishOrUndoInstructions,
+  unfinishedText,
+} from '../../tools/backup/plan/unfinished-restore.ts';
 import { abortRestores } from '../../tools/backup/unfinished/abort-restore.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { printJson, printUntrusted as print } from '../print-untrusted.ts';
@@ -31,7 +34,7 @@ export async function abort(
   );
   const results = restores.map((restore) => {
     const aborted = restore.data === 'untouched';
-    const steps = (aborted ? [] : waysOn(restore)).map(stepWriter(options));
+    const steps = (aborted ? [] : finishOrUndoInstructions(restore)).map(stepWriter(options));
     return { backup: restore.backup, aborted, data: restore.data, steps };
   });
   if (options.output === 'json') printJson({ restores: results });

@@ -13,8 +13,8 @@ import {
   type ClusterIdentity,
 } from '../../tools/backup/format/backup-format.ts';
 import { listBackups, type ListedBackup } from '../../tools/backup/format/read-backup.ts';
-import { viewsWith, namespacesIn } from '../../tools/backup/format/scope-view.ts';
-import type { Break } from '../../tools/backup/format/volume-record.ts';
+import { backupViewsWithScope, namespacesIn } from '../../tools/backup/format/scope-view.ts';
+import type { HistoryBreak } from '../../tools/backup/format/volume-record.ts';
 import {
   staleBackups,
   unverifiedBackups,
@@ -29,8 +29,8 @@ import {
 import { failureText } from '../../tools/backup/retention/last-backup.ts';
 import { overdueBackups } from '../../tools/backup/retention/overdue-backups.ts';
 import { hasRules, type RetentionPolicy } from '../../tools/backup/retention/retention.ts';
-import { selectCounted, selectListed } from '../../tools/backup/retention/select-listed.ts';
-import { openPlace } from '../../tools/backup/storage/open-place.ts';
+import { selectForAgeCheck, selectListed } from '../../tools/backup/retention/select-listed.ts';
+import { openLocation } from '../../tools/backup/storage/open-place.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
@@ -42,7 +42,7 @@ import {
   byCluster,
   clusterLabels,
   identityOf,
-  mainIdOf,
+  legacyClusterIdOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 
@@ -70,7 +70,7 @@ export async function printBackups(
     const action = 'add --max-age, or delete backups with `ordinal backup prune`';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const { place, backup } = await openPlace(from, process.env);
+  const { place, backup } = await openLocation(from, process.env);
   const [all, nowMs] = [await listBackups(place), systemClock.now()];
   const [held, clusters] = [heldBackups(inOrderOfTime(all, nowMs)), clusterLabels(all)];
   const named = all.filter(({ name }) => name === (backup ?? name));
@@ -109,7 +109,7 @@ export async function printBackups(
     warn(warning);
   if (maxAgeMs === undefined) return;
   const here = options.thisCluster ? await identityOfCluster(options) : undefined;
-  const counted = selectCounted(named, { ...options, set }, { nowMs, here });
+  const counted = selectForAgeCheck(named, { ...options, set }, { nowMs, here });
   if (byCluster(counted.judged).length > 1 && !here)
     warn('this check counts the backups of several clusters; --this-cluster counts only one');
   const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all };
@@ -135,7 +135,7 @@ async function identityOfCluster(options: ClusterOptions): Promise<ClusterIdenti
   const { openCluster } = await import('../../cluster/host/connection/open-cluster.ts');
   const { client, namespace } = openCluster(options);
   const here = await identityOf(client, namespace);
-  if (mainIdOf(here) !== undefined) return here;
+  if (legacyClusterIdOf(here) !== undefined) return here;
   const action = `allow this account to get the namespace kube-system or ${namespace}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', 'this cluster cannot be identified', { action });
 }
@@ -169,7 +169,7 @@ async function checkAge(
 }
 
 function namespaceSummary(namespace: string, backups: readonly DescribedBackup[]) {
-  const views = viewsWith(backups, namespaceScope(namespace));
+  const views = backupViewsWithScope(backups, namespaceScope(namespace));
   const newest = backups.findLast(({ name }) => scopeOf(name) === 'all')!;
   const view = views.find(({ name }) => name === newest.name);
   const absence = newest.info?.excluded?.includes(namespace) ? 'excluded' : 'absent';
@@ -194,7 +194,7 @@ function printNamespaces(namespaces: readonly ReturnType<typeof namespaceSummary
   );
 }
 
-type Holds = ReadonlyMap<string, readonly Break[]>;
+type Holds = ReadonlyMap<string, readonly HistoryBreak[]>;
 
 /**
  * Prints the holds on the listed backups, and on other backups that are held because of a break
@@ -206,7 +206,7 @@ function printHolds(
   scopes: readonly string[],
 ): void {
   const names = new Set(backups.map(({ name }) => name));
-  const isAsked = ({ group }: Break) =>
+  const isAsked = ({ group }: HistoryBreak) =>
     scopes.some((scope) => scope === 'all' || namespaceIn(scope) === namespaceIn(group));
   for (const [name, holds] of held) {
     for (const hold of holds.filter(isAsked)) {

@@ -6,7 +6,7 @@ import { operationContextOf } from '../../core/volume-copy/operation-context.ts'
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
 import { type PruneOptions, pruneBackups } from '../../tools/backup/retention/prune-backups.ts';
 import { releaseHold } from '../../tools/backup/retention/release-hold.ts';
-import { openPlace } from '../../tools/backup/storage/open-place.ts';
+import { openLocation } from '../../tools/backup/storage/open-place.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
@@ -17,7 +17,7 @@ export async function prune(
 ) {
   const work = operationContextOf({ signal: untilInterrupted(), warn });
   const result = await pruneBackups(
-    await openPlace(from, process.env, work),
+    await openLocation(from, process.env, work),
     { ...options, set },
     work,
   );
@@ -54,7 +54,7 @@ export async function release(
   _set: unknown,
   { output, namespace }: OutputOption & Pick<PruneOptions, 'namespace'>,
 ) {
-  const result = await releaseHold(await openPlace(from, process.env), namespace);
+  const result = await releaseHold(await openLocation(from, process.env), namespace);
   const { released, stillHeldFor } = result;
   if (output === 'json') printJson(result);
   else if (stillHeldFor)

@@ -4,7 +4,7 @@ import { nameOf } from '../../core/api/meta/object.ts';
 import { counted } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { isUp } from '../../core/workload/plan/working-pods.ts';
-import type { SeenPod } from '../../tools/backup/verify/plan/server-crash.ts';
+import type { ObservedPod } from '../../tools/backup/verify/plan/server-crash.ts';
 import type { MemberResult } from '../../tools/backup/verify/plan/verdict.ts';
 import { redact, redactNamed, secretsInContainer } from '../../tools/catalog/plan/hide-secrets.ts';
 import type { RetentionPolicy } from '../../tools/backup/retention/retention.ts';
@@ -17,7 +17,7 @@ import { printFirstLine } from '../first-line.ts';
 import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
-import { verifyInTurn } from '../../tools/backup/verify/verify-in-turn.ts';
+import { verifyNextNamespace } from '../../tools/backup/verify/verify-in-turn.ts';
 
 const LOG_LINES = 30;
 
@@ -36,7 +36,7 @@ export async function verify(
   printFirstLine('verifying the backup');
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {
-    await (options.allNamespaces ? verifyInTurn : verifyBackup)(cluster, {
+    await (options.allNamespaces ? verifyNextNamespace : verifyBackup)(cluster, {
       ...wanted,
       ...printing,
       onLogs,
@@ -63,7 +63,7 @@ function onResult({ backup, result, members, volumes, notExamined }: VerifyResul
     warn(`the verification is inconclusive, and does not count against ${backup}`);
 }
 
-function onLogs(pods: readonly SeenPod[]): void {
+function onLogs(pods: readonly ObservedPod[]): void {
   const down = pods.filter(({ pod }) => !isUp(pod));
   for (const { pod, logs } of down.length > 0 ? down : pods) {
     const { initContainers = [], containers = [] } = pod.spec ?? {};

@@ -22,7 +22,7 @@ import { exitCodeOf, toSeconds, type RunName } from '../../tools/check/plan/repo
 import type { HttpEntry } from '../../tools/check/plan/workloads/http-entries.ts';
 import type { Explored } from '../../tools/check/run/explore.ts';
 import { runCheck, type CheckWork } from '../../tools/check/run-check.ts';
-import { hiding } from '../../tools/check/run/run.ts';
+import { secretRedactor } from '../../tools/check/run/run.ts';
 import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
@@ -232,7 +232,7 @@ async function printFindings(
   const found = await lintSources(sources, tools, accepted).catch((error: unknown) => {
     tools.signal.throwIfAborted();
     showProgress('');
-    const problem = hiding(secrets)(errorMessage(error));
+    const problem = secretRedactor(secrets)(errorMessage(error));
     warn(terminalLine(`the rules of \`ordinal lint\` were not applied: ${problem}`));
     return undefined;
   });
@@ -258,7 +258,7 @@ async function printFindings(
  * that `--explore` found, because that command needs the file.
  */
 function rerunOf({ command, flags, secrets }: Invocation, { exploration }: CheckRecord) {
-  const words = repeatArguments(command, hiding(secrets));
+  const words = repeatArguments(command, secretRedactor(secrets));
   const { seed = flags.seed ?? 0, failure } = exploration ?? {};
   const saved = failure ? saveOrWarn(() => saveSchedule(failure.steps, seed)) : flags.replay;
   return (name: RunName) => {

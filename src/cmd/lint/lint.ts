@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ToolsWithFolder } from '../../tools/lint/render/application-source.ts';
-import { placesOf, fieldFinder } from '../../tools/lint/render/finding-places.ts';
+import { findingLocationsOf, fieldFinder } from '../../tools/lint/render/finding-places.ts';
 import { lintSources } from '../../tools/lint/render/lint-sources.ts';
 import { OPTIONS_FILE, optionsFileIn } from '../../tools/lint/render/options-file-names.ts';
 import {
@@ -107,7 +107,7 @@ async function ofInput(flags: LintFlags, options: OptionsFile | undefined, tools
       applications,
       ...(unused.length > 0 && { unusedEntries: unused }),
     },
-    places: () => placesOf(result, flags),
+    places: () => findingLocationsOf(result, flags),
   };
 }
 

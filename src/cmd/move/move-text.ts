@@ -3,7 +3,7 @@ import { formatBytes } from '../../core/api/meta/byte-size.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { isUnexamined } from '../../core/volume-guard/plan/reason.ts';
-import { kubectlWords } from '../../tools/explain/plan/command.ts';
+import { plainKubectl } from '../../tools/explain/plan/command.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import type { MoveEvent } from '../../tools/move/move.ts';
 import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
@@ -70,7 +70,7 @@ export function finishedMoveText(
     `${name.kind.toLowerCase()}/${name.name}`,
     ...claims.map((claim) => `pvc/${nameOf(claim)}`),
   ];
-  const commands = [kubectlWords('-n', name.namespace, 'delete', ...objects)];
+  const commands = [plainKubectl('-n', name.namespace, 'delete', ...objects)];
   const [removal] = stepWriter(access)({ how: '', commands }).commands;
   const data = claims.length > 0 ? ', and its PVCs with the old data' : '';
   return (

@@ -16,13 +16,13 @@ import { forecastOf } from '../../tools/move/plan/forecast.ts';
 import type { MoveSettings } from '../../tools/move/plan/obstacles.ts';
 import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
-import { readSide, type Site } from '../../tools/move/site.ts';
+import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import type { MoveRequest } from '../../tools/move/situation.ts';
 import { claimUsagesOf, summaries } from '../df.ts';
 import { printFirstLine } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
-import { answeringClient } from '../../tools/move/answering-client.ts';
+import { withRequestTimeout } from '../../tools/move/answering-client.ts';
 
 export interface MoveCommandOptions extends ClusterOptions {
   readonly to: string;
@@ -48,7 +48,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     const cluster = openCluster(which);
     const onSilence = (error: Error) => silence.abort(error);
     const patience = { name, clock: systemClock, timeoutMs: options.timeout, onSilence };
-    return { ...cluster, client: answeringClient(cluster.client, patience) };
+    return { ...cluster, client: withRequestTimeout(cluster.client, patience) };
   };
   const here = open(options, options.context ?? 'this cluster');
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
@@ -64,9 +64,9 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
     });
   }
   const { context } = here.connection as KubeconfigConnection;
-  const first: Site = { name: context ?? 'this cluster', client: here.client };
+  const first: MoveCluster = { name: context ?? 'this cluster', client: here.client };
   // Two kubeconfig files may use the same context name.
-  const second: Site = {
+  const second: MoveCluster = {
     name: options.to === context ? `the other ${context}` : options.to,
     client: there.client,
   };
@@ -80,7 +80,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const signal = AbortSignal.any([untilInterrupted(), silence.signal]);
   const work = { signal, warn: warnOnce, image, timeoutMs: options.timeout };
   const agent = readFileSync(programPath('move-agent'));
-  const clusterOf = (site: Site) => (site === first ? here : there);
+  const clusterOf = (site: MoveCluster) => (site === first ? here : there);
   const operations = helperPodOperations({ ...work, clusterOf, set: name, agent, onPassed });
   if (options.dryRun) return await printPlan(request, settings, operations);
 
@@ -99,7 +99,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
       print(eventText(event));
     },
   });
-  const left = arrival.left && (await readSide(request.from, arrival.left));
+  const left = arrival.left && (await readSideView(request.from, arrival.left));
   // The printed commands name their context, because the current context may have the live set, now
   // or by the time the user pastes them.
   print(

@@ -17,7 +17,7 @@ import type { ExplainedKind } from '../explain/plan/explain-any.ts';
 import { why } from '../explain/why.ts';
 import type { Explanation, WriteStep } from '../explain/written.ts';
 import type { Applied } from './apply-objects.ts';
-import { judgeWaits, type Troubles } from './plan/stuck.ts';
+import { judgeWaits, type StuckSince } from './plan/stuck.ts';
 
 export interface Waiting {
   readonly client: Client;
@@ -84,7 +84,7 @@ function follower({ object: applied, kind }: Applied, waiting: Waiting) {
   const subject = isDatabase(applied)
     ? { custom: { resource, name } }
     : { object: { kind: applied.kind as ExplainedKind, name } };
-  let troubles: Troubles = new Map();
+  let troubles: StuckSince = new Map();
   let askedMs = steadyMs(clock);
   return async (isLate: boolean): Promise<Outcome | undefined> => {
     const object = await client.resource(resource).get({ namespace, name });

@@ -19,9 +19,9 @@ import { discoverKinds } from '../../core/client/served-kinds.ts';
 import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
 import { operatorLinksOf } from '../catalog/plan/operated-volumes.ts';
 import { BACKUP_SOURCES } from './plan/backups/find-backups.ts';
-import { RULE_RESOURCES, type Gap, type Inventory } from './plan/inventory.ts';
+import { RULE_RESOURCES, type UnreadResource, type Inventory } from './plan/inventory.ts';
 import { groupOfReference, isCustom } from './plan/operators.ts';
-import { gapOf, readUsage, type Reading } from './read-usage.ts';
+import { unreadResourceOf, readUsage, type UsageReadContext } from './read-usage.ts';
 
 export interface Scope {
   /** The namespace to examine. If absent, all namespaces are examined. */
@@ -46,11 +46,11 @@ const CENTRAL_GROUPS = new Set(
 );
 
 /** Throws if the namespace does not exist, or if its PVCs cannot be listed. */
-export async function readInventory(scope: Scope, reading: Reading): Promise<Inventory> {
+export async function readInventory(scope: Scope, reading: UsageReadContext): Promise<Inventory> {
   const { client, signal } = reading;
   // All requests listen to the signal at once.
   setMaxListeners(0, signal);
-  const gaps: Gap[] = [];
+  const gaps: UnreadResource[] = [];
   const list = async (kind: ResourceDefinition, namespace: string | undefined) => {
     const selection = kind.namespaced && namespace !== undefined ? { namespace } : {};
     return (await listAll(client.resource(kind), selection, { signal })).items;
@@ -67,7 +67,7 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
       objects.set(name, await list(kind, CENTRAL_GROUPS.has(kind.group) ? undefined : namespace));
     } catch (error) {
       signal.throwIfAborted();
-      gaps.push(gapOf(name, error));
+      gaps.push(unreadResourceOf(name, error));
     }
   };
   const readAll = async (names: ReadonlySet<string>) => {
@@ -110,7 +110,10 @@ export async function readInventory(scope: Scope, reading: Reading): Promise<Inv
   };
 }
 
-async function namespaceToExamine({ namespace, ownNamespace }: Scope, { client, signal }: Reading) {
+async function namespaceToExamine(
+  { namespace, ownNamespace }: Scope,
+  { client, signal }: UsageReadContext,
+) {
   if (namespace !== undefined) {
     // A misspelled name must not look like a namespace without risks.
     await client
@@ -134,14 +137,14 @@ const needsNamespace = (cause: unknown) =>
  * Returns at least the namespaces with the scratch label. If `name` is given, only that namespace
  * is fetched, because a Role can allow `get` on its own namespace, but not `list`.
  */
-async function scratchNamespaces(name: string | undefined, { client, signal }: Reading) {
+async function scratchNamespaces(name: string | undefined, { client, signal }: UsageReadContext) {
   const api = client.resource(namespaces);
   return name === undefined
     ? (await listAll(api, { labelSelector: SCRATCH_LABEL }, { signal })).items
     : [await api.get({ name }, { signal })];
 }
 
-async function servedKinds(client: Client, wanted: readonly string[], gaps: Gap[]) {
+async function servedKinds(client: Client, wanted: readonly string[], gaps: UnreadResource[]) {
   if (wanted.length === 0) return [];
   const groups = new Set(wanted.map(groupOf));
   const { kinds, failures } = await discoverKinds(client, (one) => groups.has(groupIn(one)));
@@ -203,7 +206,7 @@ const COUNTED_NODES_MAX = 10;
 /**
  * Counts the nodes. Only advice depends on the count, so a denied request is not reported as a gap.
  */
-async function countNodes({ client, signal }: Reading): Promise<number | undefined> {
+async function countNodes({ client, signal }: UsageReadContext): Promise<number | undefined> {
   const list = await client
     .resource(nodes)
     .list({ limit: COUNTED_NODES_MAX }, { signal })

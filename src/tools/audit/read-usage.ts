@@ -11,10 +11,10 @@ import {
   type NodeSummary,
 } from '../../core/client/node-summary.ts';
 import { listText } from '../lint/plan/object-names.ts';
-import type { Gap } from './plan/inventory.ts';
+import type { UnreadResource } from './plan/inventory.ts';
 import { claimNamesOf, isActive } from './plan/volume.ts';
 
-export interface Reading {
+export interface UsageReadContext {
   readonly client: Client;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -23,12 +23,12 @@ export interface Reading {
 const AT_ONCE = 16;
 const NODE_TIMEOUT_MS = 10_000;
 
-export const gapOf = (resource: string, error: unknown): Gap => ({
+export const unreadResourceOf = (resource: string, error: unknown): UnreadResource => ({
   resource,
   reason: isForbidden(error) ? 'you have no permission to read them' : errorMessage(error),
 });
 
-export async function readUsage(pods: readonly Pod[], reading: Reading) {
+export async function readUsage(pods: readonly Pod[], reading: UsageReadContext) {
   const mounting = pods.filter((pod) => isActive(pod) && claimNamesOf(pod).length > 0);
   const waiting = [...new Set(mounting.flatMap(({ spec }) => spec?.nodeName ?? []))];
   const usage = new Map<string, Usage>();
@@ -45,12 +45,15 @@ export async function readUsage(pods: readonly Pod[], reading: Reading) {
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
   if (failures.size === 0) return { usage };
-  const { resource, reason } = gapOf('nodes/proxy', [...failures.values()][0]);
+  const { resource, reason } = unreadResourceOf('nodes/proxy', [...failures.values()][0]);
   const nodes = listText([...failures.keys()].sort());
   return { usage, gap: { resource, reason: `${reason}, so the usage on ${nodes} is unknown` } };
 }
 
-async function summaryOf(node: string, { client, clock, signal }: Reading): Promise<NodeSummary> {
+async function summaryOf(
+  node: string,
+  { client, clock, signal }: UsageReadContext,
+): Promise<NodeSummary> {
   const ended = new AbortController();
   const either = AbortSignal.any([signal, ended.signal]);
   const timeout = sleep(clock, NODE_TIMEOUT_MS, either).then(() => {

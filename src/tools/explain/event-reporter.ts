@@ -17,7 +17,7 @@ import { FollowedObjects } from './followed-objects.ts';
 import { logKey, type Facts } from './plan/facts.ts';
 import type { ClusterEvent } from './plan/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/describe-change.ts';
-import { describeTurns, describeWaits } from './plan/describe-waits.ts';
+import { describeNextMember, describeWaits } from './plan/describe-waits.ts';
 import { readFills } from './read-fills.ts';
 import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
@@ -176,7 +176,7 @@ export class EventReporter {
     for (const set of sets) {
       const isNear = (object: KubernetesObject) => namespaceOf(object) === namespaceOf(set);
       const near = { pods: all.filter(isNear), revisions: facts.revisions?.filter(isNear) };
-      const turns = describeTurns(set, { ...facts, ...near });
+      const turns = describeNextMember(set, { ...facts, ...near });
       const known = this.#turns.get(uidOf(set));
       this.#turns.set(uidOf(set), turns);
       this.say(...[...turns].filter(([key]) => !known?.has(key)).map(([, turn]) => turn));

@@ -32,10 +32,10 @@ export async function readFills(
   const summaries = await Promise.all(
     asked.map((name) => readNodeSummary(client, name, signal).catch(() => ({}))),
   );
-  return fillsIn(summaries);
+  return claimUsageIn(summaries);
 }
 
-export function fillsIn(summaries: readonly NodeSummary[]): Map<string, VolumeFill> {
+export function claimUsageIn(summaries: readonly NodeSummary[]): Map<string, VolumeFill> {
   const fills = new Map<string, VolumeFill>();
   for (const { key, stats } of summaries.flatMap(mountedClaims)) {
     const { capacityBytes, availableBytes } = stats;

@@ -35,7 +35,7 @@ export interface Destination {
   readonly protocol: string | undefined;
 }
 
-export interface ConnectionQuestion {
+export interface ConnectionQuery {
   readonly from: { readonly namespace: string; readonly name: string };
   readonly to: Destination & { readonly namespace: string };
 }
@@ -46,7 +46,7 @@ const USUAL_DNS_ADDRESS = '10.96.0.10';
 /** Throws StatusError for a missing or forbidden object, OrdinalError for a wrong port. */
 export async function whyConnection(
   client: Client,
-  question: ConnectionQuestion,
+  question: ConnectionQuery,
 ): Promise<ConnectionReport> {
   const { from, to } = question;
   const pod = await client.resource(pods).get(from);
@@ -113,7 +113,7 @@ const placeOf = (pod: Pod | undefined) => (pod ? [namespaceOf(pod)] : []);
  */
 const addressOf = (pod: Pod) => pod.status?.podIP ?? `${namespaceOf(pod)}/${nameOf(pod)}`;
 
-async function readOne(client: Client, to: ConnectionQuestion['to']): Promise<Found> {
+async function readOne(client: Client, to: ConnectionQuery['to']): Promise<Found> {
   const { kind, namespace, name, port, protocol = 'TCP' } = to;
   if (typeof port !== 'number') {
     throw new OrdinalError('ORD_WHY_WHAT', `the port number of ${name} is missing`, {
@@ -135,7 +135,7 @@ async function findPodAt(client: Client, address: string): Promise<Pod | undefin
   return list?.items.find(({ spec }) => spec?.hostNetwork !== true);
 }
 
-async function readService(client: Client, to: ConnectionQuestion['to']): Promise<Found> {
+async function readService(client: Client, to: ConnectionQuery['to']): Promise<Found> {
   const { namespace, name } = to;
   const port = portOf(await client.resource(services).get({ namespace, name }), to);
   const labelSelector = `${SERVICE_NAME_LABEL}=${name}`;

@@ -13,13 +13,13 @@ import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
 import { KindFinder } from '../../core/client/kind-finder.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { concerns } from '../backup/plan/unfinished-restore.ts';
+import { restoreAffects } from '../backup/plan/unfinished-restore.ts';
 import { readUnfinished } from '../backup/unfinished/read-unfinished.ts';
 import {
   EXPLAINED_KINDS,
   explainNamespace,
   explainObject,
-  isUnwell,
+  hasProblem,
   objectsOfKind,
   worstFirst,
   type ExplainedKind,
@@ -58,13 +58,13 @@ export async function why(client: Client, options: WhyOptions): Promise<Explanat
   const { facts, unread } = await readForKind(question);
   const write = options.writeStep ?? writeStep;
   const owners = kind ? [] : await readOwners(client, facts.sets ?? []);
-  const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(isUnwell);
+  const ofOwners = owners.map((one) => explainCustom(one, facts)).filter(hasProblem);
   const asked = custom
     ? await explainCustoms(client, { ...custom, namespace }, facts)
     : explainAsked(options, facts);
   const restores = (
     facts.claims ? await readUnfinished(client, { ...facts, claims: facts.claims }) : []
-  ).filter((one) => question.name === undefined || concerns(one, question.name));
+  ).filter((one) => question.name === undefined || restoreAffects(one, question.name));
   return [...ofOwners, ...asked, ...restores.map(explainRestore)].map((one) => {
     const { object: name, namespace: place, severity, summary, waits, members, notes } = one;
     const told = { object: name, namespace: place, severity, summary, waits, members, unread };
@@ -108,7 +108,7 @@ export function explainAll(facts: Facts): Explained[] {
     services: undefined,
   });
   return worstFirst([
-    ...ofCluster.filter(isUnwell),
+    ...ofCluster.filter(hasProblem),
     ...[...names].toSorted().flatMap((name) => explainNamespace(factsOf(name, facts))),
   ]);
 }

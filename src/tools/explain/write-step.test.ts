@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { kubectlWords } from './plan/command.ts';
+import { plainKubectl } from './plan/command.ts';
 import { stepWriter } from './write-step.ts';
 
 it('commands are for the cluster that was asked for, whatever the program and the names', () => {
@@ -7,8 +7,8 @@ it('commands are for the cluster that was asked for, whatever the program and th
   const step = {
     how: 'so:',
     commands: [
-      kubectlWords('get', 'pv'),
-      { ...kubectlWords('get', 'pod', 'web-$i'), ordinals: { first: 0, last: 1 } },
+      plainKubectl('get', 'pv'),
+      { ...plainKubectl('get', 'pod', 'web-$i'), ordinals: { first: 0, last: 1 } },
       { program: 'ordinal', args: ['mend', 'node/a'] } as const,
     ],
   };

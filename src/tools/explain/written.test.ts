@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { kubectlWords, patchCommand } from './plan/command.ts';
+import { plainKubectl, patchCommand } from './plan/command.ts';
 import { commandText } from './written.ts';
 
 const set = {
@@ -15,7 +15,7 @@ it('quotes what a shell would take for something else, and nothing more', () => 
 });
 
 it('writes a loop for a command of several ordinals', () => {
-  const command = kubectlWords('patch', 'pvc', 'data-web-$i', '-p', '{"a":1}');
+  const command = plainKubectl('patch', 'pvc', 'data-web-$i', '-p', '{"a":1}');
   expect(commandText({ ...command, ordinals: { first: 1, last: 3 } })).toBe(
     `for i in $(seq 1 3); do kubectl patch pvc "data-web-$i" -p '{"a":1}'; done`,
   );

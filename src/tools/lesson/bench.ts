@@ -6,13 +6,13 @@ import { events, pods } from '../../core/api/resources.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import { explanationText } from '../explain/explanation-text.ts';
-import { kubectlWords, type Command } from '../explain/plan/command.ts';
+import { plainKubectl, type Command } from '../explain/plan/command.ts';
 import type { ClusterEvent } from '../explain/plan/cluster-event.ts';
 import { why } from '../explain/why.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
-import type { Journal } from './journal.ts';
+import type { LessonJournal } from './journal.ts';
 import type { ManifestName } from './manifests.ts';
-import { NAMESPACE as namespace, NOTE, type Stage } from './stage.ts';
+import { NAMESPACE as namespace, NOTE, type LessonObjects } from './stage.ts';
 
 export type LessonEvent =
   /** A command for the lesson's cluster, to be run in the folder with its manifests. */
@@ -24,12 +24,12 @@ export type LessonEvent =
 /** An extra wait after a pod's grace period, to show that the pod is not merely late. */
 const OUTWAIT_MS = 1000;
 
-export class Bench {
-  readonly #stage: Stage;
-  readonly #journal: Journal;
+export class ExperimentOperations {
+  readonly #stage: LessonObjects;
+  readonly #journal: LessonJournal;
   readonly #report: (event: LessonEvent) => void;
 
-  constructor(stage: Stage, journal: Journal, report: (event: LessonEvent) => void) {
+  constructor(stage: LessonObjects, journal: LessonJournal, report: (event: LessonEvent) => void) {
     this.#stage = stage;
     this.#journal = journal;
     this.#report = report;
@@ -238,7 +238,7 @@ export class Bench {
   }
 
   #kubectl(...args: readonly string[]): void {
-    this.#report({ type: 'command', command: kubectlWords(...args) });
+    this.#report({ type: 'command', command: plainKubectl(...args) });
   }
 
   #ordinal(...args: readonly string[]): void {

@@ -2,14 +2,14 @@
 // statement in steps.ts has a verdict here.
 import { nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
-import type { Bench } from './bench.ts';
+import type { ExperimentOperations } from './bench.ts';
 import type { ManifestName } from './manifests.ts';
 import type { Verdicts } from './steps.ts';
 
 export interface ExperimentScript<V = Readonly<Record<string, boolean>>> {
   /** The only manifest of the lesson that is running when the experiment begins. */
   readonly needs?: ManifestName;
-  perform(bench: Bench): Promise<V>;
+  perform(bench: ExperimentOperations): Promise<V>;
 }
 
 const MEMBERS = ['db-0', 'db-1', 'db-2'];
@@ -17,7 +17,7 @@ const CLAIMS = MEMBERS.map((member) => `data-${member}`);
 const isSame = (left: readonly string[], right: readonly string[]) => left.join() === right.join();
 
 /** Writes a note in the one pod of a Deployment, and reads it in its successor. */
-async function replaceOnlyPod(bench: Bench, app: 'shop' | 'notes') {
+async function replaceOnlyPod(bench: ExperimentOperations, app: 'shop' | 'notes') {
   await bench.apply(`${app}.yaml`);
   const [before] = await bench.rollout(`deployment/${app}`);
   await bench.write(`deployment/${app}`, 'hello');
@@ -27,14 +27,14 @@ async function replaceOnlyPod(bench: Bench, app: 'shop' | 'notes') {
   return { isOther, note: await bench.read(`deployment/${app}`) };
 }
 
-async function replaceMember(bench: Bench, name: string) {
+async function replaceMember(bench: ExperimentOperations, name: string) {
   const before = await bench.pod(name);
   await bench.deletePod(name);
   await bench.rollout('statefulset/db');
   return { before, after: await bench.pod(name) };
 }
 
-async function scaleSet(bench: Bench, replicas: number): Promise<void> {
+async function scaleSet(bench: ExperimentOperations, replicas: number): Promise<void> {
   await bench.scale('statefulset/db', replicas);
   await bench.rollout('statefulset/db');
 }

@@ -13,9 +13,9 @@ export interface LessonStep {
 export interface Experiment {
   readonly id: string;
   /** The terms that this experiment introduces. */
-  readonly words: readonly Word[];
+  readonly words: readonly GlossaryEntry[];
   /** Words that the question does not need. They are explained after the guess. */
-  readonly laterWords?: readonly Word[];
+  readonly laterWords?: readonly GlossaryEntry[];
   readonly intro: string;
   /** The manifests that this experiment introduces. */
   readonly manifests: readonly ManifestName[];
@@ -33,7 +33,7 @@ export interface Experiment {
   readonly moral: string;
 }
 
-export interface Word {
+export interface GlossaryEntry {
   readonly word: string;
   readonly meaning: string;
 }

@@ -7,7 +7,7 @@ import { isReady } from '../../core/workload/plan/pod-state.ts';
 /** Event reasons that are irrelevant to the lesson. */
 const UNTOLD = ['Placed', 'Settled', 'Bound'];
 
-export class Journal {
+export class LessonJournal {
   /** The events of the running experiment. */
   #told: ClusterEvent[] = [];
   #listener: ((clusterEvent: ClusterEvent) => void) | undefined;

@@ -3,10 +3,10 @@ import type { Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Random } from '../../core/base/random.ts';
 import { watch } from '../explain/watch.ts';
-import { Bench, type LessonEvent } from './bench.ts';
-import { Journal } from './journal.ts';
+import { ExperimentOperations, type LessonEvent } from './bench.ts';
+import { LessonJournal } from './journal.ts';
 import { EXPERIMENT_SCRIPTS, type ExperimentScript } from './experiment-scripts.ts';
-import { NAMESPACE, Stage, type LessonCluster } from './stage.ts';
+import { NAMESPACE, LessonObjects, type LessonCluster } from './stage.ts';
 import { STEPS } from './steps.ts';
 
 export interface Finding {
@@ -35,7 +35,7 @@ export async function startLesson(
 ): Promise<Lesson> {
   const stopping = new AbortController();
   const { signal } = stopping;
-  const [stage, journal] = [new Stage(cluster, clock, signal), new Journal()];
+  const [stage, journal] = [new LessonObjects(cluster, clock, signal), new LessonJournal()];
   let watching = Promise.resolve();
   await new Promise((begun, failed) => {
     const tell = journal.note.bind(journal);
@@ -59,7 +59,7 @@ export async function startLesson(
     run: (id, report) =>
       inTurn(async () => {
         const experiment = experimentOf(id);
-        const bench = new Bench(stage, journal, report);
+        const bench = new ExperimentOperations(stage, journal, report);
         await stage.reset(experiment.needs);
         await bench.catchUp();
         journal.listen((clusterEvent) => report({ type: 'happening', happening: clusterEvent }));

@@ -56,7 +56,7 @@ const TIMEOUT_MS = 120_000;
 const namespace = NAMESPACE;
 const objectsIn = (file: ManifestName) => objectsOf(MANIFESTS[file], file);
 
-export class Stage {
+export class LessonObjects {
   readonly cluster: LessonCluster;
   readonly clock: Clock;
   readonly #signal: AbortSignal;

@@ -5,15 +5,15 @@ import { builtInRules } from './lint-objects.ts';
 import { totalOf } from './plan/examined.ts';
 import { labelOf } from './plan/object-names.ts';
 import {
-  entryForGap,
+  acceptanceForUnexamined,
   unusedInRepository,
   type AcceptOptions,
   type Outcome,
 } from './plan/repository/entries.ts';
 import { judgeApplications, type RepositoryFinding } from './plan/repository/judge-applications.ts';
-import { gapOf, repairedIn } from './plan/repository/pairs.ts';
+import { unexaminedReasonOf, repairedApplicationIds } from './plan/repository/pairs.ts';
 import type { Revisions } from './plan/repository/rendered-application.ts';
-import { unseenLosses } from './plan/repository/unseen-losses.ts';
+import { possibleLossFinder } from './plan/repository/unseen-losses.ts';
 import { entryText } from './report/entries.ts';
 import {
   stepText,
@@ -28,15 +28,16 @@ export function lintApplications(revisions: Revisions, options: AcceptOptions = 
     rulesOf: builtInRules,
     accepted,
   });
-  const mayLoseData = unseenLosses(revisions);
-  const repaired = new Set(repairedIn(revisions));
+  const mayLoseData = possibleLossFinder(revisions);
+  const repaired = new Set(repairedApplicationIds(revisions));
   const changed = pairs
     .filter(({ isChanged }) => isChanged)
     .map(({ application, failure, ...pair }) => {
-      const reason = failure ?? gapOf(pair);
+      const reason = failure ?? unexaminedReasonOf(pair);
       const isAtRisk = reason !== undefined && mayLoseData(application.id);
       const from = isAtRisk ? versionOf(application.id, revisions) : undefined;
-      const entry = reason === undefined ? undefined : entryForGap(application, from, options);
+      const entry =
+        reason === undefined ? undefined : acceptanceForUnexamined(application, from, options);
       return { application, reason, from, entry };
     });
   const isUpgrade = revisions.previous !== undefined;

@@ -7,7 +7,7 @@ import { applicationOf } from './plan/application.ts';
 import { changeOf, type Change } from './plan/change.ts';
 import { deployerOf, installedObjects } from './plan/effect/effect.ts';
 import { storedObject } from './plan/effect/merged-update.ts';
-import { examinedOf, type Examined } from './plan/examined.ts';
+import { examinedCountsOf, type ExaminedCounts } from './plan/examined.ts';
 import { findProblems } from './plan/find-problems.ts';
 import type { Acceptance, Finding } from './plan/finding.ts';
 import { invalidManifest } from './plan/invalid-manifest.ts';
@@ -15,7 +15,7 @@ import type { Renders, RulesOf } from './plan/renders.ts';
 
 export interface Judgement {
   readonly findings: Finding[];
-  readonly examined: Examined;
+  readonly examined: ExaminedCounts;
   readonly change: Change;
 }
 
@@ -26,7 +26,7 @@ export function lintObjects(renders: Renders, accepted: readonly Acceptance[] = 
     const isOfPrevious = !change.after.malformed.has(object);
     throw new InvalidManifestError(invalidManifest(object, problem), { isOfPrevious });
   }
-  return { findings: findProblems(change, accepted), examined: examinedOf(change), change };
+  return { findings: findProblems(change, accepted), examined: examinedCountsOf(change), change };
 }
 
 /**

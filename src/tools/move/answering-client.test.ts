@@ -4,7 +4,7 @@ import { pods } from '../../core/api/resources.ts';
 import { ManualClock } from '../../core/base/manual-clock.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import type { Transport } from '../../core/client/transport.ts';
-import { answeringClient } from './answering-client.ts';
+import { withRequestTimeout } from './answering-client.ts';
 
 const silent = {
   request: ({ signal }) =>
@@ -15,7 +15,7 @@ test('a request ends with the time-out, and those that clean up end sooner', asy
   const [clock, reported] = [new ManualClock(), [] as string[]];
   const onSilence = ({ message }: Error) => void reported.push(message);
   const patience = { name: 'b', clock, timeoutMs: 15_000, onSilence };
-  const api = answeringClient(createClient(silent), patience).resource(pods);
+  const api = withRequestTimeout(createClient(silent), patience).resource(pods);
   for (const waitMs of [15_000, 2000]) {
     const failure = api.list().catch((error: unknown) => error);
     clock.advance(waitMs);

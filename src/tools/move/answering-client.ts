@@ -13,7 +13,7 @@ import type { TransportRequest } from '../../core/client/transport.ts';
  */
 const AFTER_SILENCE_MS = 2000;
 
-export interface Patience {
+export interface RequestTimeoutOptions {
   /** The cluster's name, for the error message. */
   readonly name: string;
   readonly clock: Clock;
@@ -22,7 +22,7 @@ export interface Patience {
   readonly onSilence: (error: OrdinalError) => void;
 }
 
-export function answeringClient({ transport }: Client, patience: Patience): Client {
+export function withRequestTimeout({ transport }: Client, patience: RequestTimeoutOptions): Client {
   const { name, clock, timeoutMs, onSilence } = patience;
   let isSilent = false;
   const request = async (asked: TransportRequest) => {

@@ -6,10 +6,10 @@ import { ManualClock } from '../../core/base/manual-clock.ts';
 import { seededRandom } from '../../core/base/random.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
-import { begin } from './begin.ts';
+import { beginMove } from './begin.ts';
 import { setWith } from './plan/views.fixture.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { placeOf, setsAt } from './site.ts';
+import { objectNameOf, setClientOf } from './site.ts';
 
 const name = { kind: 'StatefulSet', namespace: 'default', name: 'web' };
 
@@ -22,16 +22,16 @@ function siteOf(context: string, seed: number) {
 async function withVanishingSet(annotations: Record<string, string>) {
   const route = { from: siteOf('a', 1), to: siteOf('b', 2), name };
   const { from, to } = route;
-  const set = await setsAt(from, name).create(setWith({}));
-  await setsAt(to, name).create(setWith({ replicas: 0 }, { annotations }));
+  const set = await setClientOf(from, name).create(setWith({}));
+  await setClientOf(to, name).create(setWith({ replicas: 0 }, { annotations }));
   to.api.beforeRequest = async ({ method, path }) => {
     if (method === 'GET' || !path.endsWith('/statefulsets/web')) return;
     to.api.beforeRequest = undefined;
-    await setsAt(to, name).delete(placeOf(name));
+    await setClientOf(to, name).delete(objectNameOf(name));
   };
   const operations = { checkAdmission: async () => {} } as unknown as PodOperations;
   const options = { operations, mover: 'test', warn: () => {} };
-  return { begin: () => begin(route, set, options), sets: () => to.api.list(statefulSets) };
+  return { begin: () => beginMove(route, set, options), sets: () => to.api.list(statefulSets) };
 }
 
 test('the move continues if an outdated set is gone before it is deleted', async () => {

@@ -4,11 +4,11 @@ import { isTerminating, nameOf, uidOf } from '../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
-import { bringObjects, portableOf } from './bring-objects.ts';
-import { copyOrderOf } from './copy-order.ts';
+import { createTargetObjects, portableObjectsOf } from './bring-objects.ts';
+import { copyRequestOf } from './copy-order.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { heldOwnersOf } from './plan/held-owners.ts';
-import { emptyTwin } from './plan/new-objects.ts';
+import { overriddenFieldManagersOf } from './plan/held-owners.ts';
+import { emptyTargetSet } from './plan/new-objects.ts';
 import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, MoveSettings } from './plan/obstacles.ts';
 import {
@@ -25,13 +25,13 @@ import {
   STANDS_FOR,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
-import { hasShape, patchTo, shapeOf } from './plan/shape.ts';
+import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { gatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
-import { changeSet, patchSet, placeOf, readSet, setsAt, isSameSet } from './site.ts';
-import { surveyOf, type Route } from './survey.ts';
+import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
+import { surveyClusters, type Route } from './survey.ts';
 
-export interface Beginning extends MoveSettings {
+export interface BeginMoveOptions extends MoveSettings {
   readonly operations: PodOperations;
   readonly mover: string;
   readonly warn: (message: string) => void;
@@ -56,14 +56,18 @@ export async function checkAdmission(
   const to = { site: route.to, set: (isPrepared && target.set) || source.set };
   const from = { ...source, site: route.from };
   for (const ordinal of membersOf(record)) {
-    await operations.checkAdmission(copyOrderOf({ from, to, record }, ordinal));
+    await operations.checkAdmission(copyRequestOf({ from, to, record }, ordinal));
   }
 }
 
 /** Returns false if an old set in the target cluster must disappear first. */
-export async function begin(route: Route, set: AnySet, options: Beginning): Promise<boolean> {
+export async function beginMove(
+  route: Route,
+  set: AnySet,
+  options: BeginMoveOptions,
+): Promise<boolean> {
   const { from, to, name } = route;
-  const survey = await surveyOf(route, set);
+  const survey = await surveyClusters(route, set);
   refuseObstacles(survey, options);
   await checkAdmission(route, survey, options.operations);
   const there = survey.target.set;
@@ -73,20 +77,20 @@ export async function begin(route: Route, set: AnySet, options: Beginning): Prom
   if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
     // The old set is recreated, because many StatefulSet fields are immutable.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
-    await setsAt(to, name)
-      .delete(placeOf(name), { preconditions, propagationPolicy: 'Orphan' })
+    await setClientOf(to, name)
+      .delete(objectNameOf(name), { preconditions, propagationPolicy: 'Orphan' })
       // The garbage collector may have finished an earlier deletion since the survey.
       .catch(ignoring(isNotFound));
     return false;
   }
   for (const remark of remarksOn(survey, options)) options.warn(remark);
-  await bringObjects(route, survey, options.warn);
+  await createTargetObjects(route, survey, options.warn);
   const away = await makeTwin(route, survey, options);
   const record: MoveRecord = {
     to: to.name,
     awayUid: uidOf(away),
     own: heldFieldsOf(set),
-    heldOwners: heldOwnersOf(set),
+    heldOwners: overriddenFieldManagersOf(set),
     specs: { home: hashesOf(set), away: hashesOf(away) },
     atHome: set.spec?.replicas ?? 1,
     shared: sharedClaims(survey),
@@ -105,24 +109,24 @@ async function makeTwin(
   settings: MoveSettings,
 ): Promise<AnySet> {
   const { set } = survey.source;
-  const shape = shapeOf(set.kind, heldFieldsOf(set), []);
+  const shape = specForRunning(set.kind, heldFieldsOf(set), []);
   let twin = survey.target.set;
   if (twin) {
     const mark = isPlaceholderFor(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
     const annotations = { [STANDS_FOR]: mark };
-    const spec = { ...patchTo(twin, shape), ...gatePatch(twin, false) };
+    const spec = { ...overriddenFieldsPatch(twin, shape), ...gatePatch(twin, false) };
     twin = await changeSet(to, twin, { annotations, spec });
   } else {
     const classes = { known: survey.target.classes, chosen: settings.storageClass };
-    const [plain] = portableOf([set]) as [AnySet];
-    const { metadata: all, ...rest } = emptyTwin(set, plain, classes);
+    const [plain] = portableObjectsOf([set]) as [AnySet];
+    const { metadata: all, ...rest } = emptyTargetSet(set, plain, classes);
     const { uid: _uid, ownerReferences: _owners, managedFields, ...metadata } = all;
-    twin = await setsAt(to, name).create({ ...rest, metadata });
+    twin = await setClientOf(to, name).create({ ...rest, metadata });
     // `managedFields` needs a separate write, because it is not stored verbatim on creation.
     const body = { metadata: { managedFields } };
     if (managedFields) await patchSet(to, twin, { body });
   }
-  if (isPlaceholderFor(twin, set) && hasShape(twin, shape)) return twin;
+  if (isPlaceholderFor(twin, set) && hasOverriddenFields(twin, shape)) return twin;
   throw new OrdinalError(
     'ORD_MOVE_REFUSED',
     `${to.name} did not store ${nameOf(set)} as it was sent`,

@@ -12,8 +12,8 @@ import { serviceExports } from '../../core/api/multicluster/service-resources.ts
 import { annotationOf, STANDS_FOR } from '../../core/api/ordinal/move-record.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
-import { portable } from '../backup/objects/stored-objects.ts';
-import { objectMaker } from '../backup/restore/objects/create-objects.ts';
+import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
+import { objectCreator } from '../backup/restore/objects/create-objects.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import { withoutNodePorts } from '../backup/objects/renamed-objects.ts';
 import { restoreSteps } from '../backup/restore/objects/restore-order.ts';
@@ -22,10 +22,10 @@ import type { Route } from './survey.ts';
 
 type Warn = (message: string) => void;
 
-export const portableOf = (objects: readonly KubernetesObject[]) =>
-  withFieldOwners(objects.map(portable), fieldOwners(objects));
+export const portableObjectsOf = (objects: readonly KubernetesObject[]) =>
+  withFieldOwners(objects.map(withoutClusterFields), fieldOwners(objects));
 
-export async function bringObjects(route: Route, survey: Survey, warn: Warn): Promise<void> {
+export async function createTargetObjects(route: Route, survey: Survey, warn: Warn): Promise<void> {
   const { to, name } = route;
   await to.client
     .resource(namespaces)
@@ -33,12 +33,12 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
     // A user who may not create namespaces may still use this one.
     .catch(ignoring((error) => isAlreadyExists(error) || isForbidden(error)));
   const present = await readObjects(to.client, name);
-  const maker = objectMaker(to.client);
+  const maker = objectCreator(to.client);
   const isRelease = isReleaseRecordOf(survey.source.set);
   // If the user has installed the chart at the target, the two histories must not be mixed.
   const isOurSet = annotationOf(survey.target.set, STANDS_FOR)?.includes(' ') === true;
   const hasOwnRelease = !isOurSet && survey.target.set !== undefined && present.some(isRelease);
-  for (const object of restoreSteps(portableOf(survey.objects)).before) {
+  for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;
     const same = present.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
     // Helm rewrites a revision's record when it supersedes that revision, so an existing copy of
@@ -62,7 +62,7 @@ export async function bringObjects(route: Route, survey: Survey, warn: Warn): Pr
 
 function differ(one: KubernetesObject, other: KubernetesObject): boolean {
   const essence = (object: KubernetesObject) => {
-    const { metadata: _, ...rest } = withoutNodePorts(portable(object));
+    const { metadata: _, ...rest } = withoutNodePorts(withoutClusterFields(object));
     return rest;
   };
   return !semanticEqual(essence(one), essence(other));

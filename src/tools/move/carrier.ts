@@ -7,16 +7,16 @@ import { persistentVolumeClaims } from '../../core/api/resources.ts';
 import { finishVolumeReturns, returnVolume } from '../../core/volume-guard/give-back.ts';
 import { notEmptyText, reserveCommand } from '../../core/volume-guard/plan/look.ts';
 import { UNEXAMINED, isUnexamined, type LossReason } from '../../core/volume-guard/plan/reason.ts';
-import { portable } from '../backup/objects/stored-objects.ts';
+import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { copyOrderOf, type CopyRoute } from './copy-order.ts';
+import { copyRequestOf, type CopyRoute } from './copy-order.ts';
 import type { Copy, PodOperations } from './pod-operations.ts';
 import { claimFor, effectiveSizeOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
 import type { Transfer, Progress, View } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
 import { otherSide, type Side, COPY_OF, annotationOf } from '../../core/api/ordinal/move-record.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 import { classesAt } from './survey.ts';
 
 /** A copy pass that takes less than this leaves little data for the final pass. */
@@ -25,7 +25,7 @@ const SHORT_PASS_MS = 500;
 const EARLY_PASSES_MAX = 6;
 const LAST_PASSES_MAX = 5;
 
-export interface CarrierOptions {
+export interface VolumeTransferOptions {
   readonly operations: PodOperations;
   readonly clock: Clock;
   readonly storageClass?: string | undefined;
@@ -38,30 +38,34 @@ export interface Pass {
   readonly tookMs: number;
 }
 
-export class Carrier {
+export class VolumeTransfer {
   state: Progress['copy'] = 'none';
   copiedClaims: string[] = [];
   isTriedOut = false;
   /** The side that the copies read from. */
   from: Side | undefined;
-  readonly #options: CarrierOptions;
+  readonly #options: VolumeTransferOptions;
   #copies: Copy[] = [];
   #earlyMs: number[] = [];
   #lastPasses = 0;
   readonly #closing: Promise<void>[] = [];
 
-  constructor(options: CarrierOptions) {
+  constructor(options: VolumeTransferOptions) {
     this.#options = options;
   }
 
-  async open(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
+  async open(
+    sites: Record<Side, MoveCluster>,
+    view: View,
+    { from, ordinals }: Transfer,
+  ): Promise<void> {
     // An earlier copy that lacked a PVC is closed first, because its helper pods still have the
     // other volumes mounted.
     if (this.#copies.length > 0) await this.close();
     const to = otherSide(from);
     this.from = from;
     for (const ordinal of ordinals) {
-      const order = copyOrderOf(routeOf(sites, view, from), ordinal);
+      const order = copyRequestOf(routeOf(sites, view, from), ordinal);
       if (order.claims.length === 0) continue;
       for (const claim of order.claims) {
         await this.#provide(claim, { site: sites[to], view, to, ordinal });
@@ -82,7 +86,7 @@ export class Carrier {
   /** Throws OrdinalError unless the volume that the helper pod has mounted may be overwritten. */
   async #admit(
     source: PersistentVolumeClaim,
-    { site, copy, original, to }: { site: Site; copy: Copy; original: AnySet; to: Side },
+    { site, copy, original, to }: { site: MoveCluster; copy: Copy; original: AnySet; to: Side },
   ): Promise<LossReason> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(source);
@@ -126,8 +130,12 @@ export class Carrier {
    * Starts trial helper pods, so that no member is stopped before it is known that the pods for its
    * copy can run.
    */
-  async tryOut(sites: Record<Side, Site>, view: View, { from, ordinals }: Transfer): Promise<void> {
-    const orders = ordinals.map((ordinal) => copyOrderOf(routeOf(sites, view, from), ordinal));
+  async tryOut(
+    sites: Record<Side, MoveCluster>,
+    view: View,
+    { from, ordinals }: Transfer,
+  ): Promise<void> {
+    const orders = ordinals.map((ordinal) => copyRequestOf(routeOf(sites, view, from), ordinal));
     for (const order of orders)
       if (order.claims.length > 0) await this.#options.operations.tryOut(order);
     this.isTriedOut = true;
@@ -136,7 +144,7 @@ export class Carrier {
   /** Provides a PVC of sufficient size on the destination side. */
   async #provide(
     claim: PersistentVolumeClaim,
-    { site, view, to, ordinal }: { site: Site; view: View; to: Side; ordinal: number },
+    { site, view, to, ordinal }: { site: MoveCluster; view: View; to: Side; ordinal: number },
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
@@ -146,7 +154,7 @@ export class Carrier {
       await finishVolumeReturns(site.client, this.#options.clock);
       const classes = { known: await classesAt(site), chosen: this.#options.storageClass };
       const wanted = { set: view[to].set, ordinal, room, original, classes };
-      await api.create(claimFor(portable(claim) as PersistentVolumeClaim, wanted));
+      await api.create(claimFor(withoutClusterFields(claim) as PersistentVolumeClaim, wanted));
     } else if (isTerminating(there) || (to === 'away' && !isCopyOf(there, original))) {
       const why = isTerminating(there) ? 'is being deleted' : 'contains other data';
       throw new OrdinalError('ORD_MOVE_REFUSED', `the PVC ${name.name} in ${site.name} ${why}`, {
@@ -212,7 +220,7 @@ export class Carrier {
   }
 }
 
-function routeOf(sites: Record<Side, Site>, view: View, from: Side): CopyRoute {
+function routeOf(sites: Record<Side, MoveCluster>, view: View, from: Side): CopyRoute {
   const to = otherSide(from);
   const { record } = view;
   return {

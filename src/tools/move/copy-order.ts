@@ -2,7 +2,7 @@
 import { nameOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { memberOf } from '../../core/volume-copy/plan/member.ts';
-import type { CopyOrder } from './pod-operations.ts';
+import type { CopyRequest } from './pod-operations.ts';
 import type { SideView } from './plan/view.ts';
 import {
   claimNamesOf,
@@ -10,15 +10,15 @@ import {
   podNameOf,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 
 export interface CopyRoute {
-  readonly from: SideView & { readonly site: Site };
-  readonly to: { readonly site: Site; readonly set: AnySet };
+  readonly from: SideView & { readonly site: MoveCluster };
+  readonly to: { readonly site: MoveCluster; readonly set: AnySet };
   readonly record: Pick<MoveRecord, 'own' | 'shared'>;
 }
 
-export function copyOrderOf({ from, to, record }: CopyRoute, ordinal: number): CopyOrder {
+export function copyRequestOf({ from, to, record }: CopyRoute, ordinal: number): CopyRequest {
   const names = claimNamesOf(from.set, ordinal, record);
   const pod = from.pods.find((one) => nameOf(one) === podNameOf(from.set, ordinal));
   const isActive = !isOfflineMember(record, ordinal);

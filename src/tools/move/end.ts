@@ -21,33 +21,36 @@ import {
 import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
 import { releaseClaims } from './keep-claims.ts';
-import { holdNameOf } from './plan/budgets.ts';
+import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import { COPIED_FROM } from './plan/new-objects.ts';
 import type { SideView, View } from './plan/view.ts';
 import { gatePatch } from './plan/placeholders.ts';
-import { patchTo, shapeOf } from './plan/shape.ts';
-import { changeSet, deletePod, type Site } from './site.ts';
+import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
+import { changeSet, deletePod, type MoveCluster } from './site.ts';
 
 /**
  * Finishes the move. It may return before it is done, in which case the caller reads both sets
  * again.
  */
-export async function end(sites: Readonly<Record<Side, Site>>, view: View): Promise<void> {
+export async function finishMove(
+  sites: Readonly<Record<Side, MoveCluster>>,
+  view: View,
+): Promise<void> {
   const { home, away, record } = view;
   const left = record.atHome > 0 ? 'away' : 'home';
   const { set: empty } = view[left];
   // The scheduling gate replaces the placeholders. `ordinals.start` is moved past the last member
   // again, so that applying the old manifest cannot attach the remaining PVCs to new pods.
   if (!hasMovedGate(empty.spec?.template.spec)) {
-    const shape = patchTo(empty, shapeOf(empty.kind, record.own, []));
+    const shape = overriddenFieldsPatch(empty, specForRunning(empty.kind, record.own, []));
     const spec = { ...shape, ...gatePatch(empty, true) };
     return void (await changeSet(sites[left], empty, { spec }));
   }
   await release(sites.away, away, record);
   if (left === 'away') {
     await changeSet(sites.away, away.set, { annotations: { [MOVE_OWNER_ANNOTATION]: null } });
-    return await endAtHome(sites.home, home, record);
+    return await finishMoveAtSource(sites.home, home, record);
   }
   await markClaims(sites.away, away, { record, copyOf: null, sources: home.claims });
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
@@ -59,7 +62,7 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
       [STANDS_FOR]: null,
       [MOVED_FROM]: sites.home.name,
     };
-    const spec = patchTo(arrived, record.own);
+    const spec = overriddenFieldsPatch(arrived, record.own);
     arrived = await changeSet(sites.away, arrived, { annotations, spec });
   }
   const managedFields = ownersAfterMove(arrived, home.set, record.heldOwners ?? []);
@@ -73,10 +76,14 @@ export async function end(sites: Readonly<Record<Side, Site>>, view: View): Prom
 }
 
 /** Finishes the move in the original cluster, without access to the other one. */
-export async function endAtHome(site: Site, home: SideView, record: MoveRecord): Promise<void> {
+export async function finishMoveAtSource(
+  site: MoveCluster,
+  home: SideView,
+  record: MoveRecord,
+): Promise<void> {
   const { set } = home;
   await release(site, home, record);
-  const restored = await changeSet(site, set, { spec: patchTo(set, record.own) });
+  const restored = await changeSet(site, set, { spec: overriddenFieldsPatch(set, record.own) });
   // The field managers are restored in a separate write, because a write that changes a field also
   // takes over its ownership.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
@@ -86,16 +93,20 @@ export async function endAtHome(site: Site, home: SideView, record: MoveRecord):
   });
 }
 
-async function release(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+async function release(site: MoveCluster, side: SideView, record: MoveRecord): Promise<void> {
   await releaseHolds(site, side, record);
   for (const pod of side.placeholders) await deletePod(site, pod);
 }
 
 /** Removes the PodDisruptionBudget of the move, and its owner references on PVCs. */
-export async function releaseHolds(site: Site, side: SideView, record: MoveRecord): Promise<void> {
+export async function releaseHolds(
+  site: MoveCluster,
+  side: SideView,
+  record: MoveRecord,
+): Promise<void> {
   const { set } = side;
   await releaseClaims(site, side, record);
-  const name = { namespace: namespaceOf(set), name: holdNameOf(set) };
+  const name = { namespace: namespaceOf(set), name: drainBudgetNameOf(set) };
   await site.client.resource(podDisruptionBudgets).delete(name).catch(ignoring(isNotFound));
 }
 
@@ -107,7 +118,7 @@ interface ClaimMarks {
 }
 
 async function markClaims(
-  { client }: Site,
+  { client }: MoveCluster,
   { set, claims }: SideView,
   { record, copyOf, sources = [] }: ClaimMarks,
 ): Promise<void> {

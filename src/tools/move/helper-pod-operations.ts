@@ -29,15 +29,15 @@ import { runningUserOf } from '../../core/volume-copy/running-user.ts';
 import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
-import type { Copy, CopyOrder, PodOperations } from './pod-operations.ts';
+import type { Copy, CopyRequest, PodOperations } from './pod-operations.ts';
 import { COPIES_FOR } from './plan/claim-users.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 import { checkTarget } from './target-admission.ts';
 import { humanDuration } from '../../core/api/meta/duration.ts';
 import { systemClock } from '../../core/base/clock.ts';
 
 export interface HelperPodOptions extends OperationContext {
-  readonly clusterOf: (site: Site) => OpenCluster;
+  readonly clusterOf: (site: MoveCluster) => OpenCluster;
   readonly set: SetName;
   /** The text of the bundled agent. */
   readonly agent: Buffer;
@@ -102,7 +102,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
 function helperRequests({ clusterOf, set }: HelperPodOptions) {
   /** Cached by member, because the user of a stopped member cannot be queried. */
   const users = new Map<string, ReturnType<typeof runningUserOf>>();
-  return ({ claims, from, to }: CopyOrder): Record<Role, HelperRequest> => {
+  return ({ claims, from, to }: CopyRequest): Record<Role, HelperRequest> => {
     const findUser = async () => {
       const { name, pod } = from.member;
       if (pod && !users.has(name))
@@ -125,7 +125,7 @@ function helperRequests({ clusterOf, set }: HelperPodOptions) {
 }
 
 async function openCopy(
-  order: CopyOrder,
+  order: CopyRequest,
   options: HelperPodOptions & { readonly requests: Record<Role, HelperRequest> },
 ): Promise<Copy> {
   const closing = new AbortController();
@@ -135,7 +135,7 @@ async function openCopy(
     closing.abort();
     await Promise.allSettled(made.map((helper) => helper.remove()));
   };
-  const start = async (site: Site, role: Role) => {
+  const start = async (site: MoveCluster, role: Role) => {
     const helper = await createHelper(options.clusterOf(site), options.requests[role], work);
     made.push(helper);
     await helper.start();

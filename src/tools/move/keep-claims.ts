@@ -6,23 +6,23 @@ import type { MoveRecord } from '../../core/api/ordinal/move-record.ts';
 import { namespaces, persistentVolumeClaims } from '../../core/api/resources.ts';
 import { isNamespace, keptClaims } from './plan/kept-claims.ts';
 import type { SideView } from './plan/view.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 
-export async function keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]) {
+export async function keepClaims(site: MoveCluster, claims: readonly PersistentVolumeClaim[]) {
   const name = namespaceOf(claims[0]!);
   const uid = uidOf(await site.client.resource(namespaces).get({ name }));
   const owner = { apiVersion: 'v1', kind: 'Namespace', name, uid };
   for (const claim of claims) await changeOwners(site, claim, (owners) => [...owners, owner]);
 }
 
-export async function releaseClaims(site: Site, side: SideView, record: MoveRecord) {
+export async function releaseClaims(site: MoveCluster, side: SideView, record: MoveRecord) {
   for (const claim of keptClaims(side, record)) {
     await changeOwners(site, claim, (owners) => owners.filter((one) => !isNamespace(one)));
   }
 }
 
 async function changeOwners(
-  { client }: Site,
+  { client }: MoveCluster,
   claim: PersistentVolumeClaim,
   change: (owners: readonly OwnerReference[]) => OwnerReference[],
 ): Promise<void> {

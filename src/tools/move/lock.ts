@@ -12,7 +12,7 @@ import type { SetName } from '../backup/objects/set-name.ts';
 import { sleep, steadyMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { formatMicroTime } from '../../core/base/pure/time.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 
 const RENEWAL_MS = 500;
 /**
@@ -34,7 +34,7 @@ export const anotherMover = ({ name }: SetName) =>
   });
 
 /** Returns a function that releases the lock. Throws OrdinalError `ORD_MOVE_BUSY`. */
-export async function lock(site: Site, set: SetName, options: LockOptions) {
+export async function lock(site: MoveCluster, set: SetName, options: LockOptions) {
   const { mover, clock, signal } = options;
   const api = site.client.resource(leases);
   const name = { namespace: set.namespace, name: `${set.name}-ordinal-move` };

@@ -16,10 +16,10 @@ import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
 import { move } from './move.ts';
 import { placeholderFor } from './plan/placeholders.ts';
-import { shapeOf } from './plan/shape.ts';
+import { specForRunning } from './plan/shape.ts';
 import { setWith } from './plan/views.fixture.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { changeSet, placeOf, setsAt, type Site } from './site.ts';
+import { changeSet, objectNameOf, setClientOf, type MoveCluster } from './site.ts';
 
 const name = { kind: 'StatefulSet', namespace: 'default', name: 'web' };
 const own = { replicas: 1 };
@@ -32,19 +32,24 @@ function siteOf(context: string, seed: number) {
 /** A move of one member that is still at home. `meanwhile` runs at its first read of the pods. */
 async function suspendedMove(
   state: Partial<MoveRecord>,
-  meanwhile: (site: Site, home: AnySet) => Promise<unknown>,
+  meanwhile: (site: MoveCluster, home: AnySet) => Promise<unknown>,
 ) {
   const [from, to] = [siteOf('a', 1), siteOf('b', 2)];
   const gated = { spec: { containers: [], schedulingGates: [{ name: MOVED_GATE }] } };
-  const empty = { ...shapeOf(name.kind, own, []), ...(state.isEnding && { template: gated }) };
-  const away = await setsAt(to, name).create(setWith(empty));
+  const empty = {
+    ...specForRunning(name.kind, own, []),
+    ...(state.isEnding && { template: gated }),
+  };
+  const away = await setClientOf(to, name).create(setWith(empty));
   const record = { to: 'b', awayUid: uidOf(away), own, atHome: 1, shared: [], isAtOnce: false };
   const annotations = { [MOVE]: JSON.stringify({ ...record, ...state }) };
-  await setsAt(from, name).create(setWith(shapeOf(name.kind, own, [0]), { annotations }));
+  await setClientOf(from, name).create(
+    setWith(specForRunning(name.kind, own, [0]), { annotations }),
+  );
   from.api.beforeRequest = async ({ path }) => {
     if (!path.endsWith('/pods')) return;
     from.api.beforeRequest = undefined;
-    await meanwhile(from, await setsAt(from, name).get(placeOf(name)));
+    await meanwhile(from, await setClientOf(from, name).get(objectNameOf(name)));
   };
   const options = {
     operations: { fence: async () => true } as unknown as PodOperations,

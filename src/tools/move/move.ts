@@ -12,17 +12,17 @@ import { StatusError } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import { variantsOf } from '../backup/objects/set-objects.ts';
+import { overrideVariantsOf } from '../backup/objects/set-objects.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { begin } from './begin.ts';
-import { bringObjects } from './bring-objects.ts';
-import { Carrier, type Pass } from './carrier.ts';
-import { end, endAtHome, releaseHolds } from './end.ts';
+import { beginMove } from './begin.ts';
+import { createTargetObjects } from './bring-objects.ts';
+import { VolumeTransfer, type Pass } from './carrier.ts';
+import { finishMove, finishMoveAtSource, releaseHolds } from './end.ts';
 import { keepClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { anotherMover, lock } from './lock.ts';
-import { drainHold } from './plan/new-objects.ts';
+import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
 import type { Transfer, Step, View } from './plan/view.ts';
 import type { MoveSettings } from './plan/obstacles.ts';
@@ -37,10 +37,22 @@ import {
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
-import { patchOfFields, patchTo } from './plan/shape.ts';
-import { changeSet, deletePod, patchSet, readSide, confirmSet, type Site } from './site.ts';
-import { situationOf, type MoveRequest, type Situation, type UnderWay } from './situation.ts';
-import { surveyOf } from './survey.ts';
+import { patchOfFields, overriddenFieldsPatch } from './plan/shape.ts';
+import {
+  changeSet,
+  deletePod,
+  patchSet,
+  readSideView,
+  confirmSet,
+  type MoveCluster,
+} from './site.ts';
+import {
+  readMoveState,
+  type MoveRequest,
+  type MoveState,
+  type MoveInProgress,
+} from './situation.ts';
+import { surveyClusters } from './survey.ts';
 import { Waiter } from './waiter.ts';
 
 export type MoveEvent =
@@ -60,7 +72,7 @@ export interface MoveOptions extends OperationContext, MoveSettings {
   readonly tell: (event: MoveEvent) => void;
 }
 
-export type Arrival = Extract<Situation, { type: 'arrived' }> & {
+export type FinishedMove = Extract<MoveState, { type: 'arrived' }> & {
   /** Data that may have been lost on the way, a sentence each. */
   readonly losses?: readonly string[];
 };
@@ -92,9 +104,9 @@ const UNCONDITIONAL_STEPS = new Set<Step['type']>([
  * Moves the set. Throws OrdinalError or StatusError. After a failure, no member is left stopped,
  * provided that the clusters are reachable.
  */
-export async function move(request: MoveRequest, options: MoveOptions): Promise<Arrival> {
+export async function move(request: MoveRequest, options: MoveOptions): Promise<FinishedMove> {
   // Obvious problems are reported before anything is written.
-  await situationOf(request);
+  await readMoveState(request);
   const unlock = await lock(request.isBack ? request.to : request.from, request.name, options);
   const mover = new Mover(request, options);
   try {
@@ -111,7 +123,7 @@ export async function move(request: MoveRequest, options: MoveOptions): Promise<
 }
 
 class Mover {
-  readonly carrier: Carrier;
+  readonly carrier: VolumeTransfer;
   readonly #request: MoveRequest;
   readonly #options: MoveOptions;
   #waiter: Waiter;
@@ -129,13 +141,13 @@ class Mover {
   constructor(request: MoveRequest, options: MoveOptions) {
     [this.#request, this.#options] = [request, options];
     this.#waiter = this.#waiterFor(options);
-    this.carrier = new Carrier(options);
+    this.carrier = new VolumeTransfer(options);
   }
 
-  async run(): Promise<Arrival> {
+  async run(): Promise<FinishedMove> {
     for (;;) {
       const arrival = await this.#persist(async () => {
-        const situation = await situationOf(this.#request);
+        const situation = await readMoveState(this.#request);
         if (situation.type === 'under-way') return void (await this.#advance(situation, true));
         const wasReversed = this.#taken.size > 0 && !this.#endsOppositeMove;
         if (situation.type === 'not-begun' && wasReversed) throw reversedMove(situation.set);
@@ -156,7 +168,7 @@ class Mover {
     this.#waiter = this.#waiterFor({ signal, timeoutMs: GIVING_UP_MS });
     for (let isDone = this.#taken.size === 0; !isDone;) {
       const rested = await this.#persist(async () => {
-        const situation = await situationOf(this.#request);
+        const situation = await readMoveState(this.#request);
         if (situation.type !== 'under-way' || !this.#isOurs(situation.sets.home)) return true;
         return await this.#advance(situation, false);
       });
@@ -180,15 +192,17 @@ class Mover {
     }
   }
 
-  async #withoutRecord(situation: Exclude<Situation, UnderWay>): Promise<Arrival | undefined> {
+  async #withoutRecord(
+    situation: Exclude<MoveState, MoveInProgress>,
+  ): Promise<FinishedMove | undefined> {
     const { set } = situation;
     if (situation.type === 'deserted') {
       const { to: site } = this.#request;
-      const home = await readSide(site, set);
+      const home = await readSideView(site, set);
       await confirmSet(site, set);
-      await endAtHome(site, home, situation.record);
+      await finishMoveAtSource(site, home, situation.record);
     } else if (situation.type === 'not-begun') {
-      const hasBegun = await begin(this.#request, set, this.#options);
+      const hasBegun = await beginMove(this.#request, set, this.#options);
       if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
     } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
     else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
@@ -201,7 +215,7 @@ class Mover {
    * Returns true once this command is the only writer: both sets have its mover ID, and the helper
    * pods of earlier commands are gone.
    */
-  async #takeOver({ sites, sets, record }: UnderWay): Promise<boolean> {
+  async #takeOver({ sites, sets, record }: MoveInProgress): Promise<boolean> {
     const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
     for (const side of sides) {
       const set = sets[side];
@@ -225,14 +239,14 @@ class Mover {
   }
 
   /** Returns true if there is nothing left to do. */
-  async #advance(situation: UnderWay, mayMove: boolean): Promise<boolean> {
+  async #advance(situation: MoveInProgress, mayMove: boolean): Promise<boolean> {
     const { sites, sets, record, goal } = situation;
     for (const loss of record.losses ?? []) this.#losses.add(loss);
     this.#endsOppositeMove = record.isEnding === true && membersOnSide(record, goal).length === 0;
     if (!(await this.#takeOver(situation))) return false;
     const [home, away] = await Promise.all([
-      readSide(sites.home, sets.home, record.stopped),
-      readSide(sites.away, sets.away, record.stopped),
+      readSideView(sites.home, sets.home, record.stopped),
+      readSideView(sites.away, sets.away, record.stopped),
     ]);
     const { clock, isAtOnce = record.isAtOnce } = this.#options;
     const view = { home, away, record: { ...record, isAtOnce } };
@@ -260,7 +274,7 @@ class Mover {
     return false;
   }
 
-  async #carryOut({ sites }: UnderWay, view: View, step: Step): Promise<void> {
+  async #carryOut({ sites }: MoveInProgress, view: View, step: Step): Promise<void> {
     const { carrier } = this;
     // Drop the copy if a pod may run at the destination, because that pod may change files that the
     // copy relies on.
@@ -273,14 +287,14 @@ class Mover {
       } else carrier.doubt();
     }
     if ('warning' in step && step.warning) this.#options.warn(step.warning);
-    if (step.type === 'end') await end(sites, view);
+    if (step.type === 'end') await finishMove(sites, view);
     else if (step.type === 'create-placeholder') await this.#createPlaceholder(sites, view, step);
     else if (step.type === 'copy-update') await this.#copyUpdate(sites, view, step.fields);
     else if (step.type === 'open-copy' || step.type === 'copy') await this.#copy(sites, view, step);
     else if (step.type === 'try-out') await carrier.tryOut(sites, view, step.transfer);
     else if (step.type === 'shape') {
       const { set } = view[step.side];
-      await changeSet(sites[step.side], set, { spec: patchTo(set, step.shape) });
+      await changeSet(sites[step.side], set, { spec: overriddenFieldsPatch(set, step.shape) });
     } else if (step.type === 'hold-drains' || step.type === 'keep-claims') {
       await this.#hold(sites[step.side], view, step);
     } else if (step.type === 'tell-joined') {
@@ -292,7 +306,7 @@ class Mover {
   }
 
   async #createPlaceholder(
-    sites: UnderWay['sites'],
+    sites: MoveInProgress['sites'],
     view: View,
     { side, ordinal }: { side: Side; ordinal: number },
   ): Promise<void> {
@@ -314,21 +328,21 @@ class Mover {
   }
 
   async #hold(
-    site: Site,
+    site: MoveCluster,
     view: View,
     step: Extract<Step, { type: 'hold-drains' | 'keep-claims' }>,
   ) {
     const { set } = view[step.side];
     if (step.type === 'keep-claims') await this.#keepClaims(site, step.claims);
-    else await site.client.resource(podDisruptionBudgets).create(drainHold(set));
+    else await site.client.resource(podDisruptionBudgets).create(drainBlockingBudget(set));
     // If another command ended the move while this one was suspended, this command must remove what
     // it has just created, because nobody else will.
-    const now = await situationOf(this.#request);
+    const now = await readMoveState(this.#request);
     if (now.type === 'under-way' && !now.record.isEnding) return;
-    await releaseHolds(site, await readSide(site, set), view.record);
+    await releaseHolds(site, await readSideView(site, set), view.record);
   }
 
-  async #keepClaims(site: Site, claims: readonly PersistentVolumeClaim[]): Promise<void> {
+  async #keepClaims(site: MoveCluster, claims: readonly PersistentVolumeClaim[]): Promise<void> {
     try {
       await keepClaims(site, claims);
     } catch (error) {
@@ -342,12 +356,12 @@ class Mover {
   }
 
   /** Brings the objects that have been added since the move began, such as a Helm revision. */
-  async #bringObjects(sites: UnderWay['sites'], { home }: View): Promise<void> {
+  async #bringObjects(sites: MoveInProgress['sites'], { home }: View): Promise<void> {
     const route = { from: sites.home, to: sites.away, name: this.#request.name };
-    await bringObjects(route, await surveyOf(route, home.set), this.#options.warn);
+    await createTargetObjects(route, await surveyClusters(route, home.set), this.#options.warn);
   }
 
-  async #copyUpdate(sites: UnderWay['sites'], view: View, fields: readonly string[]) {
+  async #copyUpdate(sites: MoveInProgress['sites'], view: View, fields: readonly string[]) {
     const { home, away } = view;
     await this.#bringObjects(sites, view);
     const spec = patchOfFields(away.set, home.set.spec ?? {}, fields);
@@ -355,7 +369,11 @@ class Mover {
     this.#options.tell({ type: 'updated', fields, at: sites.away.name });
   }
 
-  async #write(sites: UnderWay['sites'], view: View, step: Extract<Step, { record: object }>) {
+  async #write(
+    sites: MoveInProgress['sites'],
+    view: View,
+    step: Extract<Step, { record: object }>,
+  ) {
     const { type, record } = step;
     const transfer = 'transfer' in step ? step.transfer : undefined;
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
@@ -386,7 +404,7 @@ class Mover {
   }
 
   async #copy(
-    sites: UnderWay['sites'],
+    sites: MoveInProgress['sites'],
     view: View,
     step: Extract<Step, { type: 'open-copy' | 'copy' }>,
   ): Promise<void> {
@@ -411,7 +429,7 @@ class Mover {
   }
 
   async #handOver(
-    { sites, sets }: UnderWay,
+    { sites, sets }: MoveInProgress,
     step: Extract<Step, { type: 'hand-over' }>,
   ): Promise<void> {
     const { operations, clock, tell, warn } = this.#options;
@@ -440,7 +458,7 @@ const reversedMove = (set: AnySet) =>
   });
 
 const hasRequiredAntiAffinity = (set: AnySet) =>
-  variantsOf(set).some(({ spec }) => {
+  overrideVariantsOf(set).some(({ spec }) => {
     const { podAntiAffinity } = spec?.template.spec?.affinity ?? {};
     return podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length;
   });

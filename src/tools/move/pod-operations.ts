@@ -5,10 +5,10 @@ import type { Member } from '../../core/volume-copy/plan/member.ts';
 import type { EmptinessResult } from '../../core/volume-guard/plan/look.ts';
 import type { LossReason } from '../../core/volume-guard/plan/reason.ts';
 import type { HookRun } from '../../core/workload/run-hook.ts';
-import type { Site } from './site.ts';
+import type { MoveCluster } from './site.ts';
 
-export interface CopyEnd {
-  readonly site: Site;
+export interface CopyEndpoint {
+  readonly site: MoveCluster;
   /** The member as that side's set defines it. */
   readonly member: Member;
   /** False for a member that is offline. */
@@ -16,10 +16,10 @@ export interface CopyEnd {
 }
 
 /** The volumes of one member. They have the same names at both ends. */
-export interface CopyOrder {
+export interface CopyRequest {
   readonly claims: readonly PersistentVolumeClaim[];
-  readonly from: CopyEnd;
-  readonly to: CopyEnd;
+  readonly from: CopyEndpoint;
+  readonly to: CopyEndpoint;
 }
 
 export interface Copy {
@@ -27,7 +27,7 @@ export interface Copy {
   look(claim: PersistentVolumeClaim): Promise<EmptinessResult>;
   /**
    * Allows the copy to overwrite the receiving volumes. Call it before the first pass, with a
-   * reason for each PVC in the `CopyOrder`.
+   * reason for each PVC in the `CopyRequest`.
    */
   allow(reasons: readonly LossReason[]): void;
   /**
@@ -44,16 +44,16 @@ export interface Copy {
 
 export interface PodOperations {
   /** Ends the copies of all earlier commands. Returns false if one may still write. */
-  fence(site: Site): Promise<boolean>;
+  fence(site: MoveCluster): Promise<boolean>;
   /** Asks by dry runs whether both clusters admit the pods. Throws with the server's reason. */
-  checkAdmission(order: CopyOrder): Promise<void>;
+  checkAdmission(order: CopyRequest): Promise<void>;
   /**
    * Starts the helper pods without their volumes, as a trial for a copy that can begin only after
    * the member has stopped.
    */
-  tryOut(order: CopyOrder): Promise<void>;
+  tryOut(order: CopyRequest): Promise<void>;
   /** Nothing is written before the first pass. */
-  open(order: CopyOrder): Promise<Copy>;
+  open(order: CopyRequest): Promise<Copy>;
   /** Throws with the hook's output if it fails. */
-  runHook(site: Site, run: HookRun): Promise<void>;
+  runHook(site: MoveCluster, run: HookRun): Promise<void>;
 }

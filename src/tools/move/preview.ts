@@ -1,7 +1,7 @@
 // Computes the remaining work of a move without changing anything.
 import { nameOf } from '../../core/api/meta/object.ts';
 import { checkAdmission, refuseObstacles } from './begin.ts';
-import { copyOrderOf } from './copy-order.ts';
+import { copyRequestOf } from './copy-order.ts';
 import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
@@ -11,9 +11,9 @@ import {
   membersOf,
   otherSide,
 } from '../../core/api/ordinal/move-record.ts';
-import { readSide } from './site.ts';
-import { situationOf, type MoveRequest } from './situation.ts';
-import { surveyOf } from './survey.ts';
+import { readSideView } from './site.ts';
+import { readMoveState, type MoveRequest } from './situation.ts';
+import { surveyClusters } from './survey.ts';
 
 export interface Preview extends Pick<ForecastFacts, 'side' | 'record' | 'ordinals'> {
   /** The objects to copy first, such as `Service/nginx`. Empty if the move has begun. */
@@ -27,16 +27,16 @@ export async function preview(
   settings: MoveSettings,
   operations: PodOperations,
 ): Promise<Preview | undefined> {
-  const situation = await situationOf(request);
+  const situation = await readMoveState(request);
   if (situation.type === 'under-way') {
     const { sites, sets, record, goal } = situation;
     const from = otherSide(goal);
     const left = membersOnSide(record, from);
-    const side = await readSide(sites[from], sets[from]);
+    const side = await readSideView(sites[from], sets[from]);
     const to = { site: sites[goal], set: sets[goal] };
     for (const ordinal of left) {
       await operations.checkAdmission(
-        copyOrderOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
+        copyRequestOf({ from: { ...side, site: sites[from] }, to, record }, ordinal),
       );
     }
     return {
@@ -49,7 +49,7 @@ export async function preview(
   }
   if (situation.type !== 'not-begun') return undefined;
   const { set } = situation;
-  const survey = await surveyOf(request, set);
+  const survey = await surveyClusters(request, set);
   refuseObstacles(survey, settings);
   await checkAdmission(request, survey, operations);
   const own = heldFieldsOf(set);

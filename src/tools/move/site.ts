@@ -14,7 +14,7 @@ import { isPlaceholder } from './plan/placeholders.ts';
 import type { SideView } from './plan/view.ts';
 import { podNameOf, type MoveRecord } from '../../core/api/ordinal/move-record.ts';
 
-export interface Site {
+export interface MoveCluster {
   /** The cluster's kubeconfig context, for messages. */
   readonly name: string;
   readonly client: Client;
@@ -23,13 +23,13 @@ export interface Site {
 const definitionOf = ({ kind }: Pick<SetName, 'kind'>) =>
   kind === 'OrdinalSet' ? ordinalSets : (statefulSets as ResourceDefinition<AnySet>);
 
-export const setsAt = ({ client }: Site, set: Pick<SetName, 'kind'>) =>
+export const setClientOf = ({ client }: MoveCluster, set: Pick<SetName, 'kind'>) =>
   client.resource(definitionOf(set));
 
-export const placeOf = ({ namespace, name }: SetName) => ({ namespace, name });
+export const objectNameOf = ({ namespace, name }: SetName) => ({ namespace, name });
 
-export async function readSet(site: Site, name: SetName): Promise<AnySet | undefined> {
-  return await setsAt(site, name).get(placeOf(name)).catch(ignoring(isNotFound));
+export async function readSet(site: MoveCluster, name: SetName): Promise<AnySet | undefined> {
+  return await setClientOf(site, name).get(objectNameOf(name)).catch(ignoring(isNotFound));
 }
 
 interface SetChange {
@@ -42,7 +42,11 @@ interface SetChange {
  * Updates the set only if it is unchanged since it was read, so that stale decisions and superseded
  * commands have no effect.
  */
-export async function changeSet(site: Site, set: AnySet, change: SetChange): Promise<AnySet> {
+export async function changeSet(
+  site: MoveCluster,
+  set: AnySet,
+  change: SetChange,
+): Promise<AnySet> {
   const { annotations = {}, spec = {}, managedFields = [] } = change;
   const { uid, resourceVersion } = set.metadata;
   const managers = managedFields.length > 0 && { managedFields };
@@ -60,7 +64,7 @@ export const isSameSet = (one: AnySet, other: AnySet) =>
  * Throws a conflict if the set has changed since it was read. A command can be suspended between
  * its reads of the set and of the pods, and would then judge its successor's pods by an old record.
  */
-export async function confirmSet(site: Site, set: AnySet): Promise<void> {
+export async function confirmSet(site: MoveCluster, set: AnySet): Promise<void> {
   const name = { kind: set.kind, namespace: namespaceOf(set), name: nameOf(set) };
   const now = await readSet(site, name);
   if (now && isSameSet(now, set)) return;
@@ -72,29 +76,29 @@ export async function confirmSet(site: Site, set: AnySet): Promise<void> {
  * that the move reads both clusters again.
  */
 export async function patchSet(
-  site: Site,
+  site: MoveCluster,
   set: AnySet,
   { body, subresource }: { body: object; subresource?: 'status' },
 ): Promise<AnySet> {
   const name = namespacedName(set);
   const target = subresource ? { ...name, subresource } : name;
   try {
-    return await setsAt(site, set).patch(target, { type: 'merge', body });
+    return await setClientOf(site, set).patch(target, { type: 'merge', body });
   } catch (error) {
     if (!isNotFound(error)) throw error;
     throw conflict(definitionOf(set), name.name, 'the object has been deleted');
   }
 }
 
-export async function deletePod({ client }: Site, pod: Pod): Promise<void> {
+export async function deletePod({ client }: MoveCluster, pod: Pod): Promise<void> {
   const name = namespacedName(pod);
   const preconditions = { uid: uidOf(pod) };
   await client.resource(pods).delete(name, { preconditions }).catch(ignoring(isNotFound));
 }
 
 /** While members are stopped, this is polled often and reads only their objects. */
-export async function readSide(
-  { client }: Site,
+export async function readSideView(
+  { client }: MoveCluster,
   set: AnySet,
   stopped?: MoveRecord['stopped'],
 ): Promise<SideView> {

@@ -6,7 +6,7 @@ import { statefulSets } from '../../core/api/resources.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import type { Transport } from '../../core/client/transport.ts';
 import { setWith } from './plan/views.fixture.ts';
-import { situationOf } from './situation.ts';
+import { readMoveState } from './situation.ts';
 
 function siteWith(name: string, set: AnySet | undefined) {
   const request = async () => set ?? Promise.reject(notFound(statefulSets, 'web'));
@@ -15,7 +15,7 @@ function siteWith(name: string, set: AnySet | undefined) {
 
 function between(source: AnySet | undefined, target: AnySet | undefined, isBack = false) {
   const name = { kind: 'StatefulSet', namespace: 'default', name: 'web' };
-  return situationOf({ from: siteWith('a', source), to: siteWith('b', target), name, isBack });
+  return readMoveState({ from: siteWith('a', source), to: siteWith('b', target), name, isBack });
 }
 
 function homeWith(atHome: number) {

@@ -12,20 +12,20 @@ import {
   recordOf,
 } from '../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
-import { readSet, type Site } from './site.ts';
+import { readSet, type MoveCluster } from './site.ts';
 import type { Route } from './survey.ts';
 
-export interface UnderWay {
+export interface MoveInProgress {
   readonly type: 'under-way';
   readonly record: MoveRecord;
-  readonly sites: Readonly<Record<Side, Site>>;
+  readonly sites: Readonly<Record<Side, MoveCluster>>;
   readonly sets: Readonly<Record<Side, AnySet>>;
   readonly goal: Side;
 }
 
-export type Situation =
+export type MoveState =
   | { readonly type: 'not-begun'; readonly set: AnySet }
-  | UnderWay
+  | MoveInProgress
   /** No member has left yet, and the set in the target cluster has been deleted. */
   | { readonly type: 'deserted'; readonly set: AnySet; readonly record: MoveRecord }
   /** `left` is the set in the cluster that the members have left. */
@@ -40,7 +40,7 @@ const refusal = (message: string, action: string) =>
   new OrdinalError('ORD_MOVE_REFUSED', message, { action });
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED`. */
-export async function situationOf({ from, to, name, isBack }: MoveRequest): Promise<Situation> {
+export async function readMoveState({ from, to, name, isBack }: MoveRequest): Promise<MoveState> {
   const [source, target] = await Promise.all([readSet(from, name), readSet(to, name)]);
   if (source && target && uidOf(source) === uidOf(target)) {
     throw refusal(

@@ -12,12 +12,12 @@ import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { secrets, storageClasses } from '../../core/api/resources.ts';
 import { readObjects } from '../backup/objects/read-objects.ts';
 import type { SetName } from '../backup/objects/set-name.ts';
-import { isSet, setObjects, variantsOf } from '../backup/objects/set-objects.ts';
+import { isSet, setObjects, overrideVariantsOf } from '../backup/objects/set-objects.ts';
 import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { holdNameOf } from './plan/budgets.ts';
+import { drainBudgetNameOf } from './plan/budgets.ts';
 import type { Survey } from './plan/obstacles.ts';
-import { placeOf, readSide, setsAt, type Site } from './site.ts';
+import { objectNameOf, readSideView, setClientOf, type MoveCluster } from './site.ts';
 
 interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
@@ -29,14 +29,14 @@ const autoscalers = define<Autoscaler>('autoscaling/v2', [
 ]);
 
 export interface Route {
-  readonly from: Site;
-  readonly to: Site;
+  readonly from: MoveCluster;
+  readonly to: MoveCluster;
   readonly name: SetName;
 }
 
 /** Returns undefined if the kind is not served or is forbidden. */
 async function visible<T extends KubernetesObject>(
-  { client }: Site,
+  { client }: MoveCluster,
   kind: ResourceDefinition<T>,
   namespace?: string,
 ): Promise<readonly T[] | undefined> {
@@ -44,30 +44,31 @@ async function visible<T extends KubernetesObject>(
   return (await listAll(client.resource(kind), selection).catch(ignoring(isHidden)))?.items;
 }
 
-export const classesAt = async (site: Site) => (await visible(site, storageClasses))?.map(nameOf);
+export const classesAt = async (site: MoveCluster) =>
+  (await visible(site, storageClasses))?.map(nameOf);
 
-export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<Survey> {
+export async function surveyClusters({ from, to, name }: Route, set: AnySet): Promise<Survey> {
   const { namespace } = name;
   const otherKind = { kind: name.kind === 'OrdinalSet' ? 'StatefulSet' : 'OrdinalSet' };
   const [source, all, scalers, exported] = await Promise.all([
-    readSide(from, set),
+    readSideView(from, set),
     readObjects(from.client, name),
     visible(from, autoscalers, namespace),
     Promise.all([from, to].map((site) => visible(site, serviceExports, namespace))),
   ]);
   const [sets, namesake, { pods, claims }, classes] = await Promise.all([
-    setsAt(to, name)
+    setClientOf(to, name)
       .list({ namespace, fieldSelector: `metadata.name=${name.name}` })
       .catch(ignoring(isNotFound)),
-    setsAt(to, otherKind).get(placeOf(name)).catch(ignoring(isHidden)),
-    readSide(to, set),
+    setClientOf(to, otherKind).get(objectNameOf(name)).catch(ignoring(isHidden)),
+    readSideView(to, set),
     classesAt(to),
   ]);
   const comesAlong = (object: KubernetesObject) =>
     !isSet(object) &&
     !['PersistentVolumeClaim', 'ControllerRevision'].includes(object.kind) &&
-    nameOf(object) !== holdNameOf(set);
-  const named = variantsOf(set).flatMap(({ spec }) => [
+    nameOf(object) !== drainBudgetNameOf(set);
+  const named = overrideVariantsOf(set).flatMap(({ spec }) => [
     ...podReferences({ metadata: {}, spec: spec?.template.spec } as Pod).claims,
   ]);
   const templates = set.spec?.volumeClaimTemplates?.map(nameOf) ?? [];
@@ -104,7 +105,7 @@ export async function surveyOf({ from, to, name }: Route, set: AnySet): Promise<
  * Multi-Cluster Services API, but it works only over a link. Any other cluster that has the API
  * installed is assumed to be linked.
  */
-async function areLinked(...sites: readonly [Site, Site]): Promise<boolean> {
+async function areLinked(...sites: readonly [MoveCluster, MoveCluster]): Promise<boolean> {
   if (!(await Promise.all(sites.map(({ client }) => isOrdinalCluster(client)))).includes(true))
     return true;
   const [here, there] = await Promise.all(

@@ -8,7 +8,7 @@ import { refusalOf } from '../../core/volume-copy/admission.ts';
 import { planHelper, type HelperRequest } from '../../core/volume-copy/helper-job.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
-import type { CopyEnd } from './pod-operations.ts';
+import type { CopyEndpoint } from './pod-operations.ts';
 
 /**
  * Matches the error about a missing ServiceAccount, which is ignored because the move copies the
@@ -18,7 +18,7 @@ const LACKS_ACCOUNT = /serviceaccount ".*" not found/;
 
 /** Throws OrdinalError `ORD_MOVE_REFUSED` with the server's reason. */
 export async function checkTarget(
-  { site, member, isActive }: CopyEnd,
+  { site, member, isActive }: CopyEndpoint,
   { namespace, helper }: { namespace: string; helper: HelperRequest | undefined },
   work: OperationContext,
 ): Promise<void> {

@@ -18,7 +18,7 @@ import type {
 import { AGENT_FILE, agentPod } from '../../../src/tools/check/plan/workloads/client-pods.ts';
 import { AgentClient } from '../../../src/tools/check/workload/agent-client.ts';
 import { startClientPod } from '../../../src/tools/check/workload/client-pod.ts';
-import type { WorkloadSetting } from '../../../src/tools/check/workload/workload.ts';
+import type { WorkloadContext } from '../../../src/tools/check/workload/workload.ts';
 import { until } from '../../e2e/until.ts';
 import type { TestNamespace } from '../test-namespace.ts';
 
@@ -49,7 +49,7 @@ export class Writer {
     const setting = {
       cluster: cluster.api,
       signal: new AbortController().signal,
-    } as unknown as WorkloadSetting;
+    } as unknown as WorkloadContext;
     const program = new URL(`../../../dist/check-agents/${target.driver}.cjs.gz`, import.meta.url);
     const pod = await startClientPod(setting, {
       namespace: name,

@@ -10,7 +10,7 @@ import type {
 import { keyOf, nameOf, namespaceOf } from '../../../src/core/api/meta/object.ts';
 import { statusError } from '../../../src/core/api/meta/status-error.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
-import { openPlace } from '../../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-place.ts';
 import { listBackups } from '../../../src/tools/backup/format/read-backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
@@ -170,7 +170,7 @@ class Run {
 
   /** The output and the backup have the same list, and it is empty unless something was wrong. */
   async #checkReport(printed: readonly string[] = [], isDamaged = false): Promise<void> {
-    const { place } = await openPlace(this.#place, {});
+    const { place } = await openLocation(this.#place, {});
     const last = (await listBackups(place)).at(-1);
     const { leftOut = [], notes = [] } = last?.info ?? {};
     this.#lastBackup = last?.name ?? '';

@@ -10,7 +10,7 @@ import { withOutageRetries } from '../../../src/core/client/patient-cluster.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { readVerifications } from '../../../src/tools/backup/format/verifications.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
-import { openPlace } from '../../../src/tools/backup/storage/open-place.ts';
+import { openLocation } from '../../../src/tools/backup/storage/open-place.ts';
 import { abortRestores } from '../../../src/tools/backup/unfinished/abort-restore.ts';
 import { verifyBackup } from '../../../src/tools/backup/verify/verify.ts';
 import type { Interruption, Command, CommandOptions } from './command.ts';
@@ -167,7 +167,7 @@ class Run {
     deletion.cancel();
     this.#crashes.lack = undefined;
 
-    const { place } = await openPlace(this.#place, {});
+    const { place } = await openLocation(this.#place, {});
     const stored = await readVerifications(place, this.#backup);
     const failure = stored.find((one) => one.failure)?.failure;
     if (failure && !this.#story.isBad) throw new Violated('intactBackupsNeverFail', failure);

@@ -10,8 +10,8 @@ import { sleep } from '../../../src/core/base/clock.ts';
 import { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { Random } from '../../../src/core/base/random.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
-import type { Copy, CopyOrder, PodOperations } from '../../../src/tools/move/pod-operations.ts';
-import { works } from '../../../src/tools/move/plan/budgets.ts';
+import type { Copy, CopyRequest, PodOperations } from '../../../src/tools/move/pod-operations.ts';
+import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
 import { isSafe, type CountedFiles } from '../../ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
@@ -109,7 +109,7 @@ export class Ledger {
   }
 
   /** As the scheduler does for the helper pod, which is not simulated. */
-  async #bindForeign({ claims, to }: CopyOrder, pause: () => Promise<void>): Promise<void> {
+  async #bindForeign({ claims, to }: CopyRequest, pause: () => Promise<void>): Promise<void> {
     const { history, users } = this.#options.clusters().find(({ name }) => name === to.site.name)!;
     const volume = () => history.objects(persistentVolumes).get(FOREIGN);
     const claim = () => history.objects(persistentVolumeClaims).get(keyOf(claims[0]!))!;
@@ -147,7 +147,7 @@ export class Ledger {
     const all = this.members();
     const own = all.find((one) => uidOf(one.pod) === uidOf(pod));
     if (hook !== 'hand-over' || own?.pod.metadata.labels?.['role'] !== LEADS.role) return;
-    const successors = all.filter((one) => one !== own && works(one.pod));
+    const successors = all.filter((one) => one !== own && isPodWorking(one.pod));
     const successor = successors[this.#options.random.integer(Math.max(successors.length, 1))];
     if (!successor) throw new Error('nobody can take over');
     await this.lead(own, null);
@@ -187,7 +187,7 @@ export class Ledger {
   }
 
   /** What it has sent arrives also when its command is dead, as long as its pod is there. */
-  #copy({ claims, from, to }: CopyOrder, process: SimulatedProcess): Copy {
+  #copy({ claims, from, to }: CopyRequest, process: SimulatedProcess): Copy {
     const { world, reality, random } = this.#options;
     const ends = claims.map((claim) => ({
       source: this.#volumeAt(from.site.name, claim) ?? '',

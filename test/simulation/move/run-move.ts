@@ -18,9 +18,9 @@ import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { move } from '../../../src/tools/move/move.ts';
-import { works } from '../../../src/tools/move/plan/budgets.ts';
+import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
 import { MOVE, MOVED_FROM, recordOf } from '../../../src/core/api/ordinal/move-record.ts';
-import { setsAt, type Site } from '../../../src/tools/move/site.ts';
+import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
 import { DataLedger } from '../../ledger/data-ledger.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
@@ -196,9 +196,9 @@ class Run {
     return this.#drawn.running.length;
   }
 
-  #ready = () => this.#ledger.members().filter(({ pod }) => works(pod));
+  #ready = () => this.#ledger.members().filter(({ pod }) => isPodWorking(pod));
 
-  #siteOf = ({ name, users }: SmallCluster): Site => ({ name, client: users.client });
+  #siteOf = ({ name, users }: SmallCluster): MoveCluster => ({ name, client: users.client });
 
   async #until<T>(work: Promise<T>): Promise<T | undefined> {
     let outcome: { value?: T } | undefined;
@@ -215,7 +215,7 @@ class Run {
     const [{ set, budget }, [a]] = [this.#drawn, this.#clusters];
     for (const cluster of this.#clusters) await cluster.start();
     if (budget) await a.users.client.resource(podDisruptionBudgets).create(budget);
-    return await setsAt(this.#siteOf(a), set).create(set);
+    return await setClientOf(this.#siteOf(a), set).create(set);
   }
 
   async #elect(): Promise<void> {
@@ -247,7 +247,7 @@ class Run {
   async #applyAgain(): Promise<void> {
     const { set } = this.#drawn;
     for (const cluster of this.#clusters) {
-      const api = setsAt(this.#siteOf(cluster), set);
+      const api = setClientOf(this.#siteOf(cluster), set);
       const now = await api.get(PLACE);
       const record = recordOf(now);
       if (typeof record !== 'object' || record.isEnding) continue;
@@ -320,7 +320,11 @@ class Run {
     });
   }
 
-  #site(cluster: SmallCluster, { process, onSend, seenReady }: Command, isTroubled: boolean): Site {
+  #site(
+    cluster: SmallCluster,
+    { process, onSend, seenReady }: Command,
+    isTroubled: boolean,
+  ): MoveCluster {
     const link = cluster.link({ onSend });
     if (isTroubled && this.#random.integer(3) === 0) link.requestFaults.set('lost-answer', 8);
     const inner = link.transportFor(process);
@@ -375,7 +379,7 @@ class Run {
   async #checkEnd(before: AnySet, isBack: boolean): Promise<void> {
     const fail = (text: string) => this.world.fail('comesRight', text);
     const goal = this.#clusters[isBack ? 0 : 1];
-    const set = await setsAt(this.#siteOf(goal), before).get(PLACE);
+    const set = await setClientOf(this.#siteOf(goal), before).get(PLACE);
     if (!semanticEqual(set.spec, before.spec)) fail(`the spec is ${JSON.stringify(set.spec)}`);
     const marks = Object.keys(set.metadata.annotations ?? {}).filter((key) => key !== MOVED_FROM);
     if (marks.length > 0) fail(`the set has ${marks.join()}`);

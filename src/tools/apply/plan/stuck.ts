@@ -7,7 +7,7 @@ const PATIENCE_MS = 30_000;
 const PROBE_PATIENCE_MS = 120_000;
 
 /** For each object that needs the user's help, the time since which it has needed it. */
-export type Troubles = ReadonlyMap<string, number>;
+export type StuckSince = ReadonlyMap<string, number>;
 
 type Answer = Pick<Explanation<string>, 'object' | 'waits' | 'members'>;
 
@@ -17,10 +17,10 @@ function waitsOf(answers: readonly Answer[]): [string, Reason<string>][] {
     .flatMap(({ object, waits }) => waits.map((wait): [string, Reason<string>] => [object, wait]));
 }
 
-export function judgeWaits(answers: readonly Answer[], before: Troubles, nowMs: number) {
+export function judgeWaits(answers: readonly Answer[], before: StuckSince, nowMs: number) {
   const waits = waitsOf(answers);
   const needy = waits.filter(([object, wait]) => needsUser(wait, object));
-  const troubles: Troubles = new Map(needy.map(([key]) => [key, before.get(key) ?? nowMs]));
+  const troubles: StuckSince = new Map(needy.map(([key]) => [key, before.get(key) ?? nowMs]));
   const isStuck = needy.some(([object, { reason }]) => {
     const forMs = nowMs - (troubles.get(object) ?? nowMs);
     return forMs >= (reason === 'ProbeFails' ? PROBE_PATIENCE_MS : PATIENCE_MS);

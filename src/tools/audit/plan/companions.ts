@@ -18,7 +18,7 @@ function hasDatabaseFiles({ name, mountPath, readOnly }: VolumeMount): boolean {
 }
 
 /** Whether the running database on this volume also keeps files on another PVC. */
-export function hasCompanion({ claim, pods }: Volume): boolean {
+export function hasFilesOnOtherClaim({ claim, pods }: Volume): boolean {
   const names = pods.flatMap(({ spec }) => {
     const { containers = [], volumes = [], restartPolicy = 'Always' } = spec ?? {};
     if (restartPolicy !== 'Always') return [];

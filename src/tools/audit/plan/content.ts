@@ -41,12 +41,12 @@ function serversOn({ claim, pods, workloads, set }: Volume): Container[] {
  * The custom resources through which operators manage this volume. A resource that could not be
  * read is assumed to exist.
  */
-export const keepersOf = ({ operators }: Volume) =>
+export const managingResourcesOf = ({ operators }: Volume) =>
   operators.filter(({ object, isUnread }) => object !== undefined || isUnread);
 
 function operatedDatabaseOn(volume: Volume): Database | undefined {
   const types = [
-    ...keepersOf(volume).map(({ of }) => ({ apiVersion: `${of.group}/`, kind: of.kind })),
+    ...managingResourcesOf(volume).map(({ of }) => ({ apiVersion: `${of.group}/`, kind: of.kind })),
     ...(volume.claim.metadata.ownerReferences ?? []).filter(isCustom),
   ];
   return types
@@ -59,7 +59,7 @@ export const databaseOn = (volume: Volume): Database | undefined =>
 
 /** The name of the database's custom resource, workload or pod. */
 export const serverNameOf = (volume: Volume) =>
-  keepersOf(volume)[0]?.name ??
+  managingResourcesOf(volume)[0]?.name ??
   nameOf(volume.workloads.find(({ kind }) => kind !== 'CronJob') ?? volume.pods[0] ?? volume.claim);
 
 export const serverKeyOf = (volume: Volume) =>
@@ -77,7 +77,7 @@ const purposeOf = ({ claim, set }: Volume) =>
  */
 const REPLICATING_MIN = 3;
 
-export interface Holding {
+export interface VolumeContent {
   /** Undefined if the kind of data is unknown. */
   readonly content: Content | undefined;
   /**
@@ -87,7 +87,7 @@ export interface Holding {
   readonly isStopped: boolean;
 }
 
-export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => Holding {
+export function volumeContentFinder(volumes: readonly Volume[]): (volume: Volume) => VolumeContent {
   const running = new Map<string, number>();
   for (const volume of volumes.filter((one) => isUsed(one) && !isOperatorRepository(one.claim))) {
     running.set(serverKeyOf(volume), (running.get(serverKeyOf(volume)) ?? 0) + 1);
@@ -118,5 +118,5 @@ export function holdingFinder(volumes: readonly Volume[]): (volume: Volume) => H
  * Whether losing the volume is usually harmless, because its data is disposable or other members
  * replicate it.
  */
-export const isExpendable = ({ content }: Holding) =>
+export const isExpendable = ({ content }: VolumeContent) =>
   content !== undefined && content !== 'database';

@@ -4,7 +4,7 @@ import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
 import { TRAITS } from '../../lint/plan/rule-traits.ts';
 import type { Deleters } from '../../owners/plan/deleters.ts';
 import type { Backups, Search } from './backups/find-backups.ts';
-import type { Holding } from './content.ts';
+import type { VolumeContent } from './content.ts';
 import type { Store } from './databases.ts';
 import type { Inventory } from './inventory.ts';
 import type { Volume } from './volume.ts';
@@ -40,7 +40,7 @@ export const AUDIT_RULES: Readonly<Record<string, string>> = {
   ),
 };
 
-export interface AuditedVolume extends Volume, Holding {
+export interface AuditedVolume extends Volume, VolumeContent {
   readonly backups: Backups;
   readonly deleters: Deleters;
   /** For an ephemeral volume, the workload whose database has files on it. */

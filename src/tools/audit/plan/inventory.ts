@@ -4,7 +4,7 @@ import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import type { UnfinishedRestore } from '../../backup/plan/unfinished-restore.ts';
 import { fieldOf, listAt } from '../../lint/plan/effect/fields.ts';
 
-export interface Gap {
+export interface UnreadResource {
   /** As in RBAC: `persistentvolumes`, `backups.velero.io` or `nodes/proxy`. */
   readonly resource: string;
   readonly reason: string;
@@ -21,7 +21,7 @@ export interface Inventory {
   readonly restores?: readonly UnfinishedRestore[];
   /** Absent if the cluster has many nodes, or if they could not be read. */
   readonly nodeCount?: number | undefined;
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly UnreadResource[];
   /** Absent if all namespaces were read. */
   readonly namespace?: string | undefined;
 }
@@ -64,7 +64,7 @@ export const objectsOf = <T extends KubernetesObject>(
   ...resources: readonly string[]
 ) => resources.flatMap((resource) => objects.get(resource) ?? []) as T[];
 
-export const lacksAny = ({ gaps }: Inventory, resources: readonly string[]) =>
+export const isAnyUnread = ({ gaps }: Inventory, resources: readonly string[]) =>
   gaps.some(({ resource }) => resources.includes(resource));
 
 /** Undefined for anything but a timestamp. */

@@ -3,8 +3,8 @@ import { keyOf } from '../../../core/api/meta/object.ts';
 import { ACCEPT_ANNOTATION, accepts, type Target } from '../../lint/plan/acceptance.ts';
 import { deletersOf } from '../../owners/plan/deleters.ts';
 import { dumpFinder } from './backups/cron-jobs.ts';
-import { backupFinder, searchOf } from './backups/find-backups.ts';
-import { holdingFinder } from './content.ts';
+import { backupFinder, searchedToolsOf } from './backups/find-backups.ts';
+import { volumeContentFinder } from './content.ts';
 import { ephemeralStoreFinder, manifestsOf, storesIn } from './databases.ts';
 import {
   AUDIT_RULES,
@@ -15,13 +15,13 @@ import {
 } from './finding.ts';
 import type { Inventory } from './inventory.ts';
 import { objectFinder } from './operators.ts';
-import { backups, withDatabasesFolded, withExpendableFolded } from './rules/backups.ts';
+import { backups, mergeDatabaseFindings, mergeExpendableFindings } from './rules/backups.ts';
 import { filesOnNodes, persistenceOff } from './rules/databases.ts';
 import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
 import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
 import { nearlyFull } from './rules/nearly-full.ts';
 import { membersOnOneNode } from './rules/one-node.ts';
-import { standingRules } from './rules/standing.ts';
+import { staticLintRules } from './rules/standing.ts';
 import { restoresUnfinished } from './rules/unfinished-restores.ts';
 import { releasedVolumes, unusedClaims } from './rules/unused.ts';
 import { scratchAcceptor } from './scratch.ts';
@@ -54,13 +54,13 @@ const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
   'volume-released': [releasedVolumes],
   'pvc-unused': [unusedClaims],
 };
-const RULES = [...new Set(Object.values(REPORTED_BY).flat()), standingRules, deletedOnUninstall];
+const RULES = [...new Set(Object.values(REPORTED_BY).flat()), staticLintRules, deletedOnUninstall];
 const ORDER = Object.keys(AUDIT_RULES);
 
 export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgement {
   const joined = volumesOf(inventory);
   const backupsOf = backupFinder(inventory, joined, criteria);
-  const [holdingOf, find] = [holdingFinder(joined), objectFinder(inventory)];
+  const [holdingOf, find] = [volumeContentFinder(joined), objectFinder(inventory)];
   const manifests = manifestsOf(inventory, joined);
   const stores = storesIn(manifests, dumpFinder(inventory, joined, criteria));
   const ephemeralStoreOf = ephemeralStoreFinder(stores);
@@ -71,7 +71,14 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
     deleters: deletersOf(volume, find),
     ephemeralStore: ephemeralStoreOf(volume),
   }));
-  const facts = { ...criteria, inventory, volumes, manifests, stores, search: searchOf(inventory) };
+  const facts = {
+    ...criteria,
+    inventory,
+    volumes,
+    manifests,
+    stores,
+    search: searchedToolsOf(inventory),
+  };
   const reasonInScratch = scratchAcceptor(facts);
   const rank = ranker(facts);
   const findings = RULES.flatMap((rule) => rule(facts))
@@ -80,7 +87,7 @@ export function judgeCluster(inventory: Inventory, criteria: Criteria): Judgemen
       return accepted === undefined ? finding : { ...finding, accepted };
     })
     .sort((a, b) => rank(a) - rank(b) || (keyOf(a.object) < keyOf(b.object) ? -1 : 1));
-  return { facts, findings: withExpendableFolded(withDatabasesFolded(findings, facts)) };
+  return { facts, findings: mergeExpendableFindings(mergeDatabaseFindings(findings, facts)) };
 }
 
 /**

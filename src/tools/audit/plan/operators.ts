@@ -7,9 +7,9 @@ import {
   type OperatorLink,
 } from '../../catalog/plan/operated-volumes.ts';
 import type { FindObject, Reference } from '../../owners/plan/deleters.ts';
-import { lacksAny, listOf, type Inventory } from './inventory.ts';
+import { isAnyUnread, listOf, type Inventory } from './inventory.ts';
 
-export interface Operated extends OperatorLink {
+export interface OperatorResource extends OperatorLink {
   /** Undefined if the custom resource does not exist, or could not be read. */
   readonly object: KubernetesObject | undefined;
   readonly isUnread: boolean;
@@ -40,19 +40,21 @@ export function objectFinder({ objects }: Inventory): FindObject {
  */
 export function operatorFinder(inventory: Inventory) {
   const find = objectFinder(inventory);
-  return (claim: KubernetesObject, set: KubernetesObject | undefined): Operated[] => {
+  return (claim: KubernetesObject, set: KubernetesObject | undefined): OperatorResource[] => {
     const links = isDetached(claim) ? [] : [claim, ...(set ? [set] : [])].flatMap(operatorLinksOf);
     return [...new Map(links.map((link) => [link.of, link])).values()].map(({ of, name }) => ({
       of,
       name,
       object: find({ apiVersion: `${of.group}/`, kind: of.kind, name }, namespaceOf(claim)),
-      isUnread: lacksAny(inventory, [of.resource]),
+      isUnread: isAnyUnread(inventory, [of.resource]),
     }));
   };
 }
 
-export const linkTo = (kind: OperatedKind, { operators }: { operators: readonly Operated[] }) =>
-  operators.find(({ of }) => of === kind);
+export const operatorResourceOf = (
+  kind: OperatedKind,
+  { operators }: { operators: readonly OperatorResource[] },
+) => operators.find(({ of }) => of === kind);
 
 /**
  * Returns the catalog's custom resource kinds to which a PVC or a StatefulSet in the cluster

@@ -17,7 +17,7 @@ import { append } from '../../../core/base/pure/lists.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
 import { podsOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
-import { operatorFinder, type Operated } from './operators.ts';
+import { operatorFinder, type OperatorResource } from './operators.ts';
 
 export interface Volume {
   readonly claim: PersistentVolumeClaim;
@@ -30,7 +30,7 @@ export interface Volume {
   /** The set from whose template the PVC comes, also after a scale-down. */
   readonly set: KubernetesObject | undefined;
   /** The operator-managed databases (custom resources) to which the PVC or its set refers. */
-  readonly operators: readonly Operated[];
+  readonly operators: readonly OperatorResource[];
   readonly usage: Usage | undefined;
 }
 
@@ -116,7 +116,7 @@ export const usersOf = ({ workloads, pods }: Volume) =>
   (workloads.length > 0 ? workloads : pods).map(labelOf);
 
 /** The Released and Failed PersistentVolumes whose PVCs were in the examined namespaces. */
-export const releasedIn = (inventory: Inventory) =>
+export const releasedVolumesIn = (inventory: Inventory) =>
   listOf<PersistentVolume>(inventory, 'persistentvolumes').filter(
     ({ spec, status }) =>
       (status?.phase === 'Released' || status?.phase === 'Failed') &&

@@ -1,6 +1,6 @@
 // The result of an audit, as people and programs get it.
 import type { Content } from '../../catalog/plan/contents.ts';
-import type { Gap } from '../plan/inventory.ts';
+import type { UnreadResource } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
 import type { Search } from '../plan/backups/find-backups.ts';
 import { INLINE_STORAGE } from '../plan/databases.ts';
@@ -52,7 +52,7 @@ export interface AuditReport {
   readonly volumes: readonly VolumeRow[];
   readonly backupTools: Search;
   /** `accepted` is the user's reason. */
-  readonly notExamined: readonly (Gap & { readonly accepted?: string })[];
+  readonly notExamined: readonly (UnreadResource & { readonly accepted?: string })[];
   /** The namespace is absent if all were examined. */
   readonly examined: {
     readonly namespace?: string;

@@ -22,16 +22,16 @@ import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
 import type { Judgement } from '../plan/judge-cluster.ts';
 import { needsBackup } from '../plan/rules/backups.ts';
-import { releasedIn, usersOf } from '../plan/volume.ts';
+import { releasedVolumesIn, usersOf } from '../plan/volume.ts';
 import type { AuditReport, Finding, VolumeRow } from './report.ts';
 
-export interface Writing {
+export interface ReportOptions {
   readonly write: (step: { how: string; commands: readonly Command[] }) => WrittenStep;
   /** Maps each resource that the user accepts as unreadable to the user's reason. */
   readonly acceptedGaps: ReadonlyMap<string, string>;
 }
 
-export function writeReport({ facts, findings }: Judgement, writing: Writing): AuditReport {
+export function writeReport({ facts, findings }: Judgement, writing: ReportOptions): AuditReport {
   const { inventory, search, nowMs } = facts;
   const open = findings.filter(({ accepted }) => accepted === undefined);
   const volumes = rowsOf(facts, open);
@@ -105,7 +105,7 @@ function rowsOf(facts: Facts, open: readonly AuditFinding[]): VolumeRow[] {
         one.workloads.map(({ object }) => object),
       ),
     ),
-    ...releasedIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
+    ...releasedVolumesIn(facts.inventory).map((one) => ranked(releasedRow(one), [one])),
   ];
   return all.sort((left, right) => left.rank - right.rank).map(({ row }) => row);
 }

@@ -15,17 +15,17 @@ import { listAll } from '../../../core/client/list-all.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { begunWriting } from '../plan/unfinished-restore.ts';
+import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
 import { backUpWithoutSnapshots, REPAIR_MEMBER } from './backup-stopped.ts';
 import { copyInUse } from './copy-directly.ts';
-import { claimsBeside } from './plan-copies.ts';
+import { claimsOfSameApplications } from './plan-copies.ts';
 import { discardVolumes } from './write-volumes.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
 import { byNamespace, claimUsers, podTemplateOf } from '../objects/claim-users.ts';
-import { isClaim, isOfOddObject } from '../objects/stored-objects.ts';
+import { isClaim, isUnexpectedObjectError } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { claimWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { snapshotClasses } from './snapshot-classes.ts';
@@ -81,7 +81,7 @@ export async function backUpClaims(
     if (phase === 'Lost') missing.set(keyOf(claim), 'its PersistentVolume no longer exists');
     else if (phase !== 'Bound') continue;
     else if (isTerminating(claim)) missing.set(keyOf(claim), BEING_DELETED);
-    else if (begunWriting([], [claim]) || isUnexamined(claim))
+    else if (backupBeingWritten([], [claim]) || isUnexamined(claim))
       onFailure([claim], beingRestored(claim));
     else if (hasValidExclusions(claim, onFailure)) readable.push(claim);
   }
@@ -96,7 +96,7 @@ export async function backUpClaims(
   };
   for (const claims of byNamespace(readable)) await copy(claims);
   for (const claims of byNamespace(readable)) {
-    const again = claimsBeside([...mayPass], claimUsers(claims, { objects, pods: [] }));
+    const again = claimsOfSameApplications([...mayPass], claimUsers(claims, { objects, pods: [] }));
     if (again.length === 0) continue;
     for (const key of again.map(keyOf)) {
       if (missing.has(key)) work.warn(`trying PVC ${key} again: ${missing.get(key)}`);
@@ -189,7 +189,7 @@ const beingRestored = (claim: PersistentVolumeClaim) =>
   });
 
 const concernsVolume = (error: unknown) =>
-  isOfOddObject(error) ||
+  isUnexpectedObjectError(error) ||
   (error instanceof StatusError && error.code !== 401) ||
   (error instanceof OrdinalError && VOLUME_ERRORS.includes(error.code));
 
@@ -209,7 +209,7 @@ async function backUpRunning(
   const without: PersistentVolumeClaim[] = [];
   for (const claim of namespace.allowDowntime ? claims : [])
     if (typeof (await classes.ofClaim(claim)) === 'string') without.push(claim);
-  const stopped = claimsBeside(without, claimUsers(claims, { objects, pods: [] }));
+  const stopped = claimsOfSameApplications(without, claimUsers(claims, { objects, pods: [] }));
   if (stopped.length > 0)
     await backUpWithoutSnapshots(cluster, { ...namespace, claims: stopped }, work);
   for (const claim of claims.filter((one) => !stopped.includes(one))) {

@@ -11,13 +11,13 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { hookFailure, runOver } from '../../../core/workload/run-hook.ts';
 import { allOrFirstError } from '../all-or-first-error.ts';
 import { podsUsing } from '../objects/claim-users.ts';
-import { isOfBackup } from '../objects/stored-objects.ts';
+import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
 import { StreamFailure } from '../../../core/client/exec-stream.ts';
 import { Outages, Unavailable } from '../../../core/client/outage.ts';
 
-export interface HookedClaims {
+export interface ClaimsWithHooks {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly hooks: BackupHooks;
   /**
@@ -41,13 +41,15 @@ const KILL_MS_MAX = 5000;
  */
 export async function withHooks<T>(
   cluster: OpenCluster,
-  { claims, hooks, work, stopsPods = false }: HookedClaims & { readonly work: OperationContext },
+  { claims, hooks, work, stopsPods = false }: ClaimsWithHooks & { readonly work: OperationContext },
   action: (end: (() => Promise<void>) | undefined) => Promise<T>,
 ): Promise<T> {
   const pods = podsUsing(
     claims,
     await listPods(cluster.client, namespaceOf(claims[0] ?? {})),
-  ).filter((pod) => pod.status?.phase === 'Running' && !isTerminating(pod) && !isOfBackup(pod));
+  ).filter(
+    (pod) => pod.status?.phase === 'Running' && !isTerminating(pod) && !isTemporaryObject(pod),
+  );
   for (const pod of pods) {
     const reason = whySkipped(pod, hooks, stopsPods);
     if (reason)

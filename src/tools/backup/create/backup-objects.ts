@@ -4,23 +4,23 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { DividedSet, LeftOut } from '../format/backup-format.ts';
+import type { DividedSet, OmittedItem } from '../format/backup-format.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../objects/claim-users.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import {
   groupKindOf,
   isClaim,
-  isKept,
-  isOfUser,
+  isBackedUp,
+  isUserCreated,
   isVolume,
   titleOf,
 } from '../objects/stored-objects.ts';
 import {
-  readAround,
+  readSetNeighbours,
   readEverything,
   readNamespace,
   readRelease,
-  type Reading,
+  type ReadObjects,
 } from '../objects/read-objects.ts';
 import { readRollouts } from '../objects/rollouts.ts';
 import { CLAIM_SUBJECT, isSetName, otherKindHint, type SetName } from '../objects/set-name.ts';
@@ -36,7 +36,7 @@ const MOVE = 'ordinal.dev/move';
 const MOVER = 'ordinal.dev/mover';
 const STANDS_FOR = 'ordinal.dev/stands-for';
 
-export interface BackupObjects extends Reading {
+export interface BackupObjects extends ReadObjects {
   readonly divided: readonly DividedSet[];
   /** The excluded namespaces that exist. */
   readonly excluded: readonly string[];
@@ -114,7 +114,7 @@ export async function backupObjects(
 }
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if the user has named such a set. */
-function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): LeftOut[] {
+function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): OmittedItem[] {
   return sets.flatMap((set) => {
     const reason = `it has ${set.spec?.replicas} replicas, and at most ${MEMBERS_MAX} are supported`;
     if (named?.kind === set.kind && named.name === nameOf(set))
@@ -126,12 +126,12 @@ function oversizedGaps(sets: readonly AnySet[], named: SetName | undefined): Lef
   });
 }
 
-async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<Reading> {
+async function readFor(cluster: OpenCluster, named: SetName | undefined): Promise<ReadObjects> {
   const { client } = cluster;
   if (!named) return await readEverything(cluster);
   if (named.kind === 'Helm release') return await readRelease(client, named);
   const isNamespace = named.kind === 'Namespace' && !named.custom;
-  return await (isNamespace ? readNamespace(client, named.name) : readAround(client, named));
+  return await (isNamespace ? readNamespace(client, named.name) : readSetNeighbours(client, named));
 }
 
 /**
@@ -140,9 +140,11 @@ async function readFor(cluster: OpenCluster, named: SetName | undefined): Promis
  */
 function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isNamespace = (object: KubernetesObject) => groupKindOf(object) === '/Namespace';
-  const dropped = new Set(objects.filter((one) => isNamespace(one) && !isKept(one)).map(nameOf));
+  const dropped = new Set(
+    objects.filter((one) => isNamespace(one) && !isBackedUp(one)).map(nameOf),
+  );
   const near = objects.filter((object) => !dropped.has(namespaceOf(object)));
-  const kept = near.filter(isKept);
+  const kept = near.filter(isBackedUp);
   const sets = kept.filter(isSet);
   const isMounted = (claim: KubernetesObject) =>
     kept
@@ -152,9 +154,9 @@ function storable(objects: readonly KubernetesObject[]): KubernetesObject[] {
   const isStillUsed = (object: KubernetesObject) =>
     isTerminating(object) &&
     isClaim(object) &&
-    isOfUser(object) &&
+    isUserCreated(object) &&
     (isMounted(object) || sets.some((set) => isClaimOfActiveMember(object, set)));
-  return near.filter((object) => isKept(object) || isStillUsed(object));
+  return near.filter((object) => isBackedUp(object) || isStillUsed(object));
 }
 
 const isClaimOf = (set: AnySet, object: KubernetesObject) =>
@@ -175,23 +177,23 @@ export function moveObstacle(set: AnySet): { reason: string; action: string } | 
   };
 }
 
-const dividedNote = (set: AnySet): LeftOut => ({
+const dividedNote = (set: AnySet): OmittedItem => ({
   what: titleOf(set),
   reason: `${nameOf(set)} has members in other clusters, whose data needs a backup in each of them`,
 });
 
-function exclusionNote(claim: KubernetesObject): LeftOut[] {
+function exclusionNote(claim: KubernetesObject): OmittedItem[] {
   const value = claim.metadata.annotations?.[EXCLUDE]?.trim();
   if (!value || /^false$/i.test(value)) return [];
   const reason = `its annotation ${EXCLUDE} leaves out ${isExcluded(claim) ? 'all its data' : value}`;
   return [{ what: `excluded data of ${titleOf(claim)}`, reason }];
 }
 
-function volumeNote(object: KubernetesObject): LeftOut[] {
+function volumeNote(object: KubernetesObject): OmittedItem[] {
   if (!isVolume(object)) return [];
   const { spec, status } = object;
   const note = (reason: string) => [{ what: titleOf(object), reason }];
-  if (status?.phase === 'Bound' && isKept(object)) {
+  if (status?.phase === 'Bound' && isBackedUp(object)) {
     return note('it was created by hand; a restore writes the data of its PVC to another volume');
   }
   const isRetained =
@@ -199,7 +201,7 @@ function volumeNote(object: KubernetesObject): LeftOut[] {
   return isRetained ? note('its data is not in the backup, because it has no PVC') : [];
 }
 
-function sharedVolumeNote(workload: KubernetesObject): LeftOut[] {
+function sharedVolumeNote(workload: KubernetesObject): OmittedItem[] {
   const volumes = podSpecsOf(workload)
     .flatMap(sharedVolumesOf)
     .filter(({ hostPath }) => !/^(Socket|CharDevice)$/.test(hostPath?.type ?? ''));

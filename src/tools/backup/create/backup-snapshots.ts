@@ -23,9 +23,9 @@ import { omissionTime } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
-import { volumeNamesOf, type Temporary } from './retained-copies.ts';
+import { volumeNamesOf, type TemporaryObjectNames } from './retained-copies.ts';
 import { mountSnapshots, type SnapshotClaims } from './snapshot-claims.ts';
-import { copyName, readerOf, Readers } from './snapshot-readers.ts';
+import { copyName, snapshotReaderRequest, Readers } from './snapshot-readers.ts';
 import { planSnapshots, takeSnapshots, type ClaimSnapshot } from './snapshots.ts';
 import type { OnFailure } from './snapshots.ts';
 
@@ -62,7 +62,7 @@ export async function backUpFromSnapshots(
   const { client } = cluster;
   const namespace = namespaceOf(claims[0] ?? {});
   const users = claimUsers(claims, { objects, pods: await listPods(client, namespace) });
-  const [first] = users.map((user) => readerOf(cluster, user, output.volumes.helper));
+  const [first] = users.map((user) => snapshotReaderRequest(cluster, user, output.volumes.helper));
   if (!first) return undefined;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
   const omitsUnchangedSince = mayOmit ? await omissionTime(claims, output.earlier) : undefined;
@@ -85,7 +85,7 @@ export async function backUpFromSnapshots(
     const early = trial ? Promise.resolve() : readers.prepare(users[0]!);
     void early.then(() => output.idleWork?.start());
   };
-  const temporary: Temporary = { volumes: [], contents: [] };
+  const temporary: TemporaryObjectNames = { volumes: [], contents: [] };
   const wanted = { plan, owner: job.owner, omitsUnchangedSince, onFailure, onRequested };
   const taking = withHooks(cluster, { claims, hooks, work: untilFailure }, (onCut) =>
     takeSnapshots(client, { ...wanted, onCut }, untilFailure),
@@ -135,7 +135,7 @@ interface MemberSnapshots extends Pick<SnapshotClaims, 'volumes' | 'template'> {
   readonly omitsUnchangedSince: number | undefined;
   readonly output: BackupOutput;
   /** Receives the volumes of the copies. */
-  readonly temporary: Temporary;
+  readonly temporary: TemporaryObjectNames;
 }
 
 async function readSnapshots(

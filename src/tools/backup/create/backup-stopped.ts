@@ -10,7 +10,13 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
-import { copyAhead, copyDeployment, copyInUse, copyStopped, copyIfQuiet } from './copy-directly.ts';
+import {
+  preCopyWhileRunning,
+  copyDeployment,
+  copyInUse,
+  copyStopped,
+  copyIfUnchanged,
+} from './copy-directly.ts';
 import { followLeadership, LeaderChanged, type Leadership } from './leadership.ts';
 import {
   applicationsOf,
@@ -181,7 +187,7 @@ async function copyMember(
   const unready = await awaitOtherMembers(cluster, await current(), work);
   if (unready.length > 0) {
     const obstacle = `${member.name} cannot be stopped until ${unready.join(', ')} is ready`;
-    if (await copyIfQuiet(cluster, await current(), work))
+    if (await copyIfUnchanged(cluster, await current(), work))
       return work.warn(
         `${obstacle}, so it was copied while it ran; none of its files changed meanwhile`,
       );
@@ -190,7 +196,7 @@ async function copyMember(
     if (backup.continuesAfterFailure)
       throw new MemberLeftOut(`${obstacle}, and its volumes cannot be copied while it writes`);
   }
-  if (output.volumes.copyAhead) await copyAhead(cluster, await current(), work);
+  if (output.volumes.copyAhead) await preCopyWhileRunning(cluster, await current(), work);
   const leads = leadership.leaders.includes(member.name);
   // Before the leader stops, the follower that has just restarted gets `minReadySeconds` to settle,
   // because it may have to take over.

@@ -8,16 +8,16 @@ import {
   operationContextOf,
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
-import { hasGapIn } from '../format/gaps.ts';
+import { isClaimIncomplete } from '../format/gaps.ts';
 import { backUpClaims } from './backup-claims.ts';
-import type { LeftOut } from '../format/backup-format.ts';
+import type { OmittedItem } from '../format/backup-format.ts';
 import { backupObjects } from './backup-objects.ts';
 import type { EncryptionOptions } from '../format/encryption.ts';
 import { readNamespaceFacts } from '../objects/namespace-facts.ts';
 import { withFullSnapshotsIfNeeded } from './omitted-files.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { explainFullTarget } from '../storage/full-target.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
@@ -28,7 +28,7 @@ import { retryIfHelperLost } from '../../../core/volume-copy/start-again.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { withoutCredentials } from './without-credentials.ts';
-import { withoutUnfit } from './unfit-namespaces.ts';
+import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
 
 export interface BackupOptions
   extends Partial<OperationContext>, EncryptionOptions, RetentionPolicy, BackupHooks {
@@ -58,7 +58,7 @@ export interface BackupResult {
   readonly newBytes: number;
   readonly seconds: number;
   /** What could not be read. If this is not empty, the backup is partial. */
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly OmittedItem[];
   /** The UIDs of the PVCs whose data is complete in the backup. */
   readonly claims: readonly string[];
 }
@@ -77,7 +77,7 @@ export async function backup(given: OpenCluster, options: BackupOptions): Promis
 async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: OperationContext) {
   const { to: target, set: words, environment = {} } = options;
   const set = words === undefined ? undefined : await readSubject(words, cluster);
-  const { place, backup: named } = await openPlace(
+  const { place, backup: named } = await openLocation(
     target,
     environment,
     operationContextOf(options),
@@ -87,7 +87,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
       'name the folder or bucket that contains it; a new backup gets a name of its own';
     throw new OrdinalError('ORD_BACKUP_NAME', `${target} is the name of a backup`, { action });
   }
-  const { objects, notes, divided, excluded, ...read } = await withoutUnfit(
+  const { objects, notes, divided, excluded, ...read } = await withoutUnstorableNamespaces(
     withoutCredentials(await backupObjects(cluster, set, options.excludeNamespace), options),
     { isCluster: !set },
   );
@@ -100,7 +100,7 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
         : `there is no namespace ${name} to exclude`,
     );
   const startMs = steadyMs(systemClock);
-  let [leftOut, stored]: [LeftOut[], string[]] = [[], []];
+  let [leftOut, stored]: [OmittedItem[], string[]] = [[], []];
   const collect = async (output: BackupOutput, mayOmit: boolean): Promise<BackupContent> => {
     const readFacts = () =>
       set && readNamespaceFacts(cluster.client, { namespace: set.namespace, stored: objects });
@@ -118,7 +118,8 @@ async function backUpOnce(cluster: OpenCluster, options: BackupOptions, work: Op
     const missing = await backUpClaims(cluster, claims, work);
     const unread = [...missing].map(([key, reason]) => ({ what: `data of PVC ${key}`, reason }));
     leftOut = [...read.leftOut, ...unread, ...output.gaps.values()];
-    const isStored = (key: string) => output.measures.has(key) && !hasGapIn({ leftOut }, key);
+    const isStored = (key: string) =>
+      output.measures.has(key) && !isClaimIncomplete({ leftOut }, key);
     stored = objects.filter((one) => isClaim(one) && isStored(keyOf(one))).map(uidOf);
     for (const { what, reason } of leftOut) work.warn(`left out: ${what}: ${reason}`);
     const details = {

@@ -15,16 +15,16 @@ import { HelperLost } from '../../../core/volume-copy/start-again.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { mountsOf, podsUsing, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { isOfBackup } from '../objects/stored-objects.ts';
+import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import type { Stoppable } from './stop-member.ts';
 import { watchChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
 
-export type Copying = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
+export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
 
-function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): HelperRequest {
+function readerOf(cluster: OpenCluster, { member, claims, output }: DirectCopy): HelperRequest {
   // Caches the member's user, which can no longer be queried once the member has stopped.
   let user: ReturnType<typeof runningUserOf> | undefined;
   return {
@@ -41,9 +41,9 @@ function readerOf(cluster: OpenCluster, { member, claims, output }: Copying): He
  * Copies the volumes while the member still runs, so that less is left to copy once it stops. This
  * may take hours, so the helper pod does not block the member from restarting.
  */
-export async function copyAhead(
+export async function preCopyWhileRunning(
   cluster: OpenCluster,
-  copying: Copying,
+  copying: DirectCopy,
   work: OperationContext,
 ): Promise<void> {
   const { member, claims, output } = copying;
@@ -57,7 +57,7 @@ export async function copyAhead(
 
 export async function copyStopped(
   cluster: OpenCluster,
-  { stoppable, ...copying }: Copying & { readonly stoppable: Stoppable },
+  { stoppable, ...copying }: DirectCopy & { readonly stoppable: Stoppable },
   work: OperationContext,
 ): Promise<void> {
   const { claims, output } = copying;
@@ -134,7 +134,7 @@ async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<vo
  */
 export async function copyInUse(
   cluster: OpenCluster,
-  copying: Copying,
+  copying: DirectCopy,
   work: OperationContext,
 ): Promise<void> {
   const { claims, output, hooks } = copying;
@@ -161,17 +161,17 @@ const KEEPS_CHANGING =
  */
 export async function copyDeployment(
   cluster: OpenCluster,
-  copying: Copying & { readonly stoppable: Stoppable },
+  copying: DirectCopy & { readonly stoppable: Stoppable },
   work: OperationContext,
 ): Promise<void> {
-  if (await copyIfQuiet(cluster, copying, work)) await warnOfWriters(cluster, copying, work);
+  if (await copyIfUnchanged(cluster, copying, work)) await warnOfWriters(cluster, copying, work);
   else await copyStopped(cluster, copying, work);
 }
 
 /** Copies the volumes of running pods. Returns false, and stores nothing, if a file has changed. */
-export async function copyIfQuiet(
+export async function copyIfUnchanged(
   cluster: OpenCluster,
-  copying: Copying,
+  copying: DirectCopy,
   work: OperationContext,
 ): Promise<boolean> {
   const { claims, output, hooks } = copying;
@@ -206,7 +206,7 @@ async function warnOfWriters(
   { warn }: OperationContext,
 ) {
   const pods = await listPods(client, namespaceOf(claims[0] ?? {}));
-  const others = pods.filter((pod: Pod) => !isOfBackup(pod));
+  const others = pods.filter((pod: Pod) => !isTemporaryObject(pod));
   for (const claim of claims) {
     const [writer] = podsUsing([claim], others);
     if (!writer) continue;

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { IdleWork } from './idle-work.ts';
+import { DeferredTasks } from './idle-work.ts';
 
 test('a task runs once, when it is started or when its result is needed', async () => {
-  const work = new IdleWork();
+  const work = new DeferredTasks();
   const [early, late] = [vi.fn(() => 1), vi.fn(() => 2)];
   const ofEarly = work.add(early);
   await Promise.resolve();
@@ -16,7 +16,7 @@ test('a task runs once, when it is started or when its result is needed', async 
 });
 
 test('the failure of a started task reaches whoever needs its result', async () => {
-  const work = new IdleWork();
+  const work = new DeferredTasks();
   const result = work.add(() => Promise.reject(new Error('the API server is down')));
   work.start();
   await expect(result()).rejects.toThrow('the API server is down');

@@ -1,7 +1,7 @@
 // Work whose result a backup needs only at its end. It is done while the backup waits for the
 // cluster, so that it delays neither the snapshots nor the end.
 
-export class IdleWork {
+export class DeferredTasks {
   readonly #tasks: (() => Promise<unknown>)[] = [];
 
   /**

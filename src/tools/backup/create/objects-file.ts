@@ -7,9 +7,9 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { bytesMaxOf, OBJECTS_FILE } from '../format/backup-format.ts';
 import { piecesOf, type Content } from '../format/content.ts';
 import type { Encryption } from '../format/encryption.ts';
-import { isClaim, portable } from '../objects/stored-objects.ts';
+import { isClaim, withoutClusterFields } from '../objects/stored-objects.ts';
 import { withNamedVolume } from '../restore/plan/own-volume.ts';
-import { noteCopied, textLengthOf } from '../objects/large-texts.ts';
+import { countCopiedText, textLengthOf } from '../objects/large-texts.ts';
 
 /** Objects with less text than this are encoded once and kept in memory, which is faster. */
 const SMALL_LENGTH_MAX = 8 * 2 ** 20;
@@ -20,16 +20,16 @@ const SEPARATOR = '---\n';
 export const loadYamlWriter = () => import('../../../core/archive/yaml-writer.ts');
 
 const storedForm = (object: KubernetesObject) =>
-  portable(isClaim(object) ? withNamedVolume(object) : object);
+  withoutClusterFields(isClaim(object) ? withNamedVolume(object) : object);
 
-export const areSmall = (objects: readonly KubernetesObject[]) =>
+export const areObjectsSmall = (objects: readonly KubernetesObject[]) =>
   objects.reduce((sum, one) => sum + textLengthOf(storedForm(one)), 0) < SMALL_LENGTH_MAX;
 
 async function loadEncoder() {
   const { encodeYaml } = await loadYamlWriter();
   return (object: KubernetesObject) => {
     const text = encodeYaml(storedForm(object));
-    noteCopied(text.length);
+    countCopiedText(text.length);
     return text;
   };
 }
@@ -52,7 +52,7 @@ export async function objectsFile(objects: readonly KubernetesObject[]): Promise
       yield Buffer.from(encode(object));
     }
   }
-  if (areSmall(objects)) return Buffer.concat([...pieces()]);
+  if (areObjectsSmall(objects)) return Buffer.concat([...pieces()]);
   return { length: await storedBytesOf(objects), pieces };
 }
 
@@ -60,7 +60,7 @@ export async function objectsFile(objects: readonly KubernetesObject[]): Promise
  * Passes the encrypted content to `use`. No two encryptions give the same bytes, so a large one
  * waits in a temporary file, or in memory if there is no temporary folder.
  */
-export async function withEncrypted(
+export async function withEncryptedContent(
   content: Content,
   encryption: Encryption,
   use: (encrypted: Content) => Promise<void>,
@@ -84,7 +84,7 @@ export async function withEncrypted(
 
 async function* readPieces(path: string): AsyncIterable<Buffer> {
   for await (const piece of createReadStream(path) as AsyncIterable<Buffer>) {
-    noteCopied(piece.length);
+    countCopiedText(piece.length);
     yield piece;
   }
 }

@@ -4,8 +4,8 @@ import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { isBlock, LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import { driverOf } from './snapshot-classes.ts';
-import { hasSegments, type Earlier } from '../format/volume-index.ts';
-import { settledSecondsAt } from './volume-segments.ts';
+import { hasSegments, type PreviousBackup } from '../format/volume-index.ts';
+import { reliableCtimeBefore } from './volume-segments.ts';
 
 /** The backup has to read a file whose data may be missing from the snapshot. */
 export class OmittedFileNeeded extends Error {}
@@ -16,7 +16,7 @@ export class OmittedFileNeeded extends Error {}
  */
 export async function omissionTime(
   claims: readonly PersistentVolumeClaim[],
-  earlier: Earlier | undefined,
+  earlier: PreviousBackup | undefined,
 ): Promise<number | undefined> {
   if (!earlier || !(earlier.createdMs > 0)) return undefined;
   for (const claim of claims.filter((one) => !isBlock(one))) {
@@ -24,7 +24,7 @@ export async function omissionTime(
     if (driverOf(claim) !== LOCAL_PROVISIONER) return undefined;
     if (!(await hasSegments(earlier, volume))) return undefined;
   }
-  return settledSecondsAt(earlier.createdMs);
+  return reliableCtimeBefore(earlier.createdMs);
 }
 
 /** `attempt` must leave nothing behind when it throws. */

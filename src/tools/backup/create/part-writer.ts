@@ -10,10 +10,10 @@ import {
 import type { BackupDraft, StoredFile } from '../storage/backup-place.ts';
 import type { Encryption } from '../format/encryption.ts';
 import { PartCutter } from '../format/part-cutter.ts';
-import type { Earlier, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
+import type { PreviousBackup, EarlierSegment, Fingerprint } from '../format/volume-index.ts';
 import type { IndexedPart, IndexedSegment } from '../format/volume-index.ts';
-import type { Tally, VolumeWriter } from '../format/volume-data.ts';
-import type { IdleWork } from './idle-work.ts';
+import type { WriteTotals, VolumeWriter } from '../format/volume-data.ts';
+import type { DeferredTasks } from './idle-work.ts';
 
 /** Each part in flight is in memory, with at most 16 MiB. */
 const WRITES_MAX = 4;
@@ -24,14 +24,14 @@ export interface BackupOutput extends PartWriterOptions {
   readonly volumes: VolumeWriter;
 }
 
-export interface PartWriterOptions extends Tally {
+export interface PartWriterOptions extends WriteTotals {
   readonly draft: BackupDraft;
-  readonly earlier: Earlier | undefined;
+  readonly earlier: PreviousBackup | undefined;
   readonly encryption: Encryption | undefined;
   /** Receives the digests of a volume's files when the volume is complete. */
   readonly sums: Map<string, string>;
   /** Deferred tasks, which are started when the backup begins to wait for the cluster. */
-  readonly idleWork?: IdleWork;
+  readonly idleWork?: DeferredTasks;
   /**
    * Collects cleanup tasks that may overlap with the last steps of the backup. The backup waits for
    * them before it ends.

@@ -30,7 +30,7 @@ function titleOf({ set }: SetMember): string {
  * Returns all PVCs of the applications that use any PVC in `some`, because an application's PVCs
  * have to be copied together.
  */
-export function claimsBeside(
+export function claimsOfSameApplications(
   some: readonly PersistentVolumeClaim[],
   users: readonly ClaimUser[],
 ): PersistentVolumeClaim[] {

@@ -18,7 +18,7 @@ import { isUp, MIN_READY_MS } from '../../../core/workload/plan/working-pods.ts'
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 
 /** Without a readiness probe, a pod in a crash loop is ready for a moment after each restart. */
-export const worksSteadily = (pod: Pod, nowMs: number) =>
+export const isSteadilyReady = (pod: Pod, nowMs: number) =>
   isUp(pod) &&
   !pod.status?.containerStatuses?.some(
     ({ restartCount, state }) =>
@@ -80,7 +80,7 @@ export function refuseUnstoppable(set: AnySet, { name, template, pod }: Member):
   }
 }
 
-export interface StopView {
+export interface StopInput {
   readonly set: AnySet;
   readonly pod: Pod;
   readonly isLeader: boolean;
@@ -97,7 +97,7 @@ export interface StopVerdict {
 }
 
 /** The other members that should run, and those of them that are not ready. */
-function othersOf({ set, pod, pods }: StopView) {
+function othersOf({ set, pod, pods }: StopInput) {
   const all = activeOrdinalsOf(set).map((ordinal) => `${nameOf(set)}-${ordinal}`);
   const others = all.filter((name) => name !== nameOf(pod));
   const ready = new Set(pods.filter(isUp).map(nameOf));
@@ -106,7 +106,7 @@ function othersOf({ set, pod, pods }: StopView) {
   return { unready, unreadyBefore, readyCount: others.length - unready.length };
 }
 
-export function stopVerdict(view: StopView): StopVerdict {
+export function stopVerdict(view: StopInput): StopVerdict {
   const { set, pod, isLeader, budgets } = view;
   const { unready, unreadyBefore, readyCount } = othersOf(view);
   const verdict = { areOthersReady: unready.length === 0 };
@@ -137,7 +137,7 @@ export function stopVerdict(view: StopView): StopVerdict {
  * refusal means only that the budget's controller lags behind. The set's own budgets are ignored,
  * because `stopVerdict` applies their rules.
  */
-export function isRefusalFinal({ set, pod, pods, budgets }: StopView): boolean {
+export function isRefusalFinal({ set, pod, pods, budgets }: StopInput): boolean {
   return budgets.some((budget) => {
     const { status, metadata } = budget;
     if (!status || !selects(budget, pod) || isControlledBy(budget, set)) return false;
@@ -157,7 +157,7 @@ export const UNREADY_MS_MAX = 120_000;
  * Returns the unready members that keep this member from stopping, and whether any of them is
  * likely to stay unready.
  */
-export function unreadyObstacles(view: StopView, nowMs: number) {
+export function unreadyObstacles(view: StopInput, nowMs: number) {
   const { pod, pods, budgets } = view;
   const isBlocked =
     stopVerdict(view).obstacle !== undefined || budgets.some((one) => forbidsStopping(one, [pod]));

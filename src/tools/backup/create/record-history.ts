@@ -3,14 +3,14 @@ import { keyOf, namespaceOf, type KubernetesObject } from '../../../core/api/met
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo, namespaceScope, timeOfName } from '../format/backup-format.ts';
-import { mayLack } from '../format/gaps.ts';
+import { mayLackClaimData } from '../format/gaps.ts';
 import { byNamespace } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { findBreaks, unrecordedBackups } from '../retention/find-breaks.ts';
-import { breakText, releaseCommand, restoreAdvice } from '../retention/holds.ts';
+import { findHistoryBreaks, unrecordedBackups } from '../retention/find-breaks.ts';
+import { historyBreakText, releaseCommand, restoreAdvice } from '../retention/holds.ts';
 import { measureUnrecorded } from '../retention/read-history.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 
@@ -20,11 +20,17 @@ interface NewDescription extends Omit<ReadVolumes, 'mayExist'> {
   readonly earlier: readonly DescribedBackup[];
 }
 
-export async function withHistory(place: BackupPlace, backup: NewDescription): Promise<BackupInfo> {
+export async function withHistory(
+  place: BackupLocation,
+  backup: NewDescription,
+): Promise<BackupInfo> {
   const { name, objects } = backup;
   const earlier = inOrderOfTime(backup.earlier, timeOfName(name));
   const listed = { ...backup.info, contains: containedScopes(objects) };
-  const volumes = volumeRecords({ ...backup, mayExist: (claim) => mayLack(listed, claim) });
+  const volumes = volumeRecords({
+    ...backup,
+    mayExist: (claim) => mayLackClaimData(listed, claim),
+  });
   const info = { ...listed, volumes };
   const createdMs = new Map(
     objects
@@ -32,7 +38,7 @@ export async function withHistory(place: BackupPlace, backup: NewDescription): P
       .map((one) => [keyOf(one), Date.parse(one.metadata.creationTimestamp ?? '')]),
   );
   const unrecorded = await measureUnrecorded(place, unrecordedBackups({ name, info, earlier }));
-  const breaks = findBreaks({ name, info, earlier, createdMs, unrecorded });
+  const breaks = findHistoryBreaks({ name, info, earlier, createdMs, unrecorded });
   return { ...info, ...(breaks.length > 0 && { breaks }) };
 }
 
@@ -46,14 +52,14 @@ const containedScopes = (objects: readonly KubernetesObject[]) =>
  * Warns about breaks in the data's history. A break that affects only some members is reported
  * once, and a total break in every backup until it is settled.
  */
-export function warnOfBreaks(
+export function warnOfHistoryBreaks(
   { name, info, earlier }: Pick<NewDescription, 'name' | 'info' | 'earlier'>,
   { warn }: OperationContext,
 ): void {
   for (const one of info.breaks ?? []) {
     if (one.state !== 'total' && one.after !== name) continue;
     warn(
-      `warning: ${breakText(one, earlier)}. ${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`,
+      `warning: ${historyBreakText(one, earlier)}. ${restoreAdvice(one, { all: earlier, info })}. ${one.before} is kept until you release it with ${releaseCommand(one.before, one)}`,
     );
   }
 }

@@ -41,7 +41,7 @@ import type { SnapshotClass } from './snapshot-classes.ts';
  * The names of the PersistentVolumes and VolumeSnapshotContents that were created for this backup
  * run.
  */
-export interface Temporary {
+export interface TemporaryObjectNames {
   readonly volumes: string[];
   readonly contents: string[];
 }
@@ -147,7 +147,7 @@ async function setPolicyDelete<T extends Content>(
  */
 export async function deleteRetainedCopies(
   client: Client,
-  backup: Temporary & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
+  backup: TemporaryObjectNames & { claims: readonly PersistentVolumeClaim[]; plan: UsedClasses },
   work: OperationContext,
 ): Promise<void> {
   const { claims, plan, volumes, contents } = backup;

@@ -20,7 +20,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { claimLeftBoundText } from '../../../core/volume-guard/give-back.ts';
 import { keepVolume } from '../../../core/volume-guard/guard.ts';
 import { neverBound, isProvisioned, deletedWith } from '../../../core/volume-guard/plan/reason.ts';
-import { isOfBackup } from '../objects/stored-objects.ts';
+import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { type ClaimSnapshot, copyOf } from './snapshots.ts';
 
 /**
@@ -106,7 +106,10 @@ async function removeKeepers(
   const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
   const isLeft = ({ metadata: { name, ownerReferences = [] } }: PersistentVolumeClaim) =>
     ownerReferences.map((owner) => owner.name).join() === name + KEEPER;
-  for (const name of new Set([...names, ...items.filter(isOfBackup).filter(isLeft).map(nameOf)])) {
+  for (const name of new Set([
+    ...names,
+    ...items.filter(isTemporaryObject).filter(isLeft).map(nameOf),
+  ])) {
     const claim = items.find((one) => nameOf(one) === name);
     if (claim && !neverBound(claim) && !isProvisioned(claim)) {
       warn(claimLeftBoundText(claim, `Job ${name}${KEEPER} keeps it`));

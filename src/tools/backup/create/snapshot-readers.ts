@@ -11,7 +11,7 @@ import { mountsOf, type ClaimUser } from '../objects/claim-users.ts';
 /** The name of a PVC that the helper of this Job mounts. */
 export const copyName = (job: string, at: number) => `${job}-${at}`;
 
-export function readerOf(
+export function snapshotReaderRequest(
   cluster: OpenCluster,
   { member, claims }: ClaimUser,
   needs: HelperNeeds,
@@ -72,7 +72,12 @@ export class Readers {
       claim: copyName(name, at),
     }));
     const volumes = mountAll(copies, { readOnly: true });
-    const request = { ...readerOf(this.#cluster, user, this.#needs), name, owner, volumes };
+    const request = {
+      ...snapshotReaderRequest(this.#cluster, user, this.#needs),
+      name,
+      owner,
+      volumes,
+    };
     const helper = createHelper(this.#cluster, request, this.#work);
     this.#current = { user, helper: helper.catch(() => undefined) };
     return helper;

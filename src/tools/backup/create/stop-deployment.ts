@@ -12,7 +12,7 @@ import { timeoutOf, type OperationContext } from '../../../core/volume-copy/oper
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { namedClaims, podsUsing } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { groupKindOf, isOfBackup, titleOf } from '../objects/stored-objects.ts';
+import { groupKindOf, isTemporaryObject, titleOf } from '../objects/stored-objects.ts';
 import { forbidsStopping, selects, writesTo } from './plan-stop.ts';
 import { markOutgoing, REFUSED_MS_MAX, requestEviction, type Stoppable } from './stop-member.ts';
 
@@ -49,7 +49,7 @@ export async function stoppableDeployments(
   const isSelected = (pod: Pod) => deployments.some((one) => selects(one, pod));
   const isOwn = (pod: Pod) => isSelected(pod) && controllerOf(pod)?.kind === 'ReplicaSet';
   const read = async () =>
-    (await listPods(cluster.client, namespace)).filter((one) => !isOfBackup(one));
+    (await listPods(cluster.client, namespace)).filter((one) => !isTemporaryObject(one));
   const readUsers = async () =>
     podsUsing(claims, await read()).filter((pod) => isOwn(pod) || writesTo(claims, pod));
   const users = await readUsers();

@@ -30,7 +30,7 @@ import {
   stopVerdict,
   UNREADY_MS_MAX,
   unreadyObstacles,
-  worksSteadily,
+  isSteadilyReady,
 } from './plan-stop.ts';
 
 /**
@@ -135,7 +135,7 @@ export function stoppableMember(
     checkStillStopped,
     wake,
     async awaitReturn(signal = work.signal) {
-      if (!member.pod || !worksSteadily(member.pod, startMs)) return;
+      if (!member.pod || !isSteadilyReady(member.pod, startMs)) return;
       let wokenMs = steadyMs(systemClock);
       const isBack = async () => {
         const pod = await read();

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { namespaceScope, type BackupInfo } from '../format/backup-format.ts';
-import { gapsOf, mayLack } from '../format/gaps.ts';
-import { withoutUnfit } from './unfit-namespaces.ts';
+import { omissionsOf, mayLackClaimData } from '../format/gaps.ts';
+import { withoutUnstorableNamespaces } from './unfit-namespaces.ts';
 
 const secret = (namespace: string, mib: number) =>
   ({
@@ -15,10 +15,15 @@ const secret = (namespace: string, mib: number) =>
 test('the largest namespace is left out if the objects of a cluster exceed the limit', async () => {
   const bytesMax = 9 * 2 ** 20;
   const read = { objects: [secret('small', 1), secret('large', 9)], leftOut: [] };
-  const { objects, leftOut } = await withoutUnfit(read, { isCluster: true, bytesMax });
+  const { objects, leftOut } = await withoutUnstorableNamespaces(read, {
+    isCluster: true,
+    bytesMax,
+  });
   expect(objects.map(({ metadata }) => metadata.namespace)).toEqual(['small']);
   expect(leftOut).toMatchObject([{ reason: expect.stringContaining('limit') }]);
-  await expect(withoutUnfit(read, { isCluster: false, bytesMax })).rejects.toThrow('have 11 MiB');
+  await expect(withoutUnstorableNamespaces(read, { isCluster: false, bytesMax })).rejects.toThrow(
+    'have 11 MiB',
+  );
 });
 
 test('a namespace whose objects cause any error is the only partial one', async () => {
@@ -29,10 +34,13 @@ test('a namespace whose objects cause any error is the only partial one', async 
     spec: { template: {}, ordinals: { offline: 7 } },
   } as KubernetesObject;
   const read = { objects: [secret('shop', 0), odd], leftOut: [] };
-  const { objects, leftOut } = await withoutUnfit(read, { isCluster: true });
+  const { objects, leftOut } = await withoutUnstorableNamespaces(read, { isCluster: true });
   expect(objects).toEqual([read.objects[0]]);
   const info = { leftOut, contains: [] } as unknown as BackupInfo;
   const scopes = ['all', namespaceScope('shop'), namespaceScope('odd'), 'odd.db'];
-  expect(scopes.map((scope) => gapsOf(info, scope).length)).toEqual([0, 0, 1, 1]);
-  expect([mayLack(info, 'shop/data'), mayLack(info, 'odd/data')]).toEqual([false, true]);
+  expect(scopes.map((scope) => omissionsOf(info, scope).length)).toEqual([0, 0, 1, 1]);
+  expect([mayLackClaimData(info, 'shop/data'), mayLackClaimData(info, 'odd/data')]).toEqual([
+    false,
+    true,
+  ]);
 });

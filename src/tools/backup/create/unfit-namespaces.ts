@@ -1,17 +1,17 @@
 // Finds the namespaces that would stop the backup of a whole cluster, before any volume is copied.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
-import type { LeftOut } from '../format/backup-format.ts';
-import { objectsGap } from '../format/gaps.ts';
+import type { OmittedItem } from '../format/backup-format.ts';
+import { allObjectsOmission } from '../format/gaps.ts';
 import { byNamespace, claimUsers } from '../objects/claim-users.ts';
 import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { areSmall, OBJECTS_BYTES_MAX, storedBytesOf } from './objects-file.ts';
+import { areObjectsSmall, OBJECTS_BYTES_MAX, storedBytesOf } from './objects-file.ts';
 import { volumeRecords } from './volume-records.ts';
 
 interface Selected {
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly OmittedItem[];
 }
 
 const mibOf = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`;
@@ -20,7 +20,7 @@ const mibOf = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`;
  * Leaves out the objects of each namespace that cannot be planned, and of the largest ones if all
  * do not fit. For anything but a cluster, it throws OrdinalError `ORD_BACKUP_WHAT` instead.
  */
-export async function withoutUnfit<T extends Selected>(
+export async function withoutUnstorableNamespaces<T extends Selected>(
   read: T,
   { isCluster, bytesMax = OBJECTS_BYTES_MAX }: { isCluster: boolean; bytesMax?: number },
 ): Promise<T> {
@@ -34,7 +34,7 @@ export async function withoutUnfit<T extends Selected>(
     }
   }
   const kept = () => read.objects.filter((one) => !reasons.has(namespaceOf(one)));
-  let bytes = areSmall(kept()) ? 0 : await storedBytesOf(kept());
+  let bytes = areObjectsSmall(kept()) ? 0 : await storedBytesOf(kept());
   const limit = `the limit for the objects of one backup is ${mibOf(bytesMax)}`;
   const largestLast = bytes > bytesMax ? await bySize(all) : [];
   while (bytes > bytesMax) {
@@ -48,7 +48,10 @@ export async function withoutUnfit<T extends Selected>(
     reasons.set(largest.namespace, reason);
     bytes = await storedBytesOf(kept());
   }
-  const gaps = [...reasons].map(([namespace, reason]) => ({ what: objectsGap(namespace), reason }));
+  const gaps = [...reasons].map(([namespace, reason]) => ({
+    what: allObjectsOmission(namespace),
+    reason,
+  }));
   return { ...read, objects: kept(), leftOut: [...read.leftOut, ...gaps] };
 }
 

@@ -19,7 +19,8 @@ const SETTLED_SECONDS = 2;
 /**
  * For a snapshot taken at `frozenMs`, returns the time in seconds before which a ctime is reliable.
  */
-export const settledSecondsAt = (frozenMs: number) => Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
+export const reliableCtimeBefore = (frozenMs: number) =>
+  Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
 export interface Segment extends Selection {
   /** The size of its files. */

@@ -14,9 +14,9 @@ import type { Shell } from '../../../core/volume-copy/helper-job.ts';
 import { localShell, scratch } from '../../../core/volume-copy/local-shell.fixture.ts';
 import { checkTools, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { folderPlace } from '../storage/folder-place.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { folderLocation } from '../storage/folder-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import { releaseHold } from '../retention/release-hold.ts';
 import { OmittedFileNeeded } from './omitted-files.ts';
 import { listBackups, readBackup, type ReadOptions } from '../format/read-backup.ts';
@@ -30,7 +30,7 @@ let warnings: string[];
 let seen: { sent: string[]; hashed: string[] };
 const work = operationContextOf({ warn: (text) => warnings.push(text) });
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: root }).toString();
-const place = () => folderPlace(join(root, 'backups'), Date.now);
+const place = () => folderLocation(join(root, 'backups'), Date.now);
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ordinal-write-'));
@@ -69,7 +69,7 @@ const claimOf = (driver: string, annotations = {}): PersistentVolumeClaim => ({
 const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'hunter2' } };
 
 interface Options extends Partial<NewBackup> {
-  readonly to?: BackupPlace;
+  readonly to?: BackupLocation;
   readonly driver?: string;
   readonly isPartial?: boolean;
   readonly objects?: readonly KubernetesObject[];
@@ -337,14 +337,14 @@ describe.skipIf(noGnuPrograms)('a break', () => {
 
   it('keeps the backup in a file that the next one would replace', async () => {
     const file = join(root, 'web.tar');
-    const toFile = async () => await backUp({ ...local, to: (await openPlace(file, {})).place });
+    const toFile = async () => await backUp({ ...local, to: (await openLocation(file, {})).place });
     sh('seq 1000 >volume/rows');
     await toFile();
     const good = await toFile();
     sh('rm volume/rows');
     await toFile();
     const last = await toFile();
-    const named = await openPlace(join(file, good.name), {});
+    const named = await openLocation(join(file, good.name), {});
     expect(await named.place.list()).toEqual([good.name, last.name]);
     expect((await readBackup(named, 'shop.web')).info.volumes?.[0]?.measure?.files).toBe(1);
   });

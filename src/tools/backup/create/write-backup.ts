@@ -28,31 +28,31 @@ import {
 } from '../format/backup-format.ts';
 import { RAW_FORMAT, scopeOf, SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
-import type { BackupInfo, ClusterIdentity, LeftOut } from '../format/backup-format.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
-import { identityOf, mainIdOf, originOf } from '../format/cluster-id.ts';
+import type { BackupInfo, ClusterIdentity, OmittedItem } from '../format/backup-format.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
+import { identityOf, legacyClusterIdOf, originOf } from '../format/cluster-id.ts';
 import { openEncryption, type Encryption, type EncryptionOptions } from '../format/encryption.ts';
 import { fieldOwners } from '../format/field-owners.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
-import { warnOfBreaks, withHistory } from './record-history.ts';
+import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
 import { describeRelated } from '../retention/read-history.ts';
 import { removeOld } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { IdleWork } from './idle-work.ts';
-import type { Earlier } from '../format/volume-index.ts';
+import { DeferredTasks } from './idle-work.ts';
+import type { PreviousBackup } from '../format/volume-index.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import type { Tally } from '../format/volume-data.ts';
+import type { WriteTotals } from '../format/volume-data.ts';
 import { archiveWriter } from './write-volumes.ts';
 import { futureWarnings } from '../format/future-backups.ts';
 import { digestsOf, type Content } from '../format/content.ts';
-import { loadYamlWriter, objectsFile, withEncrypted } from './objects-file.ts';
+import { loadYamlWriter, objectsFile, withEncryptedContent } from './objects-file.ts';
 
 export interface BackupContent {
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly OmittedItem[];
   readonly details?: Pick<
     BackupInfo,
     'notes' | 'claimsWithoutData' | 'divided' | 'setKind' | 'covers' | 'previous' | 'excluded'
@@ -70,10 +70,10 @@ export interface NewBackup extends EncryptionOptions, RetentionPolicy {
 
 /** If it throws, nothing of the new backup is left in the place. */
 export async function writeBackup(
-  place: BackupPlace,
+  place: BackupLocation,
   wanted: NewBackup,
   work: OperationContext,
-): Promise<Tally['written'] & { readonly name: string }> {
+): Promise<WriteTotals['written'] & { readonly name: string }> {
   const { cluster, set } = wanted;
   const encryption = await encryptionFor(place, wanted);
   const created = new Date(systemClock.now()).toISOString();
@@ -94,7 +94,7 @@ export async function writeBackup(
   work.signal.throwIfAborted();
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
-  const idleWork = new IdleWork();
+  const idleWork = new DeferredTasks();
   const describeEarlier = idleWork.add(() => describeRelated(place, scopeOf(name), names));
   idleWork.add(loadYamlWriter);
   const stopChecking = checkWhileWaiting(earlier, idleWork);
@@ -105,7 +105,7 @@ export async function writeBackup(
     written,
     sums: new Map<string, string>(),
     measures: new Map<string, VolumeMeasure>(),
-    gaps: new Map<string, LeftOut>(),
+    gaps: new Map<string, OmittedItem>(),
     idleWork,
     cleanups: [] as Promise<void>[],
     onVolume: stopChecking,
@@ -134,12 +134,12 @@ export async function writeBackup(
     stopChecking();
     await Promise.all(output.cleanups);
   }
-  warnOfBreaks({ name, info, earlier: related }, work);
+  warnOfHistoryBreaks({ name, info, earlier: related }, work);
   await removeOld(place, { name, info, here, policy: wanted }, work);
   return { name, bytes: written.bytes, newBytes: Math.min(written.newBytes, written.bytes) };
 }
 
-async function encryptionFor(place: BackupPlace, options: EncryptionOptions) {
+async function encryptionFor(place: BackupLocation, options: EncryptionOptions) {
   const encryption = await openEncryption(options);
   if (!encryption || !place.engine) return encryption;
   const message = 'restic encrypts a backup with its password, and takes no age keys';
@@ -157,7 +157,7 @@ function describe(
   { objects, leftOut, details }: BackupContent,
   { created, set, here, encryption }: Circumstances,
 ): BackupInfo {
-  const cluster = mainIdOf(here);
+  const cluster = legacyClusterIdOf(here);
   const claims = objects.filter(isClaim);
   const isOfSet = objects.some((object) => isSet(object) && keyOf(object) === set);
   const operated = objects.find(
@@ -192,7 +192,7 @@ async function writeObjects(
   };
   const writeSecret = (file: string, content: Content) =>
     encryption
-      ? withEncrypted(content, encryption, (encrypted) => write(file + ENCRYPTED, encrypted))
+      ? withEncryptedContent(content, encryption, (encrypted) => write(file + ENCRYPTED, encrypted))
       : write(file, content);
   await write(INFO_FILE, Buffer.from(encodeYaml(info)));
   await writeSecret(OBJECTS_FILE, await objectsFile(objects));
@@ -209,10 +209,10 @@ function withinLimit<T extends Content>(file: string, content: T): T {
 
 /** The last of `names` that is from this cluster, or else the last that can be read. */
 async function findEarlier(
-  place: BackupPlace,
+  place: BackupLocation,
   names: readonly string[],
   here: ClusterIdentity,
-): Promise<(Earlier & { readonly info: BackupInfo }) | undefined> {
+): Promise<(PreviousBackup & { readonly info: BackupInfo }) | undefined> {
   let found;
   for (const backup of names.toReversed()) {
     const description = await readDescription(place, backup).catch(unlessDamaged);
@@ -226,9 +226,12 @@ async function findEarlier(
 }
 
 /** Uses the time until the snapshots are mounted to check the parts that may be reused. */
-function checkWhileWaiting(earlier: Earlier | undefined, idleWork: IdleWork): () => void {
+function checkWhileWaiting(
+  earlier: PreviousBackup | undefined,
+  idleWork: DeferredTasks,
+): () => void {
   let isStopped = false;
-  const check = async ({ place, backup, sums }: Earlier) => {
+  const check = async ({ place, backup, sums }: PreviousBackup) => {
     for (const [file, digest] of sums) {
       if (isStopped) return;
       if (file.startsWith('volumes/')) await place.checkAhead?.({ backup, file, digest });

@@ -11,7 +11,7 @@ import { OmittedFileNeeded } from './omitted-files.ts';
 import type { PartWriter } from './part-writer.ts';
 import type { EarlierSegment, Fingerprint, IndexedSegment } from '../format/volume-index.ts';
 import type { VolumeContents } from './volume-contents.ts';
-import { SegmentPlanner, settledSecondsAt, type Segment } from './volume-segments.ts';
+import { SegmentPlanner, reliableCtimeBefore, type Segment } from './volume-segments.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 
 /** The script of the next segment is started when this much of a segment is left to read. */
@@ -127,7 +127,7 @@ export async function listVolume(
 async function planSegments(source: VolumeSource, work: OperationContext) {
   const { fingerprint, frozenMs = -Infinity, omitsUnchangedSince = -Infinity } = source;
   const planner = await (source.listing ?? listVolume(source.shell, source.mounted, work));
-  const settledSeconds = settledSecondsAt(frozenMs);
+  const settledSeconds = reliableCtimeBefore(frozenMs);
   // In a snapshot that is a copy of a directory, every file has a new change time.
   const withContentDigest = planner.oldestSeconds >= settledSeconds;
   const byListing = new Map(source.earlierSegments.map((segment) => [segment.listing, segment]));

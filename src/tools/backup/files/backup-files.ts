@@ -7,10 +7,10 @@ import { volumeRecords } from '../create/volume-records.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import { scopeName, scopeOf, type VolumeFiles } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
-import { gapsOf } from '../format/gaps.ts';
+import { omissionsOf } from '../format/gaps.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf } from '../objects/set-name.ts';
-import { openPlace, type OpenPlace } from '../storage/open-place.ts';
+import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
 import { bytesOf, isWithin, displayPath, tidyPath } from './file-paths.ts';
 import type { Visitor } from './visit-archive.ts';
 
@@ -41,10 +41,12 @@ export async function openFiles(source: FileSource, work: OperationContext): Pro
       action,
     });
   }
-  const open = await openPlace(source.from, source.environment ?? {}, work);
+  const open = await openLocation(source.from, source.environment ?? {}, work);
   const scope = source.set === undefined ? undefined : await scopeFor(source.set, source, open);
   const backup = await readBackup(open, scope, { ...source, warn: work.warn });
-  for (const { what, reason } of scope ? gapsOf(backup.info, scope) : (backup.info.leftOut ?? [])) {
+  for (const { what, reason } of scope
+    ? omissionsOf(backup.info, scope)
+    : (backup.info.leftOut ?? [])) {
     work.warn(`the backup ${backup.name} is partial; it lacks ${what}: ${reason}`);
   }
   const volumes = volumesIn(backup, scope, source.namespace);
@@ -89,7 +91,11 @@ export async function visitSelected(files: BackupFiles, source: FileSource, visi
  * Resolves the set that the user has named to a scope. Without a cluster there is no current
  * namespace, so the default is the only namespace that has backups of the set.
  */
-async function scopeFor(word: string, { namespace }: FileSource, { place, backup }: OpenPlace) {
+async function scopeFor(
+  word: string,
+  { namespace }: FileSource,
+  { place, backup }: OpenedLocation,
+) {
   const other = otherSubject(word, namespace ?? '');
   if (other?.namespace) return scopeName(setKeyOf(other));
   const named = word.replace(/^(sts|statefulsets?|oset|ordinalsets?)(\.[^/]+)?\//, '');

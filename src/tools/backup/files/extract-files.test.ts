@@ -11,7 +11,7 @@ import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-
 import { packScript, type Compression } from '../../../core/volume-copy/archive-scripts.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { formatSums, sha256 } from '../format/backup-format.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import { openFiles, visitSelected, type FileSource } from './backup-files.ts';
 import { extractFiles } from './extract-files.ts';
@@ -32,7 +32,7 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 /** Stores the archive as the PVC `data`, in two parts. */
 async function store(archive: Buffer, compression: Compression, source?: FileSource) {
-  const { place } = await openPlace(
+  const { place } = await openLocation(
     source?.from ?? join(root, 'backups'),
     source?.environment ?? {},
   );

@@ -11,7 +11,7 @@ import {
 } from './backup-format.ts';
 import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
 import { scopeOf } from './backup-format.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { readVerifications, type Verification } from './verifications.ts';
 import { hasValidHistory } from './volume-record.ts';
 
@@ -48,11 +48,11 @@ export interface DescribedBackup {
  * Caches the parsed descriptions by the digest of backup.yaml, because a backup of many volumes
  * reads each description many times.
  */
-const parsedInfos = new WeakMap<BackupPlace, Map<string, BackupInfo>>();
+const parsedInfos = new WeakMap<BackupLocation, Map<string, BackupInfo>>();
 
 /** Returns undefined if there is no such backup. Throws OrdinalError `ORD_BACKUP_DAMAGED`. */
 export async function readDescription(
-  place: BackupPlace,
+  place: BackupLocation,
   name: string,
 ): Promise<Description | undefined> {
   const sumsFile = await place.read(name, SUMS_FILE);
@@ -69,7 +69,7 @@ export async function readDescription(
 }
 
 export async function describeBackups(
-  place: BackupPlace,
+  place: BackupLocation,
   names: readonly string[],
 ): Promise<DescribedBackup[]> {
   const described: DescribedBackup[] = [];
@@ -80,7 +80,7 @@ export async function describeBackups(
   return described;
 }
 
-async function describeBackup(place: BackupPlace, name: string): Promise<DescribedBackup> {
+async function describeBackup(place: BackupLocation, name: string): Promise<DescribedBackup> {
   const read = (file: string) => place.read(name, file).catch(unlessDamaged);
   const [release, namespaces] = await Promise.all([
     read(RELEASE_FILE),

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Compression, DataKind } from '../../../core/volume-copy/archive-scripts.ts';
-import type { Break, VolumeRecord } from './volume-record.ts';
+import type { HistoryBreak, VolumeRecord } from './volume-record.ts';
 import type { ResticSnapshot } from './restic-snapshot.ts';
 
 export const SUMS_FILE = 'SHA256SUMS';
@@ -98,9 +98,9 @@ export interface BackupInfo {
   /** The public keys that the backup is encrypted to. */
   readonly recipients?: readonly string[];
   /** A backup that lists anything here is partial. */
-  readonly leftOut?: readonly LeftOut[];
+  readonly leftOut?: readonly OmittedItem[];
   /** How a restore will differ from the original, although nothing failed. */
-  readonly notes?: readonly LeftOut[];
+  readonly notes?: readonly OmittedItem[];
   /** `shop/data-web-0`: PVCs whose data could not be read. They are in `leftOut` too. */
   readonly claimsWithoutData?: readonly string[];
   /** The sets that have members in other clusters as well. */
@@ -111,7 +111,7 @@ export interface BackupInfo {
    * The points at which the volumes of this or an earlier backup no longer had the data of the
    * backup before.
    */
-  readonly breaks?: readonly Break[];
+  readonly breaks?: readonly HistoryBreak[];
   /** The volumes of a backup in restic. */
   readonly snapshots?: readonly ResticSnapshot[];
 }
@@ -144,7 +144,7 @@ export interface DividedSet {
   readonly home: string;
 }
 
-export interface LeftOut {
+export interface OmittedItem {
   /** Describes what was left out. gaps.ts parses the name of the missing object from this text. */
   readonly what: string;
   readonly reason: string;

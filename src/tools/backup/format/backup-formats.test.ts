@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { originOf } from './cluster-id.ts';
-import { folderPlace } from '../storage/folder-place.ts';
+import { folderLocation } from '../storage/folder-place.ts';
 import { readBackup } from './read-backup.ts';
 import { writeBackup } from '../create/write-backup.ts';
 
@@ -30,7 +30,7 @@ it.for([
   onTestFinished(() => rmSync(root, { recursive: true }));
   const [identity, keyFile] = [await generateIdentity(), join(root, 'key.txt')];
   writeFileSync(keyFile, identity);
-  const place = folderPlace(root, Date.now);
+  const place = folderLocation(root, Date.now);
   const wanted = {
     cluster: { client } as unknown as OpenCluster,
     set: 'shop/web',

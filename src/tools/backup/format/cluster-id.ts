@@ -35,7 +35,7 @@ export async function identityOf(
 }
 
 /** The value of `cluster` in a description, by which earlier versions tell clusters apart. */
-export const mainIdOf = ({ system, namespace, account }: ClusterIdentity) =>
+export const legacyClusterIdOf = ({ system, namespace, account }: ClusterIdentity) =>
   system ?? namespace ?? account;
 
 /**
@@ -71,7 +71,7 @@ export function byCluster<T extends WithInfo>(backups: readonly T[]): T[][] {
   let clusters: { identities: Map<string, ClusterIdentity>; members: Set<T> }[] = [];
   for (const backup of backups) {
     const identity = backup.info ? recordedIdentity(backup.info) : {};
-    if (mainIdOf(identity) === undefined) continue;
+    if (legacyClusterIdOf(identity) === undefined) continue;
     // An account that sees more can show that two groups are of one cluster.
     const [first = { identities: new Map(), members: new Set<T>() }, ...others] = clusters.filter(
       ({ identities }) =>
@@ -96,7 +96,7 @@ export function clusterLabels(backups: readonly WithInfo[]): Map<string, string>
   return new Map(
     byCluster(backups).flatMap((ofCluster) => {
       const identities = ofCluster.map(({ info }) => recordedIdentity(info!));
-      const id = mainIdOf(identities.find(({ system }) => system) ?? identities[0]!);
+      const id = legacyClusterIdOf(identities.find(({ system }) => system) ?? identities[0]!);
       return ofCluster.map(({ name }) => [name, `${id}`.slice(0, 8)] as const);
     }),
   );

@@ -2,14 +2,14 @@
 // that it is never in memory as a whole.
 import { createHash } from 'node:crypto';
 
-export interface Pieces {
+export interface ChunkedContent {
   /** The number of bytes in all pieces. */
   readonly length: number;
   /** Produces the same bytes at each call, because an upload may be repeated. */
   pieces(): Iterable<Buffer> | AsyncIterable<Buffer>;
 }
 
-export type Content = Buffer | Pieces;
+export type Content = Buffer | ChunkedContent;
 
 export const piecesOf = (content: Content) =>
   Buffer.isBuffer(content) ? [content] : content.pieces();

@@ -1,11 +1,12 @@
 // Finds out which namespaces, applications and PVCs the entries of `leftOut` concern. All versions
 // have stored these entries as text, so the text is read. An unknown text concerns everything.
 // Pure.
-import { namespaceIn, type BackupInfo, type LeftOut } from './backup-format.ts';
+import { namespaceIn, type BackupInfo, type OmittedItem } from './backup-format.ts';
 
 const OF_OBJECT = /\b(PVC|StatefulSet|OrdinalSet) ([a-z0-9-]+)\/(\S+)( and its PVCs)?$/;
 const OF_NAMESPACE = /^all objects of the namespace ([a-z0-9-]+)$/;
-export const objectsGap = (namespace: string) => `all objects of the namespace ${namespace}`;
+export const allObjectsOmission = (namespace: string) =>
+  `all objects of the namespace ${namespace}`;
 /**
  * `API keda.sh/v1`, `secrets`, `roles.rbac.authorization.k8s.io of shop` or `pods outside shop`.
  */
@@ -15,16 +16,16 @@ const WORKLOAD_GROUPS =
   /^(|apps|apps\.ordinal\.dev|policy|(networking|rbac\.authorization)\.k8s\.io)$/;
 const WORKLOAD_SCOPE = /^[^.]+\.(deployment\.)?[^.]+$/;
 
-function objectOf({ what }: LeftOut) {
+function objectOf({ what }: OmittedItem) {
   const [, kind, namespace, name, withClaims] = OF_OBJECT.exec(what) ?? [];
   if (!namespace || !name) return undefined;
   const claim = kind === 'PVC' ? `${namespace}/${name}` : undefined;
   return { namespace, name, claim, includesClaims: withClaims !== undefined };
 }
 
-const wholeNamespaceOf = ({ what }: LeftOut) => OF_NAMESPACE.exec(what)?.[1];
+const wholeNamespaceOf = ({ what }: OmittedItem) => OF_NAMESPACE.exec(what)?.[1];
 
-function kindOf({ what }: LeftOut) {
+function kindOf({ what }: OmittedItem) {
   const match = OF_KIND.exec(what);
   if (!match) return undefined;
   const [, api, resource, group = '', exceptIn] = match;
@@ -32,14 +33,15 @@ function kindOf({ what }: LeftOut) {
 }
 
 /** Undefined if a whole kind or API is missing. */
-export const namespaceOfGap = (gap: LeftOut) => objectOf(gap)?.namespace ?? wholeNamespaceOf(gap);
+export const namespaceOfOmission = (gap: OmittedItem) =>
+  objectOf(gap)?.namespace ?? wholeNamespaceOf(gap);
 
 /**
  * The entries of `leftOut` that concern `scope`. For the scope `all`, these are the entries that
  * belong to no namespace.
  */
-export function gapsOf({ leftOut = [], volumes }: BackupInfo, scope: string): LeftOut[] {
-  if (scope === 'all') return leftOut.filter((gap) => !namespaceOfGap(gap));
+export function omissionsOf({ leftOut = [], volumes }: BackupInfo, scope: string): OmittedItem[] {
+  if (scope === 'all') return leftOut.filter((gap) => !namespaceOfOmission(gap));
   const [namespace, isWorkload] = [namespaceIn(scope), WORKLOAD_SCOPE.test(scope)];
   return leftOut.filter((gap) => {
     const [object, kind] = [objectOf(gap), kindOf(gap)];
@@ -53,14 +55,14 @@ export function gapsOf({ leftOut = [], volumes }: BackupInfo, scope: string): Le
 }
 
 /** True if the data of the PVC `shop/data` is missing, incomplete or not from one moment. */
-export const hasGapIn = ({ leftOut = [] }: Pick<BackupInfo, 'leftOut'>, claim: string) =>
+export const isClaimIncomplete = ({ leftOut = [] }: Pick<BackupInfo, 'leftOut'>, claim: string) =>
   leftOut.some((gap) => objectOf(gap)?.claim === claim);
 
 /** False if the backup has all data of the PVC, or proves that the PVC did not exist. */
-export function mayLack(info: BackupInfo, claim: string): boolean {
+export function mayLackClaimData(info: BackupInfo, claim: string): boolean {
   const { leftOut = [], excluded, volumes, contains } = info;
   const namespace = namespaceIn(claim);
-  if (hasGapIn(info, claim) || excluded?.includes(namespace)) return true;
+  if (isClaimIncomplete(info, claim) || excluded?.includes(namespace)) return true;
   if (leftOut.length === 0 || volumes?.some((one) => one.claim === claim)) return false;
   // In a backup of an earlier version, the PVC's absence is no proof: those versions recorded no
   // break for a deleted PVC if anything was left out.

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatSums, sha256 } from './backup-format.ts';
-import { folderPlace } from '../storage/folder-place.ts';
+import { folderLocation } from '../storage/folder-place.ts';
 import { listBackups, readBackup } from './read-backup.ts';
 
 const NAME = '20261221T010000.000Z-shop.web';
@@ -16,7 +16,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }));
 
 async function read(files: Readonly<Record<string, string>>, written = files) {
-  const place = folderPlace(root, Date.now);
+  const place = folderLocation(root, Date.now);
   const draft = await place.create(NAME);
   for (const [file, text] of Object.entries(files)) await draft.write(file, Buffer.from(text));
   const sums = Object.entries(written).map(([file, text]) => [file, sha256(text)] as const);
@@ -55,7 +55,7 @@ it('a file that differs from its checksum is reported as damaged', async () => {
 
 it('a set that was backed up in another namespace is found there', async () => {
   await read({ 'backup.yaml': 'format: 1\n', 'objects.yaml': objects });
-  const place = folderPlace(root, Date.now);
+  const place = folderLocation(root, Date.now);
   await expect(readBackup({ place }, 'default.web')).rejects.toMatchObject({
     message: 'there is no backup of default.web',
     action: 'use -n shop if you mean the set in that namespace',
@@ -66,7 +66,7 @@ it('a set that was backed up in another namespace is found there', async () => {
 
 it('lists backups with their descriptions and sizes', async () => {
   await read({ 'backup.yaml': 'format: 1\n', 'objects.yaml': objects });
-  const listed = await listBackups(folderPlace(root, Date.now));
+  const listed = await listBackups(folderLocation(root, Date.now));
   const size = 167 + objects.length;
   expect(listed).toEqual([{ name: NAME, info: { format: 1 }, size, verifications: [] }]);
 });

@@ -24,16 +24,16 @@ import {
   RESTIC_FORMAT,
 } from './backup-format.ts';
 import type { BackupInfo, VolumeFiles } from './backup-format.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
-import { checkBreaks } from '../retention/holds.ts';
+import { checkHistoryBreaks } from '../retention/holds.ts';
 import { describeRelated } from '../retention/read-history.ts';
 import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
-import type { OpenPlace } from '../storage/open-place.ts';
-import { scopeText, viewsWith, viewOf } from './scope-view.ts';
+import type { OpenedLocation } from '../storage/open-place.ts';
+import { scopeText, backupViewsWithScope, backupViewForScope } from './scope-view.ts';
 import { readVerifications } from './verifications.ts';
 import { archiveReader } from './archive-reader.ts';
 import type { VolumeReader } from './volume-data.ts';
@@ -68,7 +68,7 @@ const DOCUMENT_LENGTH_MAX = 16 * 2 ** 20;
 
 /** Reads the backup that was named, or else the last one that covers the scope. */
 export async function readBackup(
-  { place, backup }: OpenPlace,
+  { place, backup }: OpenedLocation,
   scope: string | undefined,
   options: ReadOptions = {},
 ): Promise<ReadBackup> {
@@ -86,7 +86,7 @@ export async function readBackup(
   }
   const verifications = options.isRehearsal ? [] : await readVerifications(place, name);
   const described = { name, info, verifications };
-  const failure = failureText(scope ? viewOf(described, scope) : described);
+  const failure = failureText(scope ? backupViewForScope(described, scope) : described);
   if (failure) options.warn?.(`the backup ${failure}`);
   const read = await readerOf(place, { ...description, name }, options);
   const suffix = isEncrypted(info) ? ENCRYPTED : '';
@@ -112,7 +112,7 @@ export async function readBackup(
 }
 
 async function readerOf(
-  place: BackupPlace,
+  place: BackupLocation,
   { name, info, sums }: Description & { readonly name: string },
   { identityFiles = [], warn }: ReadOptions,
 ): Promise<(file: string) => Promise<Buffer>> {
@@ -188,7 +188,7 @@ export interface ListedBackup extends DescribedBackup {
 }
 
 /** All finished backups, the oldest first. This needs no decryption key. */
-export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
+export async function listBackups(place: BackupLocation): Promise<ListedBackup[]> {
   const listed: ListedBackup[] = [];
   for (const backup of await describeBackups(place, await place.list())) {
     const sizes = [...(await place.sizes(backup.name)).values()];
@@ -202,7 +202,7 @@ export async function listBackups(place: BackupPlace): Promise<ListedBackup[]> {
  * choose a backup for each namespace with `chooseForNamespaces`.
  */
 export async function lastName(
-  place: BackupPlace,
+  place: BackupLocation,
   scope: string | undefined,
   options: ReadOptions,
 ): Promise<string> {
@@ -223,7 +223,7 @@ export async function lastName(
   const related = inOrderOfTime(await describeRelated(place, scope ?? 'all', names), nowMs);
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
   const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
-  const candidates = scope === undefined ? ofKind : viewsWith(ofKind, scope);
+  const candidates = scope === undefined ? ofKind : backupViewsWithScope(ofKind, scope);
   const times = futureWarnings(
     candidates.map(({ name }) => name),
     nowMs,
@@ -248,7 +248,8 @@ export async function lastName(
       warn?.(
         `using ${choice.name}, because the newer backup ${later} does not contain ${scopeText(scope)}`,
       );
-    for (const warning of checkBreaks(chosen, related, { ...options, scope })) warn?.(warning);
+    for (const warning of checkHistoryBreaks(chosen, related, { ...options, scope }))
+      warn?.(warning);
     const others = [...new Set(names.map(scopeOf))].filter((one) => one !== scopeOf(choice.name));
     if (scope === undefined && scopeOf(choice.name) !== 'all' && others.length > 0) {
       warn?.(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
 import { decompress } from '../../../core/volume-copy/decompress.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import { readBackup } from './read-backup.ts';
 
 const inTesting = (file: string) => join(import.meta.dirname, '../testing', file);
@@ -16,7 +16,7 @@ it.for([
   { file: 'format-4', format: 4, set: 'deployment.wiki', claim: 'pages', kind: 'tar' },
   { file: 'format-4-encrypted', format: 4, set: 'deployment.wiki', claim: 'pages', kind: 'tar' },
 ])('reads the objects and the data of $file', async ({ file, format, set, claim, kind }) => {
-  const place = await openPlace(inTesting(`${file}.tar`), {});
+  const place = await openLocation(inTesting(`${file}.tar`), {});
   const identityFiles = [inTesting('released-formats.key')];
   const backup = await readBackup(place, `default.${set}`, { identityFiles });
   expect(backup.info).toMatchObject({ format, set: `default/${set}` });

@@ -6,7 +6,7 @@ import type { DataKind } from '../../../core/volume-copy/archive-scripts.ts';
 export const RAW_FILE = 'volume.raw';
 
 /** A time range: its start and end in seconds since 1970. */
-export type Seconds = readonly [number, number];
+export type SecondsRange = readonly [number, number];
 
 export interface ResticSnapshot {
   /** The PVC's key, such as `shop/data-web-0`. */
@@ -24,7 +24,7 @@ export interface ResticSnapshot {
   /** The most frequent owner other than root. */
   readonly user?: { readonly uid: number; readonly gid: number };
   /** The ctime range in which a file may have been written again without getting a new ctime. */
-  readonly doubt?: Seconds;
+  readonly doubt?: SecondsRange;
 }
 
 export const namespaceOfSnapshot = ({ claim }: ResticSnapshot) => claim.split('/')[0]!;

@@ -2,14 +2,14 @@
 // and the age check judge these views, so one namespace's problems never affect another. Pure.
 import type { DescribedBackup } from './backup-description.ts';
 import { namespaceScope, namespaceIn, scopeOf } from './backup-format.ts';
-import { gapsOf, namespaceOfGap } from './gaps.ts';
+import { omissionsOf, namespaceOfOmission } from './gaps.ts';
 import type { Verification } from './verifications.ts';
 
 /**
  * The backup with only the gaps, breaks and verifications that concern `scope`. The view of `all`
  * has the problems that belong to no single namespace.
  */
-export function viewOf(backup: DescribedBackup, scope: string): DescribedBackup {
+export function backupViewForScope(backup: DescribedBackup, scope: string): DescribedBackup {
   const { name, info, verifications = [] } = backup;
   const isWhole = scope !== 'all' && scope === scopeOf(name);
   const ofNamespace = namespaceScope(namespaceIn(scope));
@@ -25,7 +25,7 @@ export function viewOf(backup: DescribedBackup, scope: string): DescribedBackup 
       info && !isWhole
         ? {
             ...info,
-            leftOut: gapsOf(info, scope),
+            leftOut: omissionsOf(info, scope),
             ...(info.breaks && {
               breaks: info.breaks.filter(({ scopes }) => scopes.includes(scope)),
             }),
@@ -39,7 +39,7 @@ export function viewOf(backup: DescribedBackup, scope: string): DescribedBackup 
 export function scopesIn({ name, info }: DescribedBackup): string[] {
   if (scopeOf(name) !== 'all') return [scopeOf(name), ...(info?.covers ?? [])];
   const { contains = [], volumes = [], leftOut = [] } = info ?? {};
-  const partial = leftOut.flatMap((gap) => namespaceOfGap(gap) ?? []).map(namespaceScope);
+  const partial = leftOut.flatMap((gap) => namespaceOfOmission(gap) ?? []).map(namespaceScope);
   return [...new Set(['all', ...contains, ...volumes.flatMap(({ scopes }) => scopes), ...partial])];
 }
 
@@ -55,20 +55,23 @@ export function namespacesIn(backups: readonly DescribedBackup[]): string[] {
  * Returns the views of the backups that contain `scope`, or that may contain it as far as their
  * descriptions show.
  */
-export function viewsWith(backups: readonly DescribedBackup[], scope: string): DescribedBackup[] {
+export function backupViewsWithScope(
+  backups: readonly DescribedBackup[],
+  scope: string,
+): DescribedBackup[] {
   const hasVolumes = backups.some(({ info }) =>
     info?.volumes?.some(({ scopes }) => scopes.includes(scope)),
   );
   const mayHave = ({ name, info }: DescribedBackup) => {
     if (scopeOf(name) !== 'all') return false;
-    if (!info?.volumes || gapsOf(info, scope).some(namespaceOfGap)) return true;
+    if (!info?.volumes || omissionsOf(info, scope).some(namespaceOfOmission)) return true;
     // A backup of an earlier version may contain an application without volumes, because those
     // versions recorded only the applications that have volumes.
     return !info.contains && !hasVolumes;
   };
   return backups
     .filter((one) => scopesIn(one).includes(scope) || mayHave(one))
-    .map((one) => viewOf(one, scope));
+    .map((one) => backupViewForScope(one, scope));
 }
 
 /** For messages: `namespace shop`, `the cluster` or `shop.web`. */

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import { startS3Server } from '../testing/s3-server.ts';
 import {
   commandFailureOf,
@@ -18,7 +18,7 @@ let refuseWrites: () => void;
 beforeEach(async () => {
   const server = await startS3Server('bucket');
   onTestFinished(() => server.stop());
-  const { place } = await openPlace('s3://bucket', server.environment);
+  const { place } = await openLocation('s3://bucket', server.environment);
   subject = { place, backup, scope: 'shop.web' };
   refuseWrites = () => {
     server.refuse = ({ method }) =>

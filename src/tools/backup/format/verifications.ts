@@ -4,7 +4,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { unlessDamaged, VERIFICATION_FILE } from './backup-format.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
 
 export interface Verification {
@@ -23,10 +23,10 @@ export interface Verification {
  */
 const MERE_TIMEOUT = 'the members did not become ready';
 
-export const readVerifications = async (place: BackupPlace, backup: string) =>
+export const readVerifications = async (place: BackupLocation, backup: string) =>
   (await readEntries(place, backup)).filter(({ failure }) => failure !== MERE_TIMEOUT);
 
-async function readEntries(place: BackupPlace, backup: string): Promise<Verification[]> {
+async function readEntries(place: BackupLocation, backup: string): Promise<Verification[]> {
   const content = await place.read(backup, VERIFICATION_FILE).catch(unlessDamaged);
   try {
     const all = JSON.parse(content?.toString() ?? '[]') as Verification[];
@@ -38,7 +38,7 @@ async function readEntries(place: BackupPlace, backup: string): Promise<Verifica
 
 /** Identifies what was verified: a scope within one backup. */
 interface Subject {
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   readonly backup: string;
   readonly scope: string;
   /** The scopes that contain the data that has failed, such as a set in a namespace. */

@@ -9,7 +9,7 @@ import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import type { LossReason } from '../../../core/volume-guard/plan/reason.ts';
 import type { Visit } from '../files/visit-archive.ts';
-import type { BackupInfo, LeftOut, VolumeFiles } from './backup-format.ts';
+import type { BackupInfo, OmittedItem, VolumeFiles } from './backup-format.ts';
 import type { VolumeMeasure } from './volume-record.ts';
 
 type Claims = readonly PersistentVolumeClaim[];
@@ -61,13 +61,13 @@ export interface VolumeWriter {
 }
 
 /** What a writer reports. The maps are by `namespace/name`. */
-export interface Tally {
+export interface WriteTotals {
   /** The size of all volumes, and how much of that had to be written. */
   readonly written: { bytes: number; newBytes: number };
   /** Receives the size of each complete volume. */
   readonly measures: Map<string, VolumeMeasure>;
   /** Receives what the stored data of a volume lacks. */
-  readonly gaps: Map<string, LeftOut>;
+  readonly gaps: Map<string, OmittedItem>;
 }
 
 /** Gets volumes out of one backup. Damage is reported as OrdinalError `ORD_BACKUP_DAMAGED`. */
@@ -118,7 +118,7 @@ export interface PlannedReplacement {
   replace(shell: Shell, reason: LossReason): Promise<void>;
 }
 
-export interface Maintained {
+export interface MaintenanceResult {
   readonly repository: string;
   /** The share of the data that was read, such as `7/30`. */
   readonly share: string;
@@ -131,9 +131,9 @@ export interface Maintained {
  * Stores volumes with an external tool (restic) instead of as archives among the files of the
  * backup.
  */
-export interface VolumeEngine {
-  writer(backup: string, tally: Tally, cluster: OpenCluster): VolumeWriter;
+export interface ExternalVolumeStore {
+  writer(backup: string, tally: WriteTotals, cluster: OpenCluster): VolumeWriter;
   reader(backup: { readonly name: string; readonly info: BackupInfo }): VolumeReader;
   /** Frees the space of deleted backups, and checks a share of the data. */
-  maintain(namespace: string | undefined): Promise<Maintained[]>;
+  maintain(namespace: string | undefined): Promise<MaintenanceResult[]>;
 }

@@ -2,11 +2,11 @@
 // a nightly job has only the public key, so all digests in it are keyed with the UID of the PVC.
 import { createHmac } from 'node:crypto';
 import { ENCRYPTED, indexFile, partFile, type Sums, type VolumeName } from './backup-format.ts';
-import { readIntact, type BackupPlace, type StoredFile } from '../storage/backup-place.ts';
+import { readIntact, type BackupLocation, type StoredFile } from '../storage/backup-place.ts';
 
 /** The last backup of the same scope. */
-export interface Earlier {
-  readonly place: BackupPlace;
+export interface PreviousBackup {
+  readonly place: BackupLocation;
   readonly backup: string;
   /**
    * When the backup began, shortly before its snapshots, by the clock of the command that wrote it.
@@ -59,7 +59,7 @@ export function fingerprinter(
 
 /** An index that is missing or damaged only means that the volume is read again. */
 export async function readIndex(
-  earlier: Earlier | undefined,
+  earlier: PreviousBackup | undefined,
   volume: VolumeName,
   isEncrypted: boolean,
 ): Promise<EarlierSegment[]> {
@@ -77,7 +77,7 @@ export async function readIndex(
 
 /** False if the volume was read as a whole, or is not in the backup. */
 export async function hasSegments(
-  earlier: Earlier,
+  earlier: PreviousBackup,
   volume: Pick<VolumeName, 'namespace' | 'claim'>,
 ): Promise<boolean> {
   const segments = await storedSegments(earlier, indexFile(volume));
@@ -85,7 +85,7 @@ export async function hasSegments(
 }
 
 async function storedSegments(
-  { place, backup, sums }: Earlier,
+  { place, backup, sums }: PreviousBackup,
   file: string,
 ): Promise<IndexedSegment[]> {
   const digest = sums.get(file);

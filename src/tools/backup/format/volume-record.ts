@@ -56,7 +56,7 @@ export interface Loss {
  * A break in the history of a group of PVCs: they no longer have the data of an earlier backup.
  * Each later backup records the break again.
  */
-export interface Break {
+export interface HistoryBreak {
   /** The last backup of the earlier data, and the first one without it. */
   readonly before: string;
   readonly after: string;

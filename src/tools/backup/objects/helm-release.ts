@@ -9,13 +9,13 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/me
 import { decodeHelmRecord } from '../../../core/archive/helm-record.ts';
 import { groupOf } from './stored-objects.ts';
 
-export const isRecord = (object: KubernetesObject) =>
+export const isHelmRecord = (object: KubernetesObject) =>
   isReleaseRecord(object) &&
   groupOf(object) === '' &&
   nameOf(object).startsWith('sh.helm.release.');
 
-export const isRecordOf = (object: KubernetesObject, release: string) =>
-  isRecord(object) && object.metadata.labels?.['name'] === release;
+export const isHelmRecordOf = (object: KubernetesObject, release: string) =>
+  isHelmRecord(object) && object.metadata.labels?.['name'] === release;
 
 /** The release in the object's own namespace that has rendered it. */
 export function releaseOf(object: KubernetesObject): string | undefined {

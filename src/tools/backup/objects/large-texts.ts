@@ -18,7 +18,7 @@ export function textLengthOf(value: unknown): number {
 }
 
 /** Notes that a text of this length was copied, and collects garbage after many large ones. */
-export function noteCopied(length: number): void {
+export function countCopiedText(length: number): void {
   if (length >= LARGE_LENGTH_MIN) garbageLength += length;
   if (garbageLength < GARBAGE_LENGTH_MAX) return;
   garbageLength = 0;

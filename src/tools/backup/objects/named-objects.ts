@@ -7,7 +7,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { scopeName } from '../format/backup-format.ts';
 import { templateOf } from './claim-users.ts';
-import { isRecordOf, isRenderedBy } from './helm-release.ts';
+import { isHelmRecordOf, isRenderedBy } from './helm-release.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
 import { isOperated, namedObjects, operatedObjects } from './operated-objects.ts';
 import { CLAIM_SUBJECT, setKeyOf, type SetName } from './set-name.ts';
@@ -32,7 +32,7 @@ export function subjectObjects(
       return deployment ? workloadObjects(near, deployment) : [];
     }
     case 'Helm release': {
-      const records = near.filter((object) => isRecordOf(object, name));
+      const records = near.filter((object) => isHelmRecordOf(object, name));
       const rendered = records.length > 0 ? near.filter((one) => isRenderedBy(one, name)) : [];
       const own = new Set([...records, ...rendered.flatMap((one) => withBelongings(near, one))]);
       return near.filter((object) => own.has(object));
@@ -59,7 +59,7 @@ export function coveredScopes(objects: readonly KubernetesObject[]): string[] {
     const [namespace, name] = [namespaceOf(object), nameOf(object)];
     if (isDeployment(object)) return setKeyOf({ kind: 'Deployment', namespace, name });
     const release = object.metadata.labels?.['name'] ?? '';
-    if (isRecordOf(object, release)) {
+    if (isHelmRecordOf(object, release)) {
       return setKeyOf({ kind: 'Helm release', namespace, name: release });
     }
     if (isOperated(objects, object)) return `${namespace}/${object.kind.toLowerCase()}.${name}`;

@@ -20,7 +20,7 @@ import { deployments, namespaces, statefulSets } from '../../../core/api/resourc
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { damaged, NAMESPACE_FILE } from '../format/backup-format.ts';
-import { isKept } from './stored-objects.ts';
+import { isBackedUp } from './stored-objects.ts';
 
 export interface NamespaceFacts {
   /** Absent if they could not be read. */
@@ -106,5 +106,5 @@ async function notedObjects(client: Client, namespace: string): Promise<Kubernet
     const list = await listAll(client.resource(kind), { namespace }).catch(unlessRefused);
     found.push(...(list?.items ?? []));
   }
-  return found.filter((object) => isKept(object) && !controllerOf(object));
+  return found.filter((object) => isBackedUp(object) && !controllerOf(object));
 }

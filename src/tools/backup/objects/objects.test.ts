@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Service, StatefulSet } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimGroups } from '../create/claim-groups.ts';
-import { isKept, portable } from './stored-objects.ts';
+import { isBackedUp, withoutClusterFields } from './stored-objects.ts';
 import { inNamespace, renameSet } from './renamed-objects.ts';
 import { restoreSteps } from '../restore/objects/restore-order.ts';
 import { setObjects } from './set-objects.ts';
@@ -175,7 +175,7 @@ it('objects that controllers recreate are omitted, and those of users and operat
       metadata: { name: 'x', ownerReferences: [{ kind: 'Job', name: 'ordinal-backup-x' }] },
     }),
   ];
-  expect([...kept, ...left].filter(isKept)).toEqual(kept);
+  expect([...kept, ...left].filter(isBackedUp)).toEqual(kept);
 });
 
 it('fields that are specific to the source cluster are removed from stored objects', () => {
@@ -194,13 +194,13 @@ it('fields that are specific to the source cluster are removed from stored objec
     spec: { volumeName: 'pvc-1', accessModes: ['ReadWriteOnce'] },
     status: { phase: 'Bound' },
   });
-  expect(portable(claim)).toEqual({
+  expect(withoutClusterFields(claim)).toEqual({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: 'data', uid: '1', annotations: { mine: 'yes' } },
     spec: { accessModes: ['ReadWriteOnce'] },
   });
-  const [headless, plain] = belonging.map(portable) as Service[];
+  const [headless, plain] = belonging.map(withoutClusterFields) as Service[];
   expect(headless?.spec).toHaveProperty('clusterIP', 'None');
   expect(plain?.spec).not.toHaveProperty('clusterIP');
 });

@@ -25,12 +25,12 @@ import { listAll } from '../../../core/client/list-all.ts';
 import { withAcceptedSpecs } from '../../../core/workload/accepted-set.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { discoverKinds } from '../../../core/client/served-kinds.ts';
-import type { LeftOut } from '../format/backup-format.ts';
+import type { OmittedItem } from '../format/backup-format.ts';
 import { currentKinds, renderedKinds } from './helm-release.ts';
-import { isKept, isKeptKind, isOfBackup } from './stored-objects.ts';
+import { isBackedUp, isBackedUpKind, isTemporaryObject } from './stored-objects.ts';
 import type { SetName } from './set-name.ts';
-import { isSet, variantsOf } from './set-objects.ts';
-import { noteCopied, textLengthOf } from './large-texts.ts';
+import { isSet, overrideVariantsOf } from './set-objects.ts';
+import { countCopiedText, textLengthOf } from './large-texts.ts';
 
 /** Besides its PVCs, objects of these kinds may belong to a set. */
 const SET_KINDS = [
@@ -56,25 +56,25 @@ const LARGE_OBJECTS_AT_ONCE = 12;
 /** These APIs compute their answers and store nothing, so a backup loses nothing without them. */
 const METRICS_GROUPS = /^((custom|external)\.)?metrics\.k8s\.io\//;
 
-export interface Reading {
+export interface ReadObjects {
   /** Includes the objects that a backup does not store. */
   readonly objects: readonly KubernetesObject[];
-  readonly leftOut: readonly LeftOut[];
-  readonly notes: readonly LeftOut[];
+  readonly leftOut: readonly OmittedItem[];
+  readonly notes: readonly OmittedItem[];
 }
 
 /** The objects that may belong to the set. Throws if any of them cannot be read. */
 export async function readObjects(client: Client, set: SetName): Promise<KubernetesObject[]> {
-  const { objects, leftOut } = await readAround(client, set);
+  const { objects, leftOut } = await readSetNeighbours(client, set);
   const [missing] = leftOut;
-  if (!missing) return objects.filter(isKept);
+  if (!missing) return objects.filter(isBackedUp);
   const action = 'ask for permission to list them; the role `admin` has it';
   const message = `cannot read the ${missing.what}: ${missing.reason}`;
   throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
 }
 
 /** Lists the kinds that may belong to the set. Throws if the set or its PVCs cannot be read. */
-export async function readAround(client: Client, set: SetName): Promise<Reading> {
+export async function readSetNeighbours(client: Client, set: SetName): Promise<ReadObjects> {
   const { namespace, custom } = set;
   const list = async (kind: ResourceDefinition) => await listKind(client, kind, { namespace });
   const sets = custom
@@ -115,13 +115,16 @@ function ownAccountOf(objects: readonly KubernetesObject[], set: SetName): strin
   return objects
     .filter((one): one is AnySet => isSet(one) || one.kind === 'Deployment')
     .filter((one) => set.custom !== undefined || nameOf(one) === set.name)
-    .flatMap(variantsOf)
+    .flatMap(overrideVariantsOf)
     .map(({ spec }) => spec?.template.spec?.serviceAccountName || 'default')
     .find((name) => name !== 'default');
 }
 
 /** Lists the kinds that a Helm release has, and those that its workloads may need. */
-export async function readRelease(client: Client, { namespace, name }: SetName): Promise<Reading> {
+export async function readRelease(
+  client: Client,
+  { namespace, name }: SetName,
+): Promise<ReadObjects> {
   const selection = { namespace, labelSelector: releaseRecordSelector(name) };
   const records = [
     ...(await listKind(client, secrets, selection)),
@@ -144,7 +147,7 @@ export async function readNamespace(
   client: Client,
   namespace: string,
   isWanted: (kind: ResourceDefinition) => boolean = () => true,
-): Promise<Reading> {
+): Promise<ReadObjects> {
   const { kinds, leftOut, notes } = await keptKinds(client);
   const lists: KubernetesObject[][] = [];
   for (const versions of kinds) {
@@ -161,13 +164,13 @@ export async function readNamespace(
 
 async function keptKinds(client: Client) {
   const { kinds, failures } = await discoverKinds(client);
-  const [leftOut, notes]: [LeftOut[], LeftOut[]] = [[], []];
+  const [leftOut, notes]: [OmittedItem[], OmittedItem[]] = [[], []];
   for (const [version, error] of failures) {
     const entry = { what: `API ${version}`, reason: reasonOf(error) };
     if (!METRICS_GROUPS.test(version)) leftOut.push(entry);
     else notes.push({ ...entry, reason: `it stores no objects, and is down: ${entry.reason}` });
   }
-  const kept = kinds.filter(([kind]) => isKeptKind(`${kind?.group}/${kind?.kind}`));
+  const kept = kinds.filter(([kind]) => isBackedUpKind(`${kind?.group}/${kind?.kind}`));
   return { kinds: kept, leftOut, notes };
 }
 
@@ -175,7 +178,7 @@ async function keptKinds(client: Client) {
  * Lists the objects of every kind. If the user may not list a kind cluster-wide, it is listed in
  * the user's namespace.
  */
-export async function readEverything({ client, namespace }: OpenCluster): Promise<Reading> {
+export async function readEverything({ client, namespace }: OpenCluster): Promise<ReadObjects> {
   const { kinds, leftOut, notes } = await keptKinds(client);
   notes.unshift(...(await snapshotNotes(client)));
   const lists: KubernetesObject[][] = [];
@@ -209,7 +212,7 @@ async function listKind(client: Client, kind: ResourceDefinition, selection: Lis
   const list: typeof api.list = async (asked, options) => {
     const limit = asked?.limit && { limit: LARGE_OBJECTS_AT_ONCE };
     const page = await api.list({ ...asked, ...limit }, options);
-    for (const item of page.items) noteCopied(textLengthOf(item));
+    for (const item of page.items) countCopiedText(textLengthOf(item));
     return page;
   };
   const inSmallPages = Object.assign(Object.create(api) as typeof api, { list });
@@ -231,10 +234,10 @@ async function listInAnyVersion(
 }
 
 /** Snapshots stay in the storage system of their cluster, and nothing recreates them. */
-async function snapshotNotes(client: Client): Promise<LeftOut[]> {
+async function snapshotNotes(client: Client): Promise<OmittedItem[]> {
   const list = await listAll(client.resource(volumeSnapshots), {}).catch(() => undefined);
   const isOfUser = (one: KubernetesObject) =>
-    !isOfBackup(one) && !one.metadata.ownerReferences?.length;
+    !isTemporaryObject(one) && !one.metadata.ownerReferences?.length;
   const count = list?.items.filter(isOfUser).length ?? 0;
   const reason = `a backup has the current data of PVCs, but not their snapshots (${count})`;
   return count === 0 ? [] : [{ what: qualifiedResource(volumeSnapshots), reason }];

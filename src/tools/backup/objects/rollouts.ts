@@ -15,11 +15,11 @@ import { RESTORED_INVALID } from '../../../core/api/ordinal/mistakes-policy.ts';
 import { controllerRevisions, statefulSets } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../core/client/until-seen.ts';
-import type { LeftOut } from '../format/backup-format.ts';
-import { isOfOddObject, titleOf } from './stored-objects.ts';
+import type { OmittedItem } from '../format/backup-format.ts';
+import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
 import { markedIfInvalid } from './invalid-sets.ts';
 import { listPods } from './list-pods.ts';
-import type { Reading } from './read-objects.ts';
+import type { ReadObjects } from './read-objects.ts';
 import { isRevision, ordinalInName, setAtRevision } from './set-objects.ts';
 
 /** On the stored revision of a set whose update was undone: all members run this revision. */
@@ -31,10 +31,10 @@ const UNDONE = 'ordinal.dev/update-undone';
 const FIRST_STATUS_MS_MAX = 10_000;
 
 /** The revisions to store, and the members that a restore will give another template. */
-export async function readRollouts(client: Client, sets: readonly AnySet[]): Promise<Reading> {
+export async function readRollouts(client: Client, sets: readonly AnySet[]): Promise<ReadObjects> {
   const objects: KubernetesObject[] = [];
-  const leftOut: LeftOut[] = [];
-  const notes: LeftOut[] = [];
+  const leftOut: OmittedItem[] = [];
+  const notes: OmittedItem[] = [];
   for (const set of sets) {
     const stall = set.status?.accepted && reportedStall(set);
     if (stall) notes.push({ what: titleOf(set), reason: `${STALLED_NOTE}: ${stall.message}` });
@@ -52,7 +52,7 @@ export async function readRollouts(client: Client, sets: readonly AnySet[]): Pro
       if (changing.length > 0) notes.push({ what, reason });
       if (revision && isUndone(set)) notes.push({ what, reason: UNDONE_NOTE });
     } catch (error) {
-      if (!(error instanceof StatusError) && !isOfOddObject(error)) throw error;
+      if (!(error instanceof StatusError) && !isUnexpectedObjectError(error)) throw error;
       leftOut.push({ what, reason: error.message });
     }
   }

@@ -76,7 +76,7 @@ export function setKeyOf({ kind, custom, namespace, name }: SetName): string {
  * Swaps the kinds StatefulSet and OrdinalSet, to name the same set before or after `ordinal adopt`.
  * Undefined if the subject is not a set.
  */
-export function withOtherKind(set: SetName): SetName | undefined {
+export function withOtherSetKind(set: SetName): SetName | undefined {
   if (!isSetName(set)) return undefined;
   return { ...set, kind: set.kind === 'StatefulSet' ? 'OrdinalSet' : 'StatefulSet' };
 }
@@ -92,7 +92,7 @@ export function kindHint({ kind, name }: SetName): string {
  * StatefulSet, or the reverse.
  */
 export async function otherKindHint(client: Client, set: SetName): Promise<string | undefined> {
-  const other = withOtherKind(set);
+  const other = withOtherSetKind(set);
   if (!other) return undefined;
   const resource: ResourceDefinition<AnySet> =
     other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;

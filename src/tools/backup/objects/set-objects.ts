@@ -36,7 +36,7 @@ export function setObjects(
   const revisions = near.filter(isRevision).filter((one) => isControlledBy(one, set));
   // During a rollout, the old template may use other ConfigMaps and Secrets than the new one.
   const versions = [set, ...revisions.map((revision) => setAtRevision(set, revision))];
-  const tests = versions.flatMap(variantsOf).map((variant) => belongingTo(variant, near));
+  const tests = versions.flatMap(overrideVariantsOf).map((variant) => belongingTo(variant, near));
   const own = new Set<KubernetesObject>([set, ...revisions]);
   return near.filter((object) => own.has(object) || tests.some((belongs) => belongs(object)));
 }
@@ -61,7 +61,7 @@ export function setAtRevision(set: AnySet, { data }: ControllerRevision): AnySet
 }
 
 /** The set, and its variant for each override, whose members may use other objects. */
-export function variantsOf(set: AnySet): AnySet[] {
+export function overrideVariantsOf(set: AnySet): AnySet[] {
   const { spec } = set;
   const variants = (spec?.overrides ?? []).flatMap(({ template }) => {
     try {

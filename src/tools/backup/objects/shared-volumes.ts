@@ -3,7 +3,7 @@
 import type { Container, PodSpec, Volume } from '../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { podTemplateOf } from './claim-users.ts';
-import { isSet, variantsOf } from './set-objects.ts';
+import { isSet, overrideVariantsOf } from './set-objects.ts';
 
 /** The volume types that are private to one pod or one namespace. */
 const PRIVATE_TYPES = new Set([
@@ -19,7 +19,9 @@ const PRIVATE_TYPES = new Set([
 
 /** The specs of a workload's pods, with one for each override of a set. */
 export const podSpecsOf = (object: KubernetesObject): PodSpec[] =>
-  (isSet(object) ? variantsOf(object) : [object]).flatMap((one) => podTemplateOf(one)?.spec ?? []);
+  (isSet(object) ? overrideVariantsOf(object) : [object]).flatMap(
+    (one) => podTemplateOf(one)?.spec ?? [],
+  );
 
 export const containersOf = (spec: PodSpec): Container[] => [
   ...(spec.initContainers ?? []),

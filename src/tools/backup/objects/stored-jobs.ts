@@ -2,9 +2,14 @@
 import type { Job } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
-import type { LeftOut } from '../format/backup-format.ts';
+import type { OmittedItem } from '../format/backup-format.ts';
 import { byNamespace } from './claim-users.ts';
-import { groupKindOf, isOfBackup, isOver, isRecreated } from './stored-objects.ts';
+import {
+  groupKindOf,
+  isTemporaryObject,
+  isFinishedPodOrJob,
+  isRecreated,
+} from './stored-objects.ts';
 
 /**
  * How many Job names are listed. A namespace may keep thousands of Jobs, and a backup's description
@@ -19,11 +24,11 @@ const isJob = (object: KubernetesObject): object is Job => groupKindOf(object) =
  * waits for them by name.
  */
 export const isFinishedJob = (object: KubernetesObject) =>
-  isJob(object) && isOver(object) && !isRecreated(object) && !isOfBackup(object);
+  isJob(object) && isFinishedPodOrJob(object) && !isRecreated(object) && !isTemporaryObject(object);
 
 export const finishedJobsOf = (namespace: string) => `finished Jobs of namespace ${namespace}`;
 
-export function finishedJobNotes(objects: readonly KubernetesObject[]): LeftOut[] {
+export function finishedJobNotes(objects: readonly KubernetesObject[]): OmittedItem[] {
   return byNamespace(objects.filter(isFinishedJob)).map((jobs) => {
     const names = jobs.slice(0, NAMES_MAX).map(nameOf).join(', ');
     const more = jobs.length > NAMES_MAX ? ` and ${jobs.length - NAMES_MAX} more` : '';

@@ -29,7 +29,7 @@ import {
 import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../core/volume-guard/plan/reason.ts';
-import { keptStatusOf } from '../../catalog/plan/judge-recovery.ts';
+import { statusToBackUp } from '../../catalog/plan/judge-recovery.ts';
 import { REPLACED_DATA } from '../plan/restore-record.ts';
 
 /**
@@ -111,17 +111,18 @@ export const isVolume = (object: KubernetesObject): object is PersistentVolume =
   groupKindOf(object) === '/PersistentVolume';
 
 /** An object that Ordinal does not expect causes such an error, and a full target never does. */
-export const isOfOddObject = (error: unknown): error is Error =>
+export const isUnexpectedObjectError = (error: unknown): error is Error =>
   [TypeError, RangeError, SyntaxError].some((type) => error instanceof type);
 
-export const isKeptKind = (groupKind: string) => !NEVER_KEPT.has(groupKind);
+export const isBackedUpKind = (groupKind: string) => !NEVER_KEPT.has(groupKind);
 
-export const isKept = (object: KubernetesObject) => !isTerminating(object) && isOfUser(object);
+export const isBackedUp = (object: KubernetesObject) =>
+  !isTerminating(object) && isUserCreated(object);
 
 /** True for an object that a user or an operator has created, even if it is being deleted. */
-export function isOfUser(object: KubernetesObject): boolean {
-  if (!isKeptKind(groupKindOf(object)) || isRecreated(object)) return false;
-  return !isBuiltIn(object) && !isOver(object) && !isOfBackup(object);
+export function isUserCreated(object: KubernetesObject): boolean {
+  if (!isBackedUpKind(groupKindOf(object)) || isRecreated(object)) return false;
+  return !isBuiltIn(object) && !isFinishedPodOrJob(object) && !isTemporaryObject(object);
 }
 
 /** True if the controller that owns the object creates another one when it is missing. */
@@ -137,7 +138,7 @@ export function accountOfToken(object: KubernetesObject): string | undefined {
 }
 
 /** True for a pod or Job that has finished. If it were restored, it would run again. */
-export function isOver(object: KubernetesObject): boolean {
+export function isFinishedPodOrJob(object: KubernetesObject): boolean {
   const { status } = object as Job & Pod;
   if (groupKindOf(object) === '/Pod') return /^(Succeeded|Failed)$/.test(status?.phase ?? '');
   const ends = ['Complete', 'Failed'];
@@ -146,7 +147,7 @@ export function isOver(object: KubernetesObject): boolean {
 }
 
 /** A temporary object of a backup, restore or move that is running. */
-export function isOfBackup({ metadata }: KubernetesObject): boolean {
+export function isTemporaryObject({ metadata }: KubernetesObject): boolean {
   const { labels, ownerReferences = [] } = metadata;
   return (
     labels?.[MANAGED_BY] === BACKUP_MANAGER ||
@@ -202,7 +203,7 @@ const LOCAL_ANNOTATIONS = [
  * Returns the object without its cluster-specific fields. The UID is kept, because the owner
  * references of its dependents need it.
  */
-export function portable(object: KubernetesObject): KubernetesObject {
+export function withoutClusterFields(object: KubernetesObject): KubernetesObject {
   const { status: _status, ...rest } = object as KubernetesObject & { status?: unknown };
   const { name, namespace, uid, labels, annotations = {}, ownerReferences } = object.metadata;
   // Faults injected by `ordinal break` are not restored.
@@ -217,7 +218,7 @@ export function portable(object: KubernetesObject): KubernetesObject {
     ...(mine.length === 0 ? {} : { annotations: Object.fromEntries(mine) }),
     ...(ownerReferences === undefined ? {} : { ownerReferences }),
   };
-  const status = keptStatusOf(object);
+  const status = statusToBackUp(object);
   const kept: KubernetesObject = { ...rest, metadata, ...(status && { status }) };
   // A PVC that has no volume yet still needs to know where its data is to come from.
   if (isClaim(object) && object.status?.phase === 'Pending') return kept;

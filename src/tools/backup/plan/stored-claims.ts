@@ -6,7 +6,7 @@ export const STORED_CLAIMS = 'ordinal.dev/stored-claims';
 /**
  * Shortens the UID of a PVC to its key in the annotation, which then has room for about 9,000 PVCs.
  */
-export const keyOfUid = (uid: string) => uid.slice(0, 13);
+export const shortClaimKey = (uid: string) => uid.slice(0, 13);
 /** A PVC is dropped from the annotation if no run has stored it for this long. */
 const KEPT_SECONDS = 60 * 24 * 3600;
 
@@ -26,6 +26,6 @@ export function withStoredClaims(
   { uids, seconds }: { readonly uids: readonly string[]; readonly seconds: number },
 ): string {
   const earlier = [...storedClaimsOf(cronJob)].filter(([, time]) => time > seconds - KEPT_SECONDS);
-  const own = uids.map((uid) => [keyOfUid(uid), seconds] as const);
+  const own = uids.map((uid) => [shortClaimKey(uid), seconds] as const);
   return JSON.stringify(Object.fromEntries([...earlier, ...own]));
 }

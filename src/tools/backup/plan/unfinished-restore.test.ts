@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
-import { findUnfinished, unfinishedText, waysOn } from './unfinished-restore.ts';
+import { findUnfinished, unfinishedText, finishOrUndoInstructions } from './unfinished-restore.ts';
 
 const marks = (all: Record<string, string>) =>
   Object.fromEntries(Object.entries(all).map(([key, value]) => [`ordinal.dev/${key}`, value]));
@@ -30,7 +30,7 @@ const claim = (ordinal: number, more = {}): PersistentVolumeClaim => ({
 });
 const commands = (pods: Pod[], claims: PersistentVolumeClaim[]) =>
   findUnfinished({ pods, claims })
-    .flatMap(waysOn)
+    .flatMap(finishOrUndoInstructions)
     .flatMap((way) => way.commands.map(({ args }) => args.join(' ')));
 
 test('a restore that has changed nothing can be finished or aborted', () => {

@@ -77,7 +77,10 @@ export function findUnfinished(all: Objects): UnfinishedRestore[] {
 }
 
 /** The backup that a restore has begun to write over the data of these pods and PVCs. */
-export const begunWriting = (pods: readonly Pod[], claims: readonly PersistentVolumeClaim[]) =>
+export const backupBeingWritten = (
+  pods: readonly Pod[],
+  claims: readonly PersistentVolumeClaim[],
+) =>
   [
     ...pods.map((pod) => annotationOf(pod, FILLED_FROM)),
     ...claims.map((claim) => annotationOf(claim, INCOMPLETE)),
@@ -103,7 +106,7 @@ function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   const lacksData =
     pods.some((pod) => isBlocker(pod) && isStillNeeded(pod, near)) ||
     claims.filter((claim) => !isTerminating(claim) && !isUnexamined(claim)).length < names.length;
-  const data = begunWriting(pods, claims) ? 'replaced' : lacksData ? 'missing' : 'untouched';
+  const data = backupBeingWritten(pods, claims) ? 'replaced' : lacksData ? 'missing' : 'untouched';
   return {
     namespace,
     backup: backupOf(first),
@@ -117,7 +120,7 @@ function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
 }
 
 /** Whether the restore writes, or keeps down, an object with this name. */
-export function concerns(restore: UnfinishedRestore, name: string): boolean {
+export function restoreAffects(restore: UnfinishedRestore, name: string): boolean {
   const { record, pods, suspended, backup } = restore;
   const blocked = (pod: Pod) => /^ordinal-blocker-(.*)-\w+$/.exec(nameOf(pod))?.[1];
   return [
@@ -145,7 +148,7 @@ export function unfinishedText({
   return `the restore of ${backup} is running or was interrupted: ${state}${owners}`;
 }
 
-export interface WayOn {
+export interface RecoveryInstruction {
   readonly how: string;
   readonly commands: readonly {
     readonly program: 'ordinal' | 'kubectl';
@@ -153,13 +156,15 @@ export interface WayOn {
   }[];
 }
 
-const way = (how: string, args: readonly string[]): WayOn => ({
+const way = (how: string, args: readonly string[]): RecoveryInstruction => ({
   how,
   commands: [{ program: 'ordinal', args }],
 });
 
 /** Returns the instructions for finishing the restore and for undoing it. */
-export function waysOn(restore: UnfinishedRestore): [WayOn, WayOn] {
+export function finishOrUndoInstructions(
+  restore: UnfinishedRestore,
+): [RecoveryInstruction, RecoveryInstruction] {
   const { record, namespace } = restore;
   const forwards = record
     ? way('To finish an interrupted restore, run it again:', restoreArguments(record, namespace))
@@ -170,7 +175,14 @@ export function waysOn(restore: UnfinishedRestore): [WayOn, WayOn] {
   return [forwards, wayBack(restore)];
 }
 
-function wayBack({ data, record, namespace, claims, pods, suspended }: UnfinishedRestore): WayOn {
+function wayBack({
+  data,
+  record,
+  namespace,
+  claims,
+  pods,
+  suspended,
+}: UnfinishedRestore): RecoveryInstruction {
   if (data === 'untouched') {
     const args = ['restore', '--abort', ...(record ? [record.set] : []), '-n', namespace];
     return way('To call it off, and start the application with its present data:', args);

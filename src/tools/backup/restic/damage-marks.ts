@@ -4,8 +4,8 @@
 // versions ignore it.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
-import { complaintsOf, outlastingLocks, succeeded, type Snapshot } from './outcome.ts';
-import { readingAll, type LocalRestic, type Repositories } from './repositories.ts';
+import { lastErrorsOf, withLockRetries, succeeded, type Snapshot } from './outcome.ts';
+import { dumpSnapshotArguments, type LocalRestic, type Repositories } from './repositories.ts';
 
 /** `namespace` is undefined for the main repository. */
 const tagOf = (namespace: string | undefined) => `damaged=${namespace ?? '.'}`;
@@ -50,14 +50,20 @@ export class DamageMarks {
     const { main, work } = this.#repositories;
     // restic refuses to store an empty input.
     const restic = (all: readonly string[]) => main(all, { stdin: '\n' });
-    return outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) })(words);
+    return withLockRetries(restic, { ...work, waitMs: timeoutOf(work) })(words);
   }
 }
 
 /** Reads a new snapshot from the storage, not from the cache. Throws OrdinalError `ORD_RESTIC`. */
-export async function readBack(restic: LocalRestic, repository: string, snapshot: string) {
-  const outcome = await restic(['--no-cache', ...readingAll(snapshot)], { onStdout: () => {} });
+export async function verifySnapshotReadable(
+  restic: LocalRestic,
+  repository: string,
+  snapshot: string,
+) {
+  const outcome = await restic(['--no-cache', ...dumpSnapshotArguments(snapshot)], {
+    onStdout: () => {},
+  });
   if (outcome.exitCode === 0) return;
-  const message = `${repository} is damaged, and the new snapshot in it cannot be read: ${complaintsOf(outcome)}`;
+  const message = `${repository} is damaged, and the new snapshot in it cannot be read: ${lastErrorsOf(outcome)}`;
   throw new OrdinalError('ORD_RESTIC', message, { action: repairAdvice(repository) });
 }

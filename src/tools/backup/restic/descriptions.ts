@@ -12,9 +12,9 @@ import {
   SUMS_FILE,
   unlessDamaged,
 } from '../format/backup-format.ts';
-import { readBack, DamageMarks } from './damage-marks.ts';
+import { verifySnapshotReadable, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
-import { outlastingLocks, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
+import { withLockRetries, parseSnapshots, succeeded, summaryOf, type Snapshot } from './outcome.ts';
 import { isDamaged, type Repositories } from './repositories.ts';
 import { piecesOf, type Content } from '../format/content.ts';
 
@@ -39,7 +39,7 @@ interface Index {
   readonly earlier: Readonly<Record<string, Contents>>;
 }
 
-export interface Stored {
+export interface StoredDescription {
   readonly id: string;
   readonly backup: string;
   readonly contents: Contents | 'damaged';
@@ -55,8 +55,8 @@ export class Descriptions {
   /** Valid after `list`. */
   readonly damage: DamageMarks;
   readonly #repositories: Repositories;
-  readonly #known = new Map<string, Stored['contents']>();
-  #listing: Promise<Stored[]> | undefined;
+  readonly #known = new Map<string, StoredDescription['contents']>();
+  #listing: Promise<StoredDescription[]> | undefined;
   #last: { readonly id: string; readonly files: Promise<Files> } | undefined;
 
   constructor(repositories: Repositories, { exists }: { readonly exists: boolean }) {
@@ -66,7 +66,7 @@ export class Descriptions {
   }
 
   /** The oldest first. */
-  list(): Promise<Stored[]> {
+  list(): Promise<StoredDescription[]> {
     return (this.#listing ??= this.#load());
   }
 
@@ -90,7 +90,7 @@ export class Descriptions {
     const entries = new Map([...files].map(([file, content]) => [`${backup}/${file}`, content]));
     entries.set(INDEX, Buffer.from(JSON.stringify(index)));
     const { tag, main, base, work } = this.#repositories;
-    const restic = outlastingLocks((words) => main(words, { stdin: pack(entries) }), {
+    const restic = withLockRetries((words) => main(words, { stdin: pack(entries) }), {
       ...work,
       waitMs: timeoutOf(work),
     });
@@ -98,7 +98,7 @@ export class Descriptions {
     const summary = summaryOf(succeeded(await restic(words), `store the backup ${backup}`));
     const id = String(summary?.['snapshot_id']);
     if (this.damage.has()) {
-      await readBack(main, base, id).catch(async (error: unknown) => {
+      await verifySnapshotReadable(main, base, id).catch(async (error: unknown) => {
         await restic(['forget', id]);
         throw error;
       });
@@ -111,7 +111,7 @@ export class Descriptions {
     const ids = (await this.list()).filter((one) => one.backup === backup).map(({ id }) => id);
     if (ids.length === 0) return;
     const { main, work } = this.#repositories;
-    const restic = outlastingLocks(main, { ...work, waitMs: timeoutOf(work) });
+    const restic = withLockRetries(main, { ...work, waitMs: timeoutOf(work) });
     succeeded(await restic(['forget', ...ids]), `forget the backup ${backup}`);
     this.#listing = undefined;
     // restic exits with 0 even if the storage has refused to delete the snapshots.
@@ -119,9 +119,9 @@ export class Descriptions {
       throw new OrdinalError('ORD_RESTIC', 'the storage has refused to delete its snapshots');
   }
 
-  async #load(): Promise<Stored[]> {
+  async #load(): Promise<StoredDescription[]> {
     const { main, tag } = this.#repositories;
-    const stored: Stored[] = [];
+    const stored: StoredDescription[] = [];
     const listing = await main(['snapshots', '--no-lock']);
     const all = parseSnapshots(listing);
     this.damage.snapshots = all;
@@ -148,7 +148,7 @@ export class Descriptions {
       );
   }
 
-  async #learn(id: string, backup: string): Promise<Stored['contents']> {
+  async #learn(id: string, backup: string): Promise<StoredDescription['contents']> {
     const files = await this.#filesOf(id, backup).catch(unlessDamaged);
     if (!files) return 'damaged';
     const index = files.get(INDEX);

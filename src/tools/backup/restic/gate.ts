@@ -14,7 +14,7 @@ const INVALID_PATTERN = '[';
  * Runs `command` so that it waits until the file `gate` exists. The script fails if the pipe was
  * closed before then, because restic has then read the volume too early.
  */
-export const gatedScript = (gate: string, command: string) =>
+export const scriptWaitingForFile = (gate: string, command: string) =>
   `( { until [ -e ${gate} ]; do sleep 0.02; done; : >${gate}.passed; cat ${gate}; } |
 ${command} --exclude-file=/dev/stdin
 code=$?; [ -e ${gate}.passed ] || code=137; exit $code )`;
@@ -26,7 +26,7 @@ interface Gated<T> {
   readonly first: () => Promise<void>;
 }
 
-export async function behindGate<T>(shell: Shell, { backUp, first }: Gated<T>): Promise<T> {
+export async function runWithDelayedRead<T>(shell: Shell, { backUp, first }: Gated<T>): Promise<T> {
   const gate = `/tmp/ordinal-gate-${nameSuffix(systemRandom)}${nameSuffix(systemRandom)}`;
   const open = (pattern: string) =>
     outputOf(shell, `echo '${pattern}' >${gate}.new && mv ${gate}.new ${gate}`);

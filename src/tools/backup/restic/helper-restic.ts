@@ -7,12 +7,12 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
-import { gatedScript } from './gate.ts';
+import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
 import { expiryError, HelperKeys } from './helper-keys.ts';
 import { helperVariables, proxyVariables, type Access } from './helper-variables.ts';
-import { checkVersion, complaintsOf, EXIT, lineReader, messageOf } from './outcome.ts';
-import { outlastingLocks, succeeded } from './outcome.ts';
+import { checkVersion, lastErrorsOf, EXIT, lineReader, messageOf } from './outcome.ts';
+import { withLockRetries, succeeded } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 import { isOrdinalCluster } from '../../../core/client/is-ordinal-cluster.ts';
 
@@ -92,7 +92,7 @@ function resticScript(variables: Variables, words: readonly string[], call: Help
 ${settings.join('\n')}
 export RESTIC_CACHE_DIR=/tmp/ordinal-restic-$(id -u) RESTIC_PROGRESS_FPS=0.5 GOMAXPROCS=2 GOMEMLIMIT=${HEAP_LIMIT}
 cd ${call.directory ?? '/'} && errors=$(mktemp) || exit
-${call.gate ? gatedScript(call.gate, command) : command}
+${call.gate ? scriptWaitingForFile(call.gate, command) : command}
 code=$?; { ${report.join('; ')}; } >&2; rm "$errors"; exit $code`;
 }
 
@@ -191,7 +191,7 @@ export async function connectHelper(
     outcome = await probe();
   }
   if (outcome.exitCode === EXIT.locked) {
-    outcome = await outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) })(listing);
+    outcome = await withLockRetries(restic, { ...work, waitMs: timeoutOf(work) })(listing);
     succeeded(outcome, 'lock its repository');
   }
   if (outcome.exitCode === 0) {
@@ -200,7 +200,7 @@ export async function connectHelper(
     return keys;
   }
   const label = Object.entries(RESTIC_LABELS).flat().join('=');
-  const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${complaintsOf(outcome)}`;
+  const message = `a helper pod in namespace ${access.namespace} cannot open ${variables['RESTIC_REPOSITORY']}: ${lastErrorsOf(outcome)}`;
   const action = `if a NetworkPolicy is in the way, allow egress from pods with the label ${label}; if pods know the storage by another address, set ORDINAL_RESTIC_IN_PODS; otherwise ${advice}`;
   throw new OrdinalError('ORD_RESTIC', message, { action });
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { derivedHost, leftovers } from './leftovers.ts';
+import { rewrittenSnapshotHost, leftovers } from './leftovers.ts';
 
 const [OLD, DAMAGED, DONE, RUNNING] = ['01', '02', '20', '21'].map(
   (day) => `202612${day}T000000.000Z-shop.web`,
@@ -21,7 +21,7 @@ test('only snapshots that are ours, and that no backup can need, are forgotten',
     snapshot('first pass', DONE),
     snapshot('last pass', DONE),
     snapshot('of a running backup', RUNNING),
-    snapshot('its parent', DONE, { hostname: derivedHost(RUNNING, 'x') }),
+    snapshot('its parent', DONE, { hostname: rewrittenSnapshotHost(RUNNING, 'x') }),
   ];
   const needed = new Map([
     [DAMAGED, undefined],

@@ -19,14 +19,14 @@ export const tagsOf = (location: string, backup: string) => [
  * The host name for a snapshot that `restic rewrite` creates. Such a snapshot keeps the tags of its
  * original, so the host name has to identify the backup.
  */
-export const derivedHost = (backup: string, unique: string) => `${backup}_${unique}`;
+export const rewrittenSnapshotHost = (backup: string, unique: string) => `${backup}_${unique}`;
 
 export function backupOf({ hostname = '', tags }: Snapshot): string | undefined {
   const tagged = tags?.find((tag) => tag.startsWith(BACKUP))?.slice(BACKUP.length);
   return [hostname.split('_')[0], tagged].find((name) => name && isBackupName(name));
 }
 
-export interface Accounts {
+export interface SnapshotNeeds {
   /** The tag of the location. Any other snapshot is somebody else's. */
   readonly tag: string;
   /**
@@ -39,7 +39,7 @@ export interface Accounts {
   readonly nowMs: number;
 }
 
-export function leftovers(all: readonly Snapshot[], accounts: Accounts): string[] {
+export function leftovers(all: readonly Snapshot[], accounts: SnapshotNeeds): string[] {
   const { tag, needed, isWhole, nowMs } = accounts;
   const isLeftOver = (snapshot: Snapshot) => {
     const backup = backupOf(snapshot);

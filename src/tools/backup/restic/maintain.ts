@@ -2,9 +2,9 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { timeoutOf } from '../../../core/volume-copy/operation-context.ts';
-import type { Maintained } from '../format/volume-data.ts';
+import type { MaintenanceResult } from '../format/volume-data.ts';
 import { volumeRepository } from './location.ts';
-import { outlastingLocks, succeeded, summaryOf } from './outcome.ts';
+import { withLockRetries, succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, type ResticStore } from './restic-store.ts';
 
 /** Daily runs read all data in this many days. */
@@ -18,10 +18,10 @@ const DAY_MS = 24 * 3600 * 1000;
 export async function maintain(
   store: ResticStore,
   only: string | undefined,
-): Promise<Maintained[]> {
+): Promise<MaintenanceResult[]> {
   await store.descriptions.list();
   const namespaces = [...store.descriptions.namespaces].filter((one) => one === (only ?? one));
-  const results: Maintained[] = [];
+  const results: MaintenanceResult[] = [];
   for (const namespace of [undefined, ...namespaces.toSorted()])
     results.push(await checkAndPrune(store, namespace));
   return results;
@@ -31,14 +31,14 @@ export async function maintain(
 async function checkAndPrune(
   store: ResticStore,
   namespace: string | undefined,
-): Promise<Maintained> {
+): Promise<MaintenanceResult> {
   const {
     repositories,
     descriptions: { damage },
   } = store;
   const { base, main, work } = repositories;
   const repository = namespace ? volumeRepository(base, namespace) : base;
-  const restic = outlastingLocks(namespace ? repositories.volumes(namespace) : main, {
+  const restic = withLockRetries(namespace ? repositories.volumes(namespace) : main, {
     ...work,
     waitMs: timeoutOf(work),
   });

@@ -49,7 +49,7 @@ export function lineReader(onLine: (line: string) => void): (piece: Buffer) => v
 }
 
 /** Returns restic's last error messages. They are meant for display, not for parsing. */
-export function complaintsOf({ exitCode, stderr }: ExecOutcome): string {
+export function lastErrorsOf({ exitCode, stderr }: ExecOutcome): string {
   const texts = stderr
     .toString()
     .split('\n')
@@ -76,7 +76,7 @@ const ACTIONS: Readonly<Record<number, string>> = {
 export function succeeded(outcome: ExecOutcome, what: string): Buffer {
   if (outcome.exitCode === 0) return outcome.stdout;
   const action = ACTIONS[outcome.exitCode];
-  const message = `restic cannot ${what}: ${complaintsOf(outcome)}`;
+  const message = `restic cannot ${what}: ${lastErrorsOf(outcome)}`;
   throw new OrdinalError('ORD_RESTIC', message, { ...(action && { action }) });
 }
 
@@ -103,7 +103,7 @@ export function parseSnapshots(outcome: ExecOutcome): Snapshot[] {
  * Wraps `restic` for commands that need a lock. If the repository is locked, it removes the locks
  * that restic knows to be stale, and retries for up to `waitMs`.
  */
-export function outlastingLocks(
+export function withLockRetries(
   restic: Restic,
   { waitMs, warn }: { readonly waitMs: number; readonly warn: (message: string) => void },
 ): Restic {

@@ -7,7 +7,7 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { runRestic, TIMED_OUT, type LocalCall } from './local-restic.ts';
 import { volumeRepository } from './location.ts';
-import { checkVersion, complaintsOf, EXIT, succeeded, summaryOf } from './outcome.ts';
+import { checkVersion, lastErrorsOf, EXIT, succeeded, summaryOf } from './outcome.ts';
 
 export type LocalRestic = (
   words: readonly string[],
@@ -72,7 +72,7 @@ export class Repositories {
     const outcome = await this.main(['cat', 'masterkey', '--no-lock'], { timeoutMs });
     if (outcome.exitCode === EXIT.noRepository) return false;
     if (outcome.exitCode === TIMED_OUT) {
-      const message = `restic cannot reach ${this.base}: ${complaintsOf(outcome)}`;
+      const message = `restic cannot reach ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, {
         action: 'check the location, and the credentials of the storage',
       });
@@ -81,7 +81,7 @@ export class Repositories {
       const action = this.#hasNewline
         ? 'RESTIC_PASSWORD ends with a newline; remove that'
         : `set RESTIC_PASSWORD to the password of this location; if a Secret had it with a trailing newline, use RESTIC_PASSWORD=$'PASSWORD\\n'`;
-      const message = `restic cannot open ${this.base}: ${complaintsOf(outcome)}`;
+      const message = `restic cannot open ${this.base}: ${lastErrorsOf(outcome)}`;
       throw new OrdinalError('ORD_RESTIC', message, { action });
     }
     const key = JSON.parse(succeeded(outcome, `open ${this.base}`).toString()) as {
@@ -189,10 +189,10 @@ export class Repositories {
  */
 export async function isDamaged(restic: LocalRestic, snapshot: string): Promise<boolean> {
   const isUnreadable = async () =>
-    (await restic(readingAll(snapshot), { onStdout: () => {} })).exitCode === 1;
+    (await restic(dumpSnapshotArguments(snapshot), { onStdout: () => {} })).exitCode === 1;
   if (!(await isUnreadable())) return false;
   const { stdout } = await restic(['check', '--read-data', '--no-lock']);
   return Number(summaryOf(stdout)?.['num_errors']) > 0 && (await isUnreadable());
 }
 
-export const readingAll = (snapshot: string) => ['dump', '--no-lock', snapshot, '/'];
+export const dumpSnapshotArguments = (snapshot: string) => ['dump', '--no-lock', snapshot, '/'];

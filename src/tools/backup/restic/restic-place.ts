@@ -5,7 +5,7 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { readDescription } from '../format/backup-description.ts';
 import { SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
-import type { BackupDraft, BackupPlace } from '../storage/backup-place.ts';
+import type { BackupDraft, BackupLocation } from '../storage/backup-place.ts';
 import { Descriptions } from './descriptions.ts';
 import { maintain } from './maintain.ts';
 import { Repositories } from './repositories.ts';
@@ -15,16 +15,16 @@ import { ResticWriter } from './restic-writer.ts';
 import type { Content } from '../format/content.ts';
 
 /** Throws OrdinalError `ORD_RESTIC`. The repository is created with the first backup. */
-export async function resticPlace(
+export async function resticLocation(
   base: string,
   environment: Environment,
   work: OperationContext,
-): Promise<BackupPlace> {
+): Promise<BackupLocation> {
   const repositories = new Repositories(base, environment, work);
   const descriptions = new Descriptions(repositories, { exists: await repositories.open() });
   const snapshotsOf = async (backup: string) =>
     (await readDescription(place, backup).catch(unlessDamaged))?.info.snapshots ?? [];
-  const place: BackupPlace = {
+  const place: BackupLocation = {
     async list() {
       const finished = (await descriptions.list()).filter(
         ({ contents }) => contents === 'damaged' || SUMS_FILE in contents,

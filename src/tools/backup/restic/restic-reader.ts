@@ -16,7 +16,7 @@ import type { Destination, VolumeReader, VolumeTarget } from '../format/volume-d
 import { connectHelper, helperNeeds, helperRestic, type HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
 import { listSnapshots, succeeded } from './outcome.ts';
-import { isDamaged, readingAll } from './repositories.ts';
+import { isDamaged, dumpSnapshotArguments } from './repositories.ts';
 import { visitSnapshot } from './restic-files.ts';
 import type { ResticStore } from './restic-store.ts';
 import { restoreOutcomeOf, EXPECTED_ERRORS } from './restore-errors.ts';
@@ -44,7 +44,9 @@ export function resticReader(
     ownerOf: async (volume) => snapshotOf(volume).user,
     async check(volume) {
       const restic = repositories.volumes(volume.namespace);
-      const outcome = await restic(readingAll(snapshotOf(volume).id), { onStdout: () => {} });
+      const outcome = await restic(dumpSnapshotArguments(snapshotOf(volume).id), {
+        onStdout: () => {},
+      });
       await judge(outcome, volume, `read PVC ${volume.claim}`);
     },
     async visit(volume, wanted) {
@@ -80,7 +82,7 @@ function targetOf(connection: Connection, work: OperationContext): VolumeTarget 
   const { shell, resticIn, snapshotOf, judge } = connection;
   const check = async (volume: VolumeFiles) => {
     const startMs = steadyMs(systemClock);
-    const outcome = await resticIn(shell)(readingAll(snapshotOf(volume).id), {
+    const outcome = await resticIn(shell)(dumpSnapshotArguments(snapshotOf(volume).id), {
       outputTo: '/dev/null',
     });
     await judge(outcome, volume, `read PVC ${volume.claim}`);
@@ -160,7 +162,7 @@ async function write(
   if (mayEmpty && bytes === 0) await outputOf(shell, emptyScript(path, 'tar'));
   let outcome = await restore();
   if (mayEmpty && restoreOutcomeOf(outcome).is === 'blocked-by-old-files') {
-    await judge(await restic(readingAll(id), { outputTo: '/dev/null' }), volume, what);
+    await judge(await restic(dumpSnapshotArguments(id), { outputTo: '/dev/null' }), volume, what);
     work.warn(`PVC ${claim} cannot be changed file by file, so its old data is deleted first`);
     await outputOf(shell, emptyScript(path, 'tar'));
     outcome = await restore();

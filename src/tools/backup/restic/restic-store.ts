@@ -2,15 +2,15 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import type { ResticSnapshot } from '../format/restic-snapshot.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import type { Descriptions } from './descriptions.ts';
 import { leftovers } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
-import { complaintsOf, EXIT, listSnapshots, type Snapshot } from './outcome.ts';
+import { lastErrorsOf, EXIT, listSnapshots, type Snapshot } from './outcome.ts';
 import type { Repositories } from './repositories.ts';
 
 export interface ResticStore {
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   readonly repositories: Repositories;
   readonly descriptions: Descriptions;
 }
@@ -21,7 +21,7 @@ export async function storedSnapshots({ place }: ResticStore) {
   return new Map(all.map(({ name, info }) => [name, info && (info.snapshots ?? [])]));
 }
 
-export interface Tidying {
+export interface LeftoverCleanup {
   readonly namespace: string;
   /**
    * Maps each backup that this command has written or deleted to the snapshots that the backup
@@ -33,7 +33,7 @@ export interface Tidying {
 }
 
 /** Forgets what no backup needs. If that fails, a later command does it. */
-export async function forgetLeftovers(store: ResticStore, tidying: Tidying): Promise<void> {
+export async function forgetLeftovers(store: ResticStore, tidying: LeftoverCleanup): Promise<void> {
   const { namespace, own } = tidying;
   const { tag, base, work } = store.repositories;
   const restic = store.repositories.volumes(namespace);
@@ -49,7 +49,7 @@ export async function forgetLeftovers(store: ResticStore, tidying: Tidying): Pro
     outcome = await restic(['forget', ...ids]);
   }
   if (outcome.exitCode === 0) return;
-  const reason = outcome.exitCode === EXIT.locked ? 'it is in use' : complaintsOf(outcome);
+  const reason = outcome.exitCode === EXIT.locked ? 'it is in use' : lastErrorsOf(outcome);
   work.warn(
     `unneeded snapshots stay in ${volumeRepository(base, namespace)} until a later backup or prune: ${reason}`,
   );

@@ -12,21 +12,26 @@ import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
 import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
-import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
-import type { MountedClaims, StoppableClaims, Tally, VolumeWriter } from '../format/volume-data.ts';
+import type { ResticSnapshot, SecondsRange } from '../format/restic-snapshot.ts';
+import type {
+  MountedClaims,
+  StoppableClaims,
+  WriteTotals,
+  VolumeWriter,
+} from '../format/volume-data.ts';
 import { dataKindOf } from '../objects/claim-users.ts';
 import { excludedPaths } from '../objects/exclusions.ts';
-import { readBack } from './damage-marks.ts';
-import { behindGate } from './gate.ts';
+import { verifySnapshotReadable } from './damage-marks.ts';
+import { runWithDelayedRead } from './gate.ts';
 import { connectHelper, helperNeeds, helperRestic, runScript } from './helper-restic.ts';
 import type { HelperCall, HelperRestic } from './helper-restic.ts';
 import type { HelperKeys } from './helper-keys.ts';
-import { derivedHost, tagsOf } from './leftovers.ts';
+import { rewrittenSnapshotHost, tagsOf } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
-import { complaintsOf, EXIT, listSnapshots, outlastingLocks, type Snapshot } from './outcome.ts';
+import { lastErrorsOf, EXIT, listSnapshots, withLockRetries, type Snapshot } from './outcome.ts';
 import { succeeded, summaryOf } from './outcome.ts';
 import { forgetLeftovers, storedSnapshots, type ResticStore } from './restic-store.ts';
-import { parseSurvey, surveyScript, type Survey } from './survey.ts';
+import { parseFileSurvey, fileSurveyScript, type FileSurvey } from './survey.ts';
 
 /**
  * The safety margin for comparing file times, because some file systems store whole seconds only.
@@ -45,7 +50,7 @@ const STOPPED_LOCK_MS_MAX = 30_000;
 
 interface NewBackup {
   readonly backup: string;
-  readonly tally: Tally;
+  readonly tally: WriteTotals;
   readonly cluster: OpenCluster;
 }
 
@@ -58,7 +63,7 @@ interface Volume {
 }
 
 interface Preparation {
-  readonly survey?: Survey;
+  readonly survey?: FileSurvey;
   /** Absent: every file is read. */
   readonly parent?: string | undefined;
 }
@@ -135,7 +140,7 @@ export class ResticWriter implements VolumeWriter {
       throw new OrdinalError('ORD_RESTIC', message, { action });
     }
     if (descriptions.damage.has(namespace))
-      await readBack(
+      await verifySnapshotReadable(
         repositories.volumes(namespace),
         volumeRepository(repositories.base, namespace),
         id,
@@ -202,9 +207,9 @@ export class ResticWriter implements VolumeWriter {
       : [...(await storedSnapshots(this.#store)).values()].flatMap((all) => all ?? []);
     const last =
       this.#lastPasses.get(keyOf(claim)) ?? stored.findLast(({ of }) => of === identityOf(claim));
-    const outcome = await runScript(shell, surveyScript(path, excluded, last?.doubt));
+    const outcome = await runScript(shell, fileSurveyScript(path, excluded, last?.doubt));
     outputOrThrow(outcome);
-    const survey = parseSurvey(outcome.stdout.toString('latin1'));
+    const survey = parseFileSurvey(outcome.stdout.toString('latin1'));
     if (!survey)
       throw new OrdinalError(
         'ORD_VOLUME_DATA',
@@ -219,9 +224,9 @@ export class ResticWriter implements VolumeWriter {
       const isPresent = /"snapshots_count":1\b/.test(stdout.toString());
       return { survey, parent: isPresent ? last.id : undefined };
     }
-    const host = derivedHost(this.#wanted.backup, nameSuffix(systemRandom));
+    const host = rewrittenSnapshotHost(this.#wanted.backup, nameSuffix(systemRandom));
     const exclusions = survey.doubtful.map((one) => `--exclude=${one}`);
-    const locking = outlastingLocks(restic, { ...work, waitMs: timeoutOf(work) });
+    const locking = withLockRetries(restic, { ...work, waitMs: timeoutOf(work) });
     await locking(['rewrite', '--quiet', `--new-host=${host}`, ...exclusions, last.id]);
     return { survey, parent: (await listSnapshots(restic, [`--host=${host}`]))[0]?.id };
   }
@@ -256,9 +261,9 @@ export class ResticWriter implements VolumeWriter {
     // A raw volume cannot use the gate, which works by making restic wait for an exclude file.
     const { summary, unread } =
       stop && survey
-        ? await behindGate(shell, { backUp, first })
+        ? await runWithDelayedRead(shell, { backUp, first })
         : await first().then(() => backUp());
-    const doubt: Seconds | undefined =
+    const doubt: SecondsRange | undefined =
       from === undefined ? undefined : [from, (await clock()) + TICK_SECONDS];
     const bytes = Number(summary['total_bytes_processed']);
     const { databases, doubtful: _doubtful, ...facts } = survey ?? { diskBytes: bytes };
@@ -305,7 +310,7 @@ export class ResticWriter implements VolumeWriter {
       ...source,
     ];
     const runIn = (directory: string) =>
-      outlastingLocks((all) => restic(all, { what, directory, gate }), { ...work, waitMs })(words);
+      withLockRetries((all) => restic(all, { what, directory, gate }), { ...work, waitMs })(words);
     let outcome = await runIn(isRaw ? '/' : path);
     if (outcome.exitCode === 1 && !isRaw) {
       const standIn = (await outputOf(shell, standInScript(path, excluded))).trim();
@@ -313,7 +318,7 @@ export class ResticWriter implements VolumeWriter {
     }
     const isIncomplete = outcome.exitCode === EXIT.incomplete;
     if (!isIncomplete) succeeded(outcome, `store PVC ${keyOf(claim)}`);
-    const unread = isIncomplete ? complaintsOf(outcome) : undefined;
+    const unread = isIncomplete ? lastErrorsOf(outcome) : undefined;
     return { summary: summaryOf(outcome.stdout) ?? {}, unread };
   }
 }

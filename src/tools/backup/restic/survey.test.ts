@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseSurvey } from './survey.ts';
+import { parseFileSurvey } from './survey.ts';
 
 const file = (kind: string, name: string) => `${kind} 81a4 1700 1600 8 1 70 70 ${name}`;
 const outputOf = (type: string, ...lines: string[]) =>
@@ -11,7 +11,7 @@ test('names become patterns that match at least their files', () => {
     file('marker', one),
   );
   expect(
-    parseSurvey(outputOf('ef53', ...markers, ...names.map((one) => file('doubtful', one)))),
+    parseFileSurvey(outputOf('ef53', ...markers, ...names.map((one) => file('doubtful', one)))),
   ).toEqual({
     root: { mode: 0o2770, uid: 0, gid: 70 },
     user: { uid: 70, gid: 71 },
@@ -24,9 +24,9 @@ test('names become patterns that match at least their files', () => {
 test('every file is in doubt on tmpfs and NFS, and if too many are', () => {
   const many = Array.from({ length: 2001 }, () => file('doubtful', './x//'));
   for (const output of [outputOf('1021994'), outputOf('6969'), outputOf('ef53', ...many)])
-    expect(parseSurvey(output)).toMatchObject({ doubtful: undefined });
+    expect(parseFileSurvey(output)).toMatchObject({ doubtful: undefined });
 });
 
 test('a truncated file survey is rejected', () => {
-  expect(parseSurvey(outputOf('ef53').replace('end 16', ''))).toBeUndefined();
+  expect(parseFileSurvey(outputOf('ef53').replace('end 16', ''))).toBeUndefined();
 });

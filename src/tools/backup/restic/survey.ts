@@ -3,7 +3,7 @@
 import { findPruneExpression } from '../../../core/volume-copy/archive-scripts.ts';
 import { WRITTEN_ONCE } from '../../catalog/plan/file-names.ts';
 import { ContentsCounter } from '../create/volume-contents.ts';
-import type { ResticSnapshot, Seconds } from '../format/restic-snapshot.ts';
+import type { ResticSnapshot, SecondsRange } from '../format/restic-snapshot.ts';
 
 /**
  * ext2 to ext4, XFS and Btrfs protect a mapped page when they write it back, so the next write
@@ -16,7 +16,7 @@ const RELIABLE_FILE_SYSTEMS = ['ef53', '58465342', '9123683e'];
  */
 const DOUBTFUL_MAX = 2000;
 
-export interface Survey extends Pick<ResticSnapshot, 'root' | 'user' | 'diskBytes'> {
+export interface FileSurvey extends Pick<ResticSnapshot, 'root' | 'user' | 'diskBytes'> {
   readonly databases: readonly number[] | undefined;
   /**
    * Patterns for the files that may have changed although their timestamps have not. Undefined if
@@ -30,7 +30,11 @@ export interface Survey extends Pick<ResticSnapshot, 'root' | 'user' | 'diskByte
  * have changed unnoticed. Names end with `//`, so a line without it has a name that was cut at a
  * newline.
  */
-export function surveyScript(path: string, excluded: readonly string[], doubt?: Seconds): string {
+export function fileSurveyScript(
+  path: string,
+  excluded: readonly string[],
+  doubt?: SecondsRange,
+): string {
   const [from, to] = doubt ?? [1, 0];
   return `export LC_ALL=C; cd ${path} || exit
 stat -c 'root %a %u %g' . && stat -f -c 'type %t' . || exit
@@ -47,7 +51,7 @@ find . -xdev ${findPruneExpression(excluded)} -exec stat -c '%f %Z %Y %b %h %u %
 }
 
 /** `output` has one character for each byte. Returns undefined if it was cut off. */
-export function parseSurvey(output: string): Survey | undefined {
+export function parseFileSurvey(output: string): FileSurvey | undefined {
   const lines = output.split('\n');
   const valuesOf = (kind: string) =>
     lines.flatMap((line) => (line.startsWith(`${kind} `) ? line.slice(kind.length + 1) : []));

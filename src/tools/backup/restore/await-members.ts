@@ -18,7 +18,7 @@ import { leads } from '../create/plan-stop.ts';
 import { activeOrdinalsOf } from '../objects/claim-users.ts';
 import type { SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
-import { awaitWorking, type Expected } from './await-working.ts';
+import { awaitWorking, type ExpectedPod } from './await-working.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from './blockers/claim-workloads.ts';
 import { liveSet, type RestoredMember } from './in-place/restored-members.ts';
 import { operatorObstacles } from './operators/await-operators.ts';
@@ -72,7 +72,7 @@ export async function awaitApplication(
   const claims = members.flatMap(({ volumes }) => volumes.map(({ stored }) => nameOf(stored)));
   const kinds = new KindFinder(client);
   const find = async (pods: readonly Pod[]) => {
-    const found: Expected[] = [];
+    const found: ExpectedPod[] = [];
     const isDeployment = ({ kind }: KubernetesObject) => kind === 'Deployment';
     const live = workloads.some(isDeployment) ? await listWorkloads(client, subject.namespace) : [];
     for (const one of workloads.filter((workload) => isSet(workload) || isDeployment(workload))) {
@@ -100,7 +100,7 @@ export async function awaitApplication(
 function expectedOf(
   workload: KubernetesObject,
   { claims, pods }: { claims: readonly string[]; pods: readonly Pod[] },
-): Expected[] {
+): ExpectedPod[] {
   if (isSet(workload)) {
     const names = memberNames(workload);
     const isLeader = (pod: Pod) =>
@@ -116,12 +116,12 @@ function expectedOf(
   );
 }
 
-function replicasOf(workload: KubernetesObject, pods: readonly Pod[]): Expected[] {
+function replicasOf(workload: KubernetesObject, pods: readonly Pod[]): ExpectedPod[] {
   const own = pods.filter(isActive);
   const replicas = (workload as Deployment).spec?.replicas ?? 1;
   if (own.filter(isUp).length >= replicas) return own.filter(isUp);
   return own.length < replicas ? [...own, `Deployment ${nameOf(workload)} lacks a pod`] : own;
 }
 
-const named = (names: readonly string[], pods: readonly Pod[]): Expected[] =>
+const named = (names: readonly string[], pods: readonly Pod[]): ExpectedPod[] =>
   names.map((name) => pods.find((one) => nameOf(one) === name) ?? `${name} has no pod`);

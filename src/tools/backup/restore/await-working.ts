@@ -26,12 +26,12 @@ import { unreadyClauses } from './operators/await-operators.ts';
 const REPORT_INTERVAL_MS = 10_000;
 
 /** A pod that has to work, or a clause that says what is missing. */
-export type Expected = Pod | string;
+export type ExpectedPod = Pod | string;
 
 interface Awaited {
   readonly subject: SetName;
   /** Receives all pods of the namespace. */
-  readonly find: (pods: readonly Pod[]) => Promise<Expected[]>;
+  readonly find: (pods: readonly Pod[]) => Promise<ExpectedPod[]>;
 }
 
 /** Returns the pods. Throws OrdinalError `ORD_TIMEOUT`, also early if they keep crashing. */
@@ -79,7 +79,7 @@ export async function awaitWorking(
  * Returns a caveat if a container with restored data has no readiness or startup probe, and
  * otherwise undefined.
  */
-export function weakProofOf(pods: readonly Pod[]): string | undefined {
+export function missingProbeCaveat(pods: readonly Pod[]): string | undefined {
   const names = pods
     .filter((pod) => {
       const container = dataContainerOf({ name: nameOf(pod), template: pod });

@@ -20,10 +20,10 @@ import {
   namespaceIn,
 } from '../format/backup-format.ts';
 import type { DecryptionOptions } from '../format/encryption.ts';
-import { gapsOf } from '../format/gaps.ts';
+import { omissionsOf } from '../format/gaps.ts';
 import { subjectObjects } from '../objects/named-objects.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
-import { openPlace, type OpenPlace } from '../storage/open-place.ts';
+import { openLocation, type OpenedLocation } from '../storage/open-place.ts';
 import { readBackup, type ReadBackup } from '../format/read-backup.ts';
 import {
   CLAIM_SUBJECT,
@@ -54,7 +54,7 @@ export interface BackupSource extends Partial<OperationContext>, DecryptionOptio
 }
 
 export interface OpenBackup {
-  readonly place: OpenPlace['place'];
+  readonly place: OpenedLocation['place'];
   readonly backup: ReadBackup;
   readonly set: SetName | undefined;
   /**
@@ -71,7 +71,11 @@ export async function openBackup(
   source: BackupSource & { readonly isRehearsal?: boolean; readonly mayContinue?: boolean },
 ): Promise<OpenBackup> {
   const set = source.set === undefined ? undefined : await readSubject(source.set, cluster);
-  const open = await openPlace(source.from, source.environment ?? {}, operationContextOf(source));
+  const open = await openLocation(
+    source.from,
+    source.environment ?? {},
+    operationContextOf(source),
+  );
   if (!set && open.backup === undefined && !source.isRehearsal) {
     const isCluster = source.allNamespaces || (await lastScopeIn(open)) === 'all';
     const narrow = (backups: readonly DescribedBackup[]) => backupsForThisCluster(cluster, backups);
@@ -105,7 +109,7 @@ export async function openBackup(
   return { backup, set, place: open.place };
 }
 
-async function lastScopeIn({ place }: OpenPlace): Promise<string> {
+async function lastScopeIn({ place }: OpenedLocation): Promise<string> {
   const names = await place.list();
   const last = names.findLast((name) => !isInFuture(name, systemClock.now())) ?? names.at(-1);
   return scopeOf(last ?? '');
@@ -117,7 +121,7 @@ async function lastScopeIn({ place }: OpenPlace): Promise<string> {
  */
 async function begunBackup(
   { client }: OpenCluster,
-  { place, backup }: OpenPlace,
+  { place, backup }: OpenedLocation,
   wanted: { set: SetName | undefined; scope: string | undefined },
 ): Promise<string | undefined> {
   if (backup !== undefined) return undefined;
@@ -142,7 +146,7 @@ async function begunBackup(
  * The scope of the last backup that has the PVC. The usual rules then choose among the backups of
  * that scope.
  */
-async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }: SetName) {
+async function scopeWithClaim({ place, backup }: OpenedLocation, { namespace, name }: SetName) {
   if (backup !== undefined)
     return scopeOf(backup) === 'all' ? namespaceScope(namespace) : scopeOf(backup);
   const isNear = (one: string) =>
@@ -168,7 +172,7 @@ async function scopeWithClaim({ place, backup }: OpenPlace, { namespace, name }:
  * Returns the scope whose backups contain the set. A set named `shop` or `shop-rack1` may be in the
  * backup of an operator's custom resource `shop`.
  */
-async function scopeIn({ place, backup }: OpenPlace, set: SetName): Promise<string> {
+async function scopeIn({ place, backup }: OpenedLocation, set: SetName): Promise<string> {
   const own = scopeName(setKeyOf(set));
   if (backup !== undefined || !isSetName(set)) return own;
   const scopes = (await place.list()).map(scopeOf);
@@ -223,7 +227,7 @@ export function warnOfGaps(
 ) {
   const scope =
     set && (set.kind === CLAIM_SUBJECT ? namespaceScope(set.namespace) : scopeName(setKeyOf(set)));
-  for (const { what, reason } of scope ? gapsOf(info, scope) : (info.leftOut ?? [])) {
+  for (const { what, reason } of scope ? omissionsOf(info, scope) : (info.leftOut ?? [])) {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
   for (const { what, reason } of info.notes ?? []) {

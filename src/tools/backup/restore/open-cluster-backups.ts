@@ -3,13 +3,13 @@
 import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { type DescribedBackup, describeBackups } from '../format/backup-description.ts';
-import { type LeftOut, scopeOf } from '../format/backup-format.ts';
-import { namespaceOfGap } from '../format/gaps.ts';
+import { type OmittedItem, scopeOf } from '../format/backup-format.ts';
+import { namespaceOfOmission } from '../format/gaps.ts';
 import { type ReadBackup, readBackup, lastName, type ReadOptions } from '../format/read-backup.ts';
 import { homeNamespaceOf } from '../objects/home-namespace.ts';
 import { restoreHookWarnings } from '../objects/restore-hooks.ts';
 import { chooseForNamespaces } from '../retention/cluster-choice.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
 
@@ -20,7 +20,7 @@ interface ClusterSource extends ReadOptions {
 }
 
 /** Throws if no namespace with data can be restored. */
-export async function openClusterBackups(place: BackupPlace, source: ClusterSource) {
+export async function openClusterBackups(place: BackupLocation, source: ClusterSource) {
   const name = await lastName(place, 'all', source);
   const all = await describeBackups(place, await place.list());
   const described = all.find((one) => one.name === name)!;
@@ -95,8 +95,8 @@ async function checkUnfinished(
 /** `isWanted` gets an empty name for the objects that belong to no namespace. */
 function partOf(backup: ReadBackup, isWanted: (namespace: string) => boolean): ReadBackup {
   const { objects, volumes, info } = backup;
-  const isOfPart = (gap: LeftOut) => {
-    const namespace = namespaceOfGap(gap);
+  const isOfPart = (gap: OmittedItem) => {
+    const namespace = namespaceOfOmission(gap);
     return namespace === undefined || isWanted(namespace);
   };
   return {

@@ -22,20 +22,20 @@ import { operationContextOf } from '../../../core/volume-copy/operation-context.
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { CLAIM_SUBJECT, type SetName } from '../objects/set-name.ts';
-import { foreseeSpace, excessOf } from './in-place/foresee-space.ts';
+import { checkFreeSpace, oversizeWarningOf } from './in-place/foresee-space.ts';
 import { additionsTo, differs } from './objects/existing-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../objects/stored-objects.ts';
 import { collectionOf } from './objects/create-objects.ts';
-import { needs } from './objects/object-needs.ts';
+import { dependsOnMissing } from './objects/object-needs.ts';
 import { withExistingClasses, bindingOf } from './claims/restore-class.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
 import { missingMembers, planMember } from './in-place/restore-member.ts';
 import { conflictsOf } from './objects/restore-objects.ts';
 import { objectsToRestore } from './isolated/isolated-objects.ts';
-import type { Wanted } from './objects/restore-selection.ts';
+import type { ObjectToRestore } from './objects/restore-selection.ts';
 import { openForRestore, setOfMember, type RestoreOptions } from './restore.ts';
 import type { RestoredMember } from './in-place/restored-members.ts';
-import { forOperators } from './operators/for-operators.ts';
+import { prepareForOperators } from './operators/for-operators.ts';
 import { subPathsOf } from './in-place/foreign-entries.ts';
 
 export interface PlannedObject {
@@ -67,12 +67,12 @@ export async function previewRestore(
       set: setOfMember(backup, set, ordinal),
       ordinal,
     });
-    await foreseeSpace(cluster, { backup, members }, work);
+    await checkFreeSpace(cluster, { backup, members }, work);
     return { backup: backup.name, objects: members.flatMap(replacedClaims) };
   }
   if (set && options.inPlace) {
     const { members, missing } = await planInPlace(cluster, { backup, subject: set }, work);
-    await foreseeSpace(cluster, { backup, members }, work);
+    await checkFreeSpace(cluster, { backup, members }, work);
     const remark = 'with its other missing objects';
     const created = missing.map(
       (object) => ({ object, action: 'create', isClusterScoped: false, remark }) as const,
@@ -97,7 +97,7 @@ async function previewMissing(
   const work = operationContextOf(options);
   const all = await withExistingClasses(
     cluster.client,
-    forOperators(objectsToRestore(backup, { ...options, set })),
+    prepareForOperators(objectsToRestore(backup, { ...options, set })),
     work,
   );
   const conflicts = await conflictsOf(cluster, all, backup.name);
@@ -111,7 +111,9 @@ async function previewMissing(
     work.signal.throwIfAborted();
     const { object, volume } = wanted;
     const excess =
-      volume && isClaim(object) && excessOf(backup, object, `${volume.namespace}/${volume.claim}`);
+      volume &&
+      isClaim(object) &&
+      oversizeWarningOf(backup, object, `${volume.namespace}/${volume.claim}`);
     if (excess) work.warn(excess);
     const kind = await kinds.find(object).catch(() => undefined);
     const verdict: Verdict = conflicts.has(object)
@@ -124,7 +126,7 @@ async function previewMissing(
   return [...namespaces, ...withHeldBack(planned)];
 }
 
-async function newClassesOf({ client }: OpenCluster, all: readonly Wanted[]) {
+async function newClassesOf({ client }: OpenCluster, all: readonly ObjectToRestore[]) {
   const stored = all
     .filter(
       ({ object, skipped }) => !skipped && groupKindOf(object) === 'storage.k8s.io/StorageClass',
@@ -145,7 +147,7 @@ async function verdictOn(
     obstacle,
     caveat,
     newClasses = [],
-  }: Wanted & { newClasses?: StorageClass[] },
+  }: ObjectToRestore & { newClasses?: StorageClass[] },
   kind: ServedKind | undefined,
 ): Promise<Verdict> {
   if (skipped) return { action: 'skip', remark: skipped.reason };
@@ -206,7 +208,7 @@ function withHeldBack(planned: readonly PlannedObject[]): PlannedObject[] {
   const all = planned.map(({ object }) => object);
   const refused = planned.filter(({ action }) => action === 'refuse').map(({ object }) => object);
   return planned.map((one) => {
-    const missing = refused.find((other) => needs(one.object, other, all));
+    const missing = refused.find((other) => dependsOnMissing(one.object, other, all));
     if (!missing || one.action !== 'create') return one;
     return { ...one, action: 'refuse', remark: `it must not start without ${titleOf(missing)}` };
   });

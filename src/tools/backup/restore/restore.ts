@@ -18,7 +18,7 @@ import type { ReplaceOptions } from './in-place/previous-data.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { replaceData } from './in-place/replace-data.ts';
-import { checkStillThere } from './claims/claim-identity.ts';
+import { assertClaimsStillExist } from './claims/claim-identity.ts';
 import { reportOwners } from './report-owners.ts';
 import { fitStorage } from './claims/fit-storage.ts';
 import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
@@ -77,7 +77,7 @@ export async function restore(given: OpenCluster, options: RestoreOptions): Prom
   const cluster = withOutageRetries(given, work);
   const opened = await openForRestore(cluster, options);
   const { claims, ...result } = await restoreAsAsked(cluster, opened, work);
-  await checkStillThere(cluster.client, claims, result.member && result.backup);
+  await assertClaimsStillExist(cluster.client, claims, result.member && result.backup);
   for (const warning of opened.afterwards) work.warn(warning);
   return result;
 }

@@ -2,9 +2,14 @@
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { isVerified, type DescribedBackup, isGood } from '../format/backup-description.ts';
 import { timeOfName, namespaceIn, namespaceScope } from '../format/backup-format.ts';
-import { scopeText, viewsWith, namespacesIn, viewOf } from '../format/scope-view.ts';
+import {
+  scopeText,
+  backupViewsWithScope,
+  namespacesIn,
+  backupViewForScope,
+} from '../format/scope-view.ts';
 import { namespacesWithData } from '../verify/plan/next-namespaces.ts';
-import { breakText, openBreaks } from './holds.ts';
+import { historyBreakText, unresolvedBreaks } from './holds.ts';
 
 export interface AgeLimit {
   readonly nowMs: number;
@@ -29,7 +34,7 @@ export function clusterScopes(
   backups: readonly DescribedBackup[],
   excluded: readonly string[] = [],
 ): string[] {
-  const complete = backups.findLast((one) => isGood(viewOf(one, 'all')));
+  const complete = backups.findLast((one) => isGood(backupViewForScope(one, 'all')));
   const namespaces = namespacesIn([complete ?? [], backups.at(-1) ?? []].flat());
   return ['all', ...namespaces.filter((one) => !excluded.includes(one)).map(namespaceScope)];
 }
@@ -37,13 +42,18 @@ export function clusterScopes(
 /** A sentence for each scope whose last good backup is too old, missing or of other data. */
 export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimit): string[] {
   const { nowMs, maxAgeMs, scopes, all = backups } = limit;
-  const ofCluster = scopes.includes('all') ? viewsWith(backups, 'all').findLast(isGood) : undefined;
+  const ofCluster = scopes.includes('all')
+    ? backupViewsWithScope(backups, 'all').findLast(isGood)
+    : undefined;
   return scopes.flatMap((scope) => {
-    const [last, subject] = [viewsWith(backups, scope).findLast(isGood), scopeText(scope)];
-    const breaks = last && scope !== 'all' ? openBreaks(last, all, scope) : [];
+    const [last, subject] = [
+      backupViewsWithScope(backups, scope).findLast(isGood),
+      scopeText(scope),
+    ];
+    const breaks = last && scope !== 'all' ? unresolvedBreaks(last, all, scope) : [];
     const lost = breaks.find(({ state }) => state === 'total');
     if (lost)
-      return `the last backup of ${subject} does not continue the earlier data: ${breakText(lost, all)}`;
+      return `the last backup of ${subject} does not continue the earlier data: ${historyBreakText(lost, all)}`;
     // A namespace whose last backup is the cluster's is covered by the message about the cluster.
     if (scope !== 'all' && scopes.includes('all') && last?.name === ofCluster?.name) return [];
     if (!last) return `${subject} has no good backup`;
@@ -66,7 +76,7 @@ export function unverifiedBackups(
   const ageOf = ({ name }: DescribedBackup) => nowMs - timeOfName(name);
   const inTurn = scopes.includes('all') ? namespacesWithData(backups.at(-1) ?? {}) : undefined;
   return scopes.flatMap((scope) => {
-    const views = viewsWith(backups, scope);
+    const views = backupViewsWithScope(backups, scope);
     const takesTurns = inTurn !== undefined && scope !== 'all';
     const limitMs = maxAgeMs + (takesTurns ? inTurn.length * DAY_MS : 0);
     // A namespace is checked only once a backup of a newer version is older than the limit, because

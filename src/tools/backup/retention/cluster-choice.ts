@@ -4,8 +4,8 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { namespaceScope, namespaceIn, scopeOf, type BackupInfo } from '../format/backup-format.ts';
 import { originOf, recordedIdentity } from '../format/cluster-id.ts';
-import { viewsWith, namespacesIn } from '../format/scope-view.ts';
-import { checkBreaks, breakText, restoreAdvice, openBreaks } from './holds.ts';
+import { backupViewsWithScope, namespacesIn } from '../format/scope-view.ts';
+import { checkHistoryBreaks, historyBreakText, restoreAdvice, unresolvedBreaks } from './holds.ts';
 import { lastBackup } from './last-backup.ts';
 
 export interface ClusterChoice {
@@ -36,23 +36,25 @@ export function chooseForNamespaces(
     ...tried.map(({ scope }) => namespaceIn(scope)),
   ]);
   const exceptions = new Map<string, string | OrdinalError>();
-  const warnings = openBreaks(newest, all, undefined)
+  const warnings = unresolvedBreaks(newest, all, undefined)
     .filter(({ group }) => !namespaces.has(namespaceIn(group)))
-    .map((one) => `${breakText(one, all)}. ${restoreAdvice(one, { all, info: newest.info })}`);
+    .map(
+      (one) => `${historyBreakText(one, all)}. ${restoreAdvice(one, { all, info: newest.info })}`,
+    );
   for (const namespace of [...namespaces].filter((one) => !excludeNamespace.includes(one))) {
     const scope = namespaceScope(namespace);
     const commandFor = (name: string) => `ordinal restore SOURCE/${name} namespace/${namespace}`;
     const warn = (...texts: readonly string[]) =>
       warnings.push(...texts.map((text) => `namespace ${namespace}: ${text}`));
     try {
-      const choice = lastBackup(viewsWith(line, scope), { here, scope, allowFailed });
+      const choice = lastBackup(backupViewsWithScope(line, scope), { here, scope, allowFailed });
       if (newest.info.excluded?.includes(namespace))
         warn(
           `it was excluded from ${newest.name}; ${choice ? `using the older backup ${choice.name}` : 'no backup of the cluster has it'}`,
         );
       if (!choice) continue;
       const chosen = line.find(({ name }) => name === choice.name)!;
-      warn(...choice.warnings, ...checkBreaks(chosen, all, { scope, commandFor }));
+      warn(...choice.warnings, ...checkHistoryBreaks(chosen, all, { scope, commandFor }));
       if (choice.name !== newest.name) exceptions.set(namespace, choice.name);
     } catch (error) {
       if (!(error instanceof OrdinalError)) throw error;

@@ -9,8 +9,8 @@ import type { DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import { staleBackups } from './backup-age.ts';
-import { findBreaks, unrecordedBackups } from './find-breaks.ts';
-import { checkBreaks, heldBackups, restoreAdvice } from './holds.ts';
+import { findHistoryBreaks, unrecordedBackups } from './find-breaks.ts';
+import { checkHistoryBreaks, heldBackups, restoreAdvice } from './holds.ts';
 import { expiredBackups } from './retention.ts';
 
 const FULL = 1e6;
@@ -109,7 +109,7 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
   const objects = [...(workloads ?? [setOf('db')]), ...all.map(({ claim }) => claim)];
   info = { ...info, volumes: volumeRecords({ objects, measures, mayExist: () => !!unread }) };
   const history = { name, info, earlier: backups };
-  const breaks = findBreaks({
+  const breaks = findHistoryBreaks({
     ...history,
     createdMs: new Map(
       all.map(({ claim }) => [keyOf(claim), Date.parse(claim.metadata.creationTimestamp!)]),
@@ -126,7 +126,7 @@ function backUp({ scope = 'shop.db', workloads, unread, byReleasedVersion }: Opt
 }
 
 const held = () => [...heldBackups(backups).keys()].toSorted();
-const restore = (scope = 'shop.db') => checkBreaks(backups.at(-1)!, backups, { scope });
+const restore = (scope = 'shop.db') => checkHistoryBreaks(backups.at(-1)!, backups, { scope });
 const change = (name: string, fields: Partial<DescribedBackup>) =>
   (backups = backups.map((one) => (one.name === name ? { ...one, ...fields } : one)));
 

@@ -4,16 +4,16 @@
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
 import { byCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
-import { mayLack } from '../format/gaps.ts';
-import type { Break, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
+import { mayLackClaimData } from '../format/gaps.ts';
+import type { HistoryBreak, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 import { isReleasedFor } from './holds.ts';
 import {
-  continues,
+  continuesVolume,
   hasData,
   hasShrunk,
   isRestoredSince,
   lossOfContents,
-  lossSinceUnrecorded,
+  lossSinceLegacyBackup,
 } from './volume-loss.ts';
 
 export interface History {
@@ -36,7 +36,7 @@ interface Recorded {
   readonly info: BackupInfo;
 }
 
-export function findBreaks(history: History): Break[] {
+export function findHistoryBreaks(history: History): HistoryBreak[] {
   const { name, info, earlier } = history;
   const recorded = comparable(history).filter((one) => one.info.volumes);
   const ofScope = recorded.filter((one) => scopeOf(one.name) === scopeOf(name));
@@ -126,7 +126,7 @@ function lastOfLine(
     line.flatMap(({ info }) => recordsOf(info, group)).map(({ claim }) => claim),
   );
   for (const claim of claims) {
-    const complete = certain.findLast(({ info }) => !mayLack(info, claim));
+    const complete = certain.findLast(({ info }) => !mayLackClaimData(info, claim));
     const later = complete ? line.slice(line.indexOf(complete) + 1) : line;
     const hasSomeData = ({ info }: Recorded) =>
       recordsOf(info, group).some((one) => one.claim === claim && one.measure);
@@ -155,7 +155,8 @@ const infoOf = (name: string | undefined, { earlier }: History) =>
 /** The PVC that has the same volume or has received its data, or else the one of the same name. */
 function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRecord | undefined {
   return (
-    volumes.find((now) => continues(now, old)) ?? volumes.find((now) => now.claim === old.claim)
+    volumes.find((now) => continuesVolume(now, old)) ??
+    volumes.find((now) => now.claim === old.claim)
   );
 }
 
@@ -163,7 +164,7 @@ function successorOf(old: VolumeRecord, { volumes = [] }: BackupInfo): VolumeRec
  * Carries over the group's breaks from the baseline. A break becomes settled once a user has
  * restored the volumes, or once the earlier data is back.
  */
-function inheritedFrom(baseline: Recorded, group: string, history: History): Break[] {
+function inheritedFrom(baseline: Recorded, group: string, history: History): HistoryBreak[] {
   const breaks = (baseline.info.breaks ?? []).filter((one) => one.group === group);
   const [records, last] = [recordsOf(history.info, group), recordsOf(baseline.info, group)];
   return breaks.map((one) => {
@@ -173,7 +174,7 @@ function inheritedFrom(baseline: Recorded, group: string, history: History): Bre
       const [now, old] = [records.find(isNamed), earlier.find(isNamed)];
       if (!now?.measure) return false;
       if (isRestoredSince(now, last.find(isNamed) ?? old)) return true;
-      return !!old && continues(now, old) && !lossOfContents(old.measure, now.measure);
+      return !!old && continuesVolume(now, old) && !lossOfContents(old.measure, now.measure);
     };
     const isSettled = one.state === 'total' ? one.losses.some(isBack) : one.losses.every(isBack);
     return isSettled ? { ...one, state: 'settled' } : one;
@@ -182,9 +183,9 @@ function inheritedFrom(baseline: Recorded, group: string, history: History): Bre
 
 function compare(
   baseline: Recorded,
-  { group, inherited }: { group: string; inherited: readonly Break[] },
+  { group, inherited }: { group: string; inherited: readonly HistoryBreak[] },
   history: History,
-): Break[] {
+): HistoryBreak[] {
   const { name, info } = history;
   const olds = recordsOf(baseline.info, group);
   const pairs = olds.flatMap((old) => {
@@ -215,7 +216,7 @@ function lossOf(old: VolumeRecord, now: VolumeRecord, history: History): Loss | 
   const { claim, measure } = old;
   if (!measure || !hasData(measure)) return undefined;
   if (isRestoredSince(now, old) && !lossSinceRestore(now, history)) return undefined;
-  const cause = continues(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
+  const cause = continuesVolume(now, old) ? lossOfContents(measure, now.measure) : 'replaced';
   return cause && { claim, cause, measure };
 }
 
@@ -230,7 +231,11 @@ function lossSinceRestore(now: VolumeRecord, history: History): Loss | undefined
   return cause && measure && { claim: now.claim, cause, measure };
 }
 
-function sinceRestore(group: string, baselines: readonly Recorded[], history: History): Break[] {
+function sinceRestore(
+  group: string,
+  baselines: readonly Recorded[],
+  history: History,
+): HistoryBreak[] {
   const records = recordsOf(history.info, group);
   const last = recordsOf(baselines[0]?.info, group);
   const lost = records.flatMap((now) => {
@@ -255,7 +260,7 @@ function isOfNeighbour(
   history: History,
 ): boolean {
   if (originOf(info, recordedIdentity(history.info)) !== 'other') return false;
-  if (pairs.some(({ old, now }) => continues(now, old))) return false;
+  if (pairs.some(({ old, now }) => continuesVolume(now, old))) return false;
   const ofGroup = pairs.map(({ now }) => history.createdMs.get(now.claim) ?? Infinity);
   const times = pairs.length > 0 ? ofGroup : [...history.createdMs.values()];
   return times.some((createdMs) => existedAt(createdMs, name));
@@ -272,21 +277,21 @@ const existedAt = (createdMs: number, backup: string) => createdMs + 1000 <= tim
  * now has a new PVC under another name.
  */
 function whenGone(
-  found: Pick<Break, 'before' | 'after' | 'group'>,
+  found: Pick<HistoryBreak, 'before' | 'after' | 'group'>,
   baseline: Recorded,
   info: BackupInfo,
-): Break[] {
+): HistoryBreak[] {
   const olds = recordsOf(baseline.info, found.group);
   const losses = olds.flatMap(({ claim, measure }): Loss[] =>
     measure && hasData(measure) ? [{ claim, cause: 'gone', measure }] : [],
   );
-  if (losses.length === 0 || olds.some(({ claim }) => mayLack(info, claim))) return [];
+  if (losses.length === 0 || olds.some(({ claim }) => mayLackClaimData(info, claim))) return [];
   const scopes = olds[0]?.scopes ?? [];
   const workloads = scopes.filter((scope) => !/^[^.]+\.(namespace|release)\./.test(scope));
   const isSubstitute = (now: VolumeRecord) =>
     !now.restore &&
     now.scopes.some((scope) => workloads.includes(scope)) &&
-    !baseline.info.volumes?.some((old) => continues(now, old) || old.group === now.group);
+    !baseline.info.volumes?.some((old) => continuesVolume(now, old) || old.group === now.group);
   return [
     { ...found, scopes, losses, state: info.volumes?.some(isSubstitute) ? 'total' : 'partial' },
   ];
@@ -296,15 +301,15 @@ function whenGone(
  * Finds breaks against older backups that have no volume records. Such a backup is known to have
  * the same data only if the PVC was created before it.
  */
-function withUnrecorded(group: string, history: History): Break[] {
+function withUnrecorded(group: string, history: History): HistoryBreak[] {
   const records = recordsOf(history.info, group);
-  const breaks = [...history.unrecorded].flatMap(([before, measures]): Break[] => {
+  const breaks = [...history.unrecorded].flatMap(([before, measures]): HistoryBreak[] => {
     const isOwn = originOf(infoOf(before, history), recordedIdentity(history.info)) !== 'other';
     const compared = records.filter(({ claim }) => measures.has(claim));
     const losses = compared.flatMap((now): Loss[] => {
       const [{ claim, restore }, measure] = [now, measures.get(now.claim)!];
       const isSame = existedAt(history.createdMs.get(claim) ?? Infinity, before);
-      const change = lossSinceUnrecorded(before, measure, now.measure);
+      const change = lossSinceLegacyBackup(before, measure, now.measure);
       if (restore?.backup === before || (isSame && !restore)) {
         return change && (isOwn || !isSame) ? [{ claim, cause: change, measure }] : [];
       }
@@ -328,9 +333,12 @@ function withUnrecorded(group: string, history: History): Break[] {
  * Merges inherited and new breaks into one break for each earlier backup. If a new break is total,
  * because the last member has lost its data, earlier partial breaks become total too.
  */
-function merged(inherited: readonly Break[], found: readonly Break[]): Break[] {
+function merged(
+  inherited: readonly HistoryBreak[],
+  found: readonly HistoryBreak[],
+): HistoryBreak[] {
   const isTotal = found.some(({ state }) => state === 'total');
-  const breaks = new Map<string, Break>();
+  const breaks = new Map<string, HistoryBreak>();
   for (const one of inherited) {
     const state = isTotal && one.state === 'partial' ? 'total' : one.state;
     if (!breaks.has(one.before)) breaks.set(one.before, { ...one, state });

@@ -5,8 +5,8 @@ import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isGood, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
 import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
-import { viewsWith, scopesIn, viewOf } from '../format/scope-view.ts';
-import type { Break, Loss } from '../format/volume-record.ts';
+import { backupViewsWithScope, scopesIn, backupViewForScope } from '../format/scope-view.ts';
+import type { HistoryBreak, Loss } from '../format/volume-record.ts';
 import { candidateLines } from './candidates.ts';
 import type { Preferences } from './last-backup.ts';
 
@@ -22,7 +22,7 @@ const CAUSES: Readonly<Record<Loss['cause'], readonly [string, string]>> = {
   unknown: ['may have received other data', 'may have received other data'],
 };
 
-export function releaseCommand(backup: string, { group }: Break): string {
+export function releaseCommand(backup: string, { group }: HistoryBreak): string {
   const namespace = scopeOf(backup) === 'all' ? ` -n ${namespaceIn(group)}` : '';
   return `\`ordinal backup release SOURCE/${backup}${namespace}\``;
 }
@@ -33,7 +33,7 @@ interface Recording {
   readonly info: BackupInfo | undefined;
 }
 
-function isOfOtherCluster({ before }: Break, { all, info }: Recording): boolean {
+function isOfOtherCluster({ before }: HistoryBreak, { all, info }: Recording): boolean {
   const earlier = all.find(({ name }) => name === before)?.info;
   return !!info && originOf(earlier, recordedIdentity(info)) === 'other';
 }
@@ -41,7 +41,7 @@ function isOfOtherCluster({ before }: Break, { all, info }: Recording): boolean 
 const NOT_KNOWN = 'Ordinal cannot tell whether another cluster had the data of this one';
 
 /** A sentence that says how to get the data back. It recommends no backup of another cluster. */
-export function restoreAdvice(one: Break, recording: Recording): string {
+export function restoreAdvice(one: HistoryBreak, recording: Recording): string {
   const { before, group, losses } = one;
   if (isOfOtherCluster(one, recording)) {
     const labels = clusterLabels(recording.all);
@@ -64,7 +64,7 @@ export const isReleasedFor = ({ isReleased, releasedNamespaces }: DescribedBacku
   isReleased === true || releasedNamespaces?.includes(namespaceIn(group)) === true;
 
 /** For example, `PVC shop/data-web-0 has lost most of its data`. */
-export function lossText({ losses }: Break): string {
+export function lossText({ losses }: HistoryBreak): string {
   const sentences = Object.entries(CAUSES).flatMap(([cause, [ofOne, ofSeveral]]) => {
     const claims = losses.filter((loss) => loss.cause === cause).map(({ claim }) => claim);
     if (claims.length === 0) return [];
@@ -76,11 +76,11 @@ export function lossText({ losses }: Break): string {
 }
 
 /** The backups that retention must keep, each with its breaks. `all` has the oldest first. */
-export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break[]> {
+export function heldBackups(all: readonly DescribedBackup[]): Map<string, HistoryBreak[]> {
   const recorded = all.flatMap(({ info }) => info?.breaks ?? []);
   // Later backups repeat a break, with its current state.
   const current = new Map(recorded.map((one) => [`${one.before} ${one.group}`, one]));
-  const held = new Map<string, Break[]>();
+  const held = new Map<string, HistoryBreak[]>();
   for (const one of current.values()) {
     for (const name of heldFor(one, all)) held.set(name, [...(held.get(name) ?? []), one]);
   }
@@ -91,7 +91,10 @@ export function heldBackups(all: readonly DescribedBackup[]): Map<string, Break[
  * Returns the backups that retention keeps because of a break: the last backup before it, and also
  * the last good backup if the last one is partial or has failed verification.
  */
-function heldFor({ before, group, scopes }: Break, all: readonly DescribedBackup[]): string[] {
+function heldFor(
+  { before, group, scopes }: HistoryBreak,
+  all: readonly DescribedBackup[],
+): string[] {
   const last = all.find(({ name }) => name === before);
   if (!last || isReleasedFor(last, group)) return [];
   const isOfLine = ({ name, info }: DescribedBackup) =>
@@ -99,17 +102,17 @@ function heldFor({ before, group, scopes }: Break, all: readonly DescribedBackup
     scopeOf(name) === scopeOf(before) &&
     (!last.info || originOf(info, recordedIdentity(last.info)) !== 'other');
   const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? scopeOf(before);
-  if (isGood(viewOf(last, scope))) return [before];
-  const good = viewsWith(all.filter(isOfLine), scope).findLast(isGood);
+  if (isGood(backupViewForScope(last, scope))) return [before];
+  const good = backupViewsWithScope(all.filter(isOfLine), scope).findLast(isGood);
   return good && !isReleasedFor(good, group) ? [good.name, before] : [before];
 }
 
 /** The breaks before `backup` that concern the scope, and that nobody has settled or released. */
-export function openBreaks(
+export function unresolvedBreaks(
   backup: DescribedBackup,
   all: readonly DescribedBackup[],
   scope: string | undefined,
-): Break[] {
+): HistoryBreak[] {
   // A backup written by an earlier version records no breaks, so they are taken from the last
   // backup before it that has volume records.
   const isSource = ({ name, info }: DescribedBackup) =>
@@ -128,7 +131,7 @@ export function openBreaks(
 }
 
 /** Says what happened, and which backup still has the earlier data. */
-export function breakText(one: Break, all: readonly DescribedBackup[]): string {
+export function historyBreakText(one: HistoryBreak, all: readonly DescribedBackup[]): string {
   const [good = one.before] = heldFor(one, all);
   const other = good === one.before ? '' : `; the last good backup before it is ${good}`;
   return `${lossText(one)} since the backup ${one.before}${other}`;
@@ -138,14 +141,14 @@ export function breakText(one: Break, all: readonly DescribedBackup[]): string {
  * Returns the warnings for a restore that has selected `backup` automatically. Throws OrdinalError
  * `ORD_BACKUP_BREAK` if every member in `backup` has lost data that an earlier backup contains.
  */
-export function checkBreaks(
+export function checkHistoryBreaks(
   backup: DescribedBackup,
   all: readonly DescribedBackup[],
   { scope, isRehearsal, commandFor }: Pick<Preferences, 'scope' | 'isRehearsal' | 'commandFor'>,
 ): string[] {
-  const breaks = openBreaks(backup, all, scope);
+  const breaks = unresolvedBreaks(backup, all, scope);
   const total = breaks.filter(({ state }) => state === 'total');
-  if (total.length === 0 || isRehearsal) return breaks.map((one) => breakText(one, all));
+  if (total.length === 0 || isRehearsal) return breaks.map((one) => historyBreakText(one, all));
   const earlier = [...new Set(total.map((one) => heldFor(one, all)[0] ?? one.before))];
   if (total.some((one) => isOfOtherCluster(one, { all, info: backup.info }))) {
     const here = recordedIdentity(backup.info!);
@@ -154,7 +157,7 @@ export function checkBreaks(
     const message = `the last backup, ${backup.name}, does not continue the data in the backups of other clusters: ${losses}. ${NOT_KNOWN}. These are the candidates:${lines}`;
     throw new OrdinalError('ORD_BACKUP_BREAK', message, { action: 'choose one of them' });
   }
-  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => breakText(one, all)).join('; ')}`;
+  const message = `the last backup, ${backup.name}, does not continue the earlier data: ${total.map((one) => historyBreakText(one, all)).join('; ')}`;
   const action = `add ${listOf(
     earlier.map((name) => `/${name}`),
     ' or ',

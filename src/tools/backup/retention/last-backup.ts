@@ -9,7 +9,7 @@ import {
 } from '../format/backup-description.ts';
 import { scopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
 import { byCluster, originOf } from '../format/cluster-id.ts';
-import { viewOf } from '../format/scope-view.ts';
+import { backupViewForScope } from '../format/scope-view.ts';
 import { candidateLines, type CommandFor } from './candidates.ts';
 
 export interface Choice {
@@ -45,7 +45,7 @@ export function lastBackup(
   const { here, scope, allowFailed, isRehearsal } = preferences;
   const backups = all
     .filter(({ info }) => !info?.previous)
-    .map((one) => viewOf(one, scope ?? scopeOf(one.name)));
+    .map((one) => backupViewForScope(one, scope ?? scopeOf(one.name)));
   const isOwn = ({ info }: DescribedBackup) => originOf(info, here) === 'own';
   const hasOwn = backups.some(isOwn);
   const eligible = hasOwn ? backups.filter((one) => isOwn(one) || !one.info) : backups;

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { withHistory } from '../create/record-history.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { type BackupInfo, nextBackupName, namespaceScope } from '../format/backup-format.ts';
-import { gapsOf } from '../format/gaps.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import { omissionsOf } from '../format/gaps.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 import { unverifiedBackups, staleBackups } from './backup-age.ts';
 import { chooseForNamespaces } from './cluster-choice.ts';
 import { heldBackups } from './holds.ts';
 import { planRemoval } from './plan-removal.ts';
 import { hasRules, type RetentionPolicy } from './retention.ts';
-import { selectCounted, selectListed } from './select-listed.ts';
+import { selectForAgeCheck, selectListed } from './select-listed.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
 import { lastBackup } from './last-backup.ts';
 
@@ -86,7 +86,7 @@ class Location {
       leftOut,
       excluded: those('excluded'),
     };
-    const info = await withHistory({} as BackupPlace, {
+    const info = await withHistory({} as BackupLocation, {
       name,
       info: begun,
       objects,
@@ -123,7 +123,10 @@ class Location {
   }
 
   stale(question: Parameters<typeof selectListed>[1] = {}) {
-    const { judged, scopes } = selectCounted(this.backups, question, { nowMs: this.nowMs, here });
+    const { judged, scopes } = selectForAgeCheck(this.backups, question, {
+      nowMs: this.nowMs,
+      here,
+    });
     return staleBackups(judged, { nowMs: this.nowMs, maxAgeMs: DAY_MS / 2, scopes });
   }
 
@@ -330,5 +333,5 @@ test.for<[string, string]>([
   ];
   const info = { leftOut: [{ what }], volumes } as unknown as BackupInfo;
   const scopes = ['all', 'shop.namespace.shop', 'shop.db', 'blog.db'];
-  expect(scopes.filter((scope) => gapsOf(info, scope).length > 0).join(' ')).toBe(concerned);
+  expect(scopes.filter((scope) => omissionsOf(info, scope).length > 0).join(' ')).toBe(concerned);
 });

@@ -2,7 +2,7 @@
 import { isGood, isVerified, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
-import { viewOf } from '../format/scope-view.ts';
+import { backupViewForScope } from '../format/scope-view.ts';
 import type { AgeLimit } from './backup-age.ts';
 import { planRemoval } from './plan-removal.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
@@ -25,7 +25,9 @@ export async function overdueBackups(
   const overdue: string[] = [];
   const due = backups.filter(({ name }) => hasRules(policy) && nowMs - timeOfName(name) > maxAgeMs);
   for (const scope of scopes) {
-    const own = due.filter(({ name }) => scopeOf(name) === scope).map((one) => viewOf(one, scope));
+    const own = due
+      .filter(({ name }) => scopeOf(name) === scope)
+      .map((one) => backupViewForScope(one, scope));
     const { name, info } = own.findLast(verified ? isVerified : isGood) ?? {};
     if (!name || !info) continue;
     const { removable } = await planRemoval(

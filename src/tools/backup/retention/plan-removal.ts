@@ -11,7 +11,7 @@ import {
   type BackupInfo,
 } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
-import { scopesIn, namespacesIn, scopeText, viewOf } from '../format/scope-view.ts';
+import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
 import { lossText, releaseCommand, heldBackups } from './holds.ts';
 import {
   expiredPrevious,
@@ -43,7 +43,7 @@ interface Location {
   readonly isIntact: (backup: string, scope: string) => Promise<boolean | undefined>;
 }
 
-export const isOfSameLine = (
+export const isOfSameSeries = (
   info: BackupInfo | undefined,
   own: BackupInfo,
   here: ClusterIdentity,
@@ -61,7 +61,7 @@ export async function planRemoval(
   const all = related.filter(
     ({ name, info }) => name <= newest && scopeOf(name) === scopeOf(newest) && !info?.previous,
   );
-  const ours = all.filter(({ info }) => isOfSameLine(info, own, here));
+  const ours = all.filter(({ info }) => isOfSameSeries(info, own, here));
   const histories = historiesOf(ours, scopeOf(newest));
   const expired = new Set(ours.map(({ name }) => name));
   for (const views of histories.values()) {
@@ -104,7 +104,7 @@ export async function planRemoval(
  * a break holds them.
  */
 function historiesOf(backups: readonly DescribedBackup[], own: string) {
-  const histories = new Map([[own, backups.map((one) => viewOf(one, own))]]);
+  const histories = new Map([[own, backups.map((one) => backupViewForScope(one, own))]]);
   const contents = backups.map((one) => new Set(scopesIn(one)));
   for (const namespace of namespacesIn(backups)) {
     const scope = namespaceScope(namespace);
@@ -113,7 +113,7 @@ function historiesOf(backups: readonly DescribedBackup[], own: string) {
     const included = since.filter(({ info }) => !info?.excluded?.includes(namespace));
     histories.set(
       scope,
-      included.map((one) => viewOf(one, scope)),
+      included.map((one) => backupViewForScope(one, scope)),
     );
   }
   return histories;
@@ -131,7 +131,8 @@ function lastVerified(backups: readonly DescribedBackup[]): Map<string, string |
       return true;
     return info.excluded?.includes(namespaceIn(scope));
   };
-  const lastOf = (scope: string) => backups.findLast((one) => isVerified(viewOf(one, scope)))?.name;
+  const lastOf = (scope: string) =>
+    backups.findLast((one) => isVerified(backupViewForScope(one, scope)))?.name;
   return new Map([...tried].filter(mayExist).map((scope) => [scope, lastOf(scope)]));
 }
 

@@ -5,10 +5,10 @@ import type { OperationContext } from '../../../core/volume-copy/operation-conte
 import { describeBackups, isGood } from '../format/backup-description.ts';
 import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
-import { viewOf } from '../format/scope-view.ts';
+import { backupViewForScope } from '../format/scope-view.ts';
 import { otherSubject, setKeyOf } from '../objects/set-name.ts';
-import type { OpenPlace } from '../storage/open-place.ts';
-import { isOfSameLine } from './plan-removal.ts';
+import type { OpenedLocation } from '../storage/open-place.ts';
+import { isOfSameSeries } from './plan-removal.ts';
 import { isIntact, removeOld } from './remove-old.ts';
 import { type RetentionPolicy, hasRules } from './retention.ts';
 import { scopeFilter } from './scope-filter.ts';
@@ -22,7 +22,7 @@ export interface PruneOptions extends RetentionPolicy {
 }
 
 export async function pruneBackups(
-  { place, backup }: OpenPlace,
+  { place, backup }: OpenedLocation,
   options: PruneOptions,
   work: OperationContext,
 ) {
@@ -38,10 +38,10 @@ export async function pruneBackups(
   const nowMs = systemClock.now();
   for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
   const good = described.filter(
-    (one) => !isInFuture(one.name, nowMs) && isGood(viewOf(one, scopeOf(one.name))),
+    (one) => !isInFuture(one.name, nowMs) && isGood(backupViewForScope(one, scopeOf(one.name))),
   );
   for (const { name, info } of good.toReversed()) {
-    if (!info || done.some((own) => isOfSameLine(info, own, recordedIdentity(own)))) continue;
+    if (!info || done.some((own) => isOfSameSeries(info, own, recordedIdentity(own)))) continue;
     // The backup that will be kept is read first, because no backup was just written that is known
     // to be intact.
     if (!(await isIntact(place, { backup: name }, work.signal))) {

@@ -3,11 +3,11 @@ import { describeBackups, readDescription } from '../format/backup-description.t
 import type { DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 
 /** The backups that may have volumes in common with one of `scope`, the oldest first. */
 export async function describeRelated(
-  place: BackupPlace,
+  place: BackupLocation,
   scope: string,
   names: readonly string[],
 ): Promise<DescribedBackup[]> {
@@ -24,7 +24,7 @@ export async function describeRelated(
  * Measures the volumes of backups whose descriptions list no volumes. The result is keyed by backup
  * and PVC.
  */
-export async function measureUnrecorded(place: BackupPlace, names: readonly string[]) {
+export async function measureUnrecorded(place: BackupLocation, names: readonly string[]) {
   const all = new Map<string, Map<string, VolumeMeasure>>();
   for (const name of names) {
     const description = await readDescription(place, name).catch(unlessDamaged);

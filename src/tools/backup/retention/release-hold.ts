@@ -7,7 +7,7 @@ import {
   RELEASED_NAMESPACES_FILE,
   namespaceIn,
 } from '../format/backup-format.ts';
-import type { OpenPlace } from '../storage/open-place.ts';
+import type { OpenedLocation } from '../storage/open-place.ts';
 import { heldBackups } from './holds.ts';
 import { describeRelated } from './read-history.ts';
 
@@ -22,7 +22,7 @@ interface Release {
  * Throws OrdinalError if the backup is not held.
  */
 export async function releaseHold(
-  { place, backup }: OpenPlace,
+  { place, backup }: OpenedLocation,
   namespace?: string,
 ): Promise<Release> {
   const action = '`ordinal backup list SOURCE` shows which backups are held';

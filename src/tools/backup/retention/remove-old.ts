@@ -13,7 +13,7 @@ import {
   unlessDamaged,
   type VolumeFiles,
 } from '../format/backup-format.ts';
-import { readIntact, type BackupPlace } from '../storage/backup-place.ts';
+import { readIntact, type BackupLocation } from '../storage/backup-place.ts';
 import { planRemoval, type Retention } from './plan-removal.ts';
 import { describeRelated } from './read-history.ts';
 import { hasRules, PREVIOUS_DAYS } from './retention.ts';
@@ -23,7 +23,7 @@ import { hasRules, PREVIOUS_DAYS } from './retention.ts';
  * from deletion.
  */
 export async function removeOld(
-  place: BackupPlace,
+  place: BackupLocation,
   retention: Retention & { readonly isDryRun?: boolean | undefined },
   work: OperationContext,
 ) {
@@ -51,7 +51,7 @@ const isUnreachable = (error: unknown) =>
   error instanceof OrdinalError && error.code === 'ORD_RESTIC';
 
 async function removable(
-  place: BackupPlace,
+  place: BackupLocation,
   retention: Retention,
   { warn, signal }: OperationContext,
 ) {
@@ -67,7 +67,7 @@ async function removable(
 
 /** Reads the backup. With a scope, it skips the volumes outside that scope's namespace. */
 export async function isIntact(
-  place: BackupPlace,
+  place: BackupLocation,
   { backup, scope }: { readonly backup: string; readonly scope?: string },
   signal: AbortSignal,
 ): Promise<boolean> {

@@ -2,9 +2,9 @@
 import { failureOf, isGood, type DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity, scopeOf } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
-import { hasGapIn, mayLack } from '../format/gaps.ts';
-import { scopesIn, viewOf } from '../format/scope-view.ts';
-import { openBreaks } from './holds.ts';
+import { isClaimIncomplete, mayLackClaimData } from '../format/gaps.ts';
+import { scopesIn, backupViewForScope } from '../format/scope-view.ts';
+import { unresolvedBreaks } from './holds.ts';
 
 /** A backup stays if any rule keeps it. Without a rule, all stay. Periods are in UTC. */
 export interface RetentionPolicy {
@@ -79,11 +79,14 @@ export function lastWithData(backups: readonly DescribedBackup[]): Map<Described
     backups.flatMap(({ info }) => info?.volumes ?? []).map(({ claim }) => claim),
   );
   const lastCopies = new Map<DescribedBackup, string>();
-  for (const claim of [...claims].filter((one) => newest && mayLack(newest, one))) {
+  for (const claim of [...claims].filter((one) => newest && mayLackClaimData(newest, one))) {
     const withData = backups.filter(({ info }) =>
       info?.volumes?.some((volume) => volume.claim === claim && volume.measure),
     );
-    for (const last of [withData.at(-1), withData.findLast(({ info }) => !hasGapIn(info!, claim))])
+    for (const last of [
+      withData.at(-1),
+      withData.findLast(({ info }) => !isClaimIncomplete(info!, claim)),
+    ])
       if (last) lastCopies.set(last, claim);
   }
   return lastCopies;
@@ -118,8 +121,8 @@ export function expiredPrevious(
   };
   const isFollowed = (scope: string) =>
     scopesIn(later).includes(scope) &&
-    isGood(viewOf(later, scope)) &&
-    openBreaks(later, all, scope).length === 0;
+    isGood(backupViewForScope(later, scope)) &&
+    unresolvedBreaks(later, all, scope).length === 0;
   const beforeMs = nowMs - Math.max(PREVIOUS_DAYS * DAY_MS, policy.keepWithin ?? 0);
   return all.filter(
     ({ name, info }) =>

@@ -8,7 +8,12 @@ import {
   namespaceIn,
   type ClusterIdentity,
 } from '../format/backup-format.ts';
-import { scopesIn, namespacesIn, viewsWith, viewOf } from '../format/scope-view.ts';
+import {
+  scopesIn,
+  namespacesIn,
+  backupViewsWithScope,
+  backupViewForScope,
+} from '../format/scope-view.ts';
 import { clusterScopes } from './backup-age.ts';
 import { scopeFilter } from './scope-filter.ts';
 import { originOf } from '../format/cluster-id.ts';
@@ -50,11 +55,13 @@ export function selectListed<Backup extends DescribedBackup>(
     found.length === 0 && ofCluster.some(({ info }) => !info?.contains) ? ['all'] : found;
   const isOfSet = scopeFilter(set, namespace);
   const containing = new Set(
-    scopes.flatMap((scope) => viewsWith(all, scope)).map(({ name }) => name),
+    scopes.flatMap((scope) => backupViewsWithScope(all, scope)).map(({ name }) => name),
   );
   const judged = all.filter(({ name }) => containing.has(name) || isOfSet(scopeOf(name)));
   const shown = (one: Backup) =>
-    found.length === 1 && !isOfSet(scopeOf(one.name)) ? { ...one, ...viewOf(one, found[0]!) } : one;
+    found.length === 1 && !isOfSet(scopeOf(one.name))
+      ? { ...one, ...backupViewForScope(one, found[0]!) }
+      : one;
   return { backups: judged.map(shown), judged, scopes };
 }
 
@@ -73,7 +80,7 @@ function scopesAskedFor(
  * Selects the backups that an age check counts. It leaves out those with a time in the future, and
  * with `here` also those that are not known to be of that cluster.
  */
-export function selectCounted(
+export function selectForAgeCheck(
   all: readonly DescribedBackup[],
   question: Question,
   { nowMs, here }: { readonly nowMs: number; readonly here?: ClusterIdentity | undefined },

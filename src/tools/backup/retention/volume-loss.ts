@@ -16,7 +16,7 @@ const STORED_BYTES_MIN = 64 * 1024;
 
 export const hasData = ({ files, storedBytes }: VolumeMeasure) => (files ?? storedBytes) > 0;
 
-export const continues = (now: VolumeRecord, old: VolumeRecord) =>
+export const continuesVolume = (now: VolumeRecord, old: VolumeRecord) =>
   now.ids.some((id) => old.ids.includes(id));
 
 export function hasShrunk(old: VolumeMeasure, now: VolumeMeasure): boolean {
@@ -55,7 +55,7 @@ export function lossOfContents(
  * Detects a loss since a backup that records no volumes, of which only the compressed size is
  * known.
  */
-export function lossSinceUnrecorded(
+export function lossSinceLegacyBackup(
   backup: string,
   old: VolumeMeasure,
   now: VolumeMeasure | undefined,

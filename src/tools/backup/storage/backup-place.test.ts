@@ -14,11 +14,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { BackupPlace } from './backup-place.ts';
-import { filePlace } from './file-place.ts';
-import { folderPlace } from './folder-place.ts';
+import type { BackupLocation } from './backup-place.ts';
+import { fileLocation } from './file-place.ts';
+import { folderLocation } from './folder-place.ts';
 import { s3Client } from './s3/s3-client.ts';
-import { s3Place } from './s3/s3-place.ts';
+import { s3Location } from './s3/s3-place.ts';
 import {
   DATA,
   FIRST,
@@ -48,11 +48,11 @@ afterAll(async () => {
 });
 
 const bucket = (prefix: string, nowMs = Date.now) =>
-  s3Place(s3Client('bucket', settings), prefix, nowMs);
+  s3Location(s3Client('bucket', settings), prefix, nowMs);
 
-const kinds: readonly [string, () => BackupPlace][] = [
-  ['a folder', () => folderPlace(join(root, `folder-${places++}`), Date.now)],
-  ['a file', () => filePlace(join(root, `file-${places++}.tar`), Date.now)],
+const kinds: readonly [string, () => BackupLocation][] = [
+  ['a folder', () => folderLocation(join(root, `folder-${places++}`), Date.now)],
+  ['a file', () => fileLocation(join(root, `file-${places++}.tar`), Date.now)],
   ['a bucket', () => bucket(`some/where ${places++}+*`)],
   ['a whole bucket', () => bucket('')],
 ];
@@ -68,7 +68,7 @@ describe.each(kinds)('%s', (kind, open) => {
 
 it('a folder does not reuse a part that is damaged on its disk', async () => {
   const folder = join(root, 'damaged');
-  const place = folderPlace(folder, Date.now);
+  const place = folderLocation(folder, Date.now);
   await write(place, FIRST);
   writeFileSync(join(folder, FIRST, PART), 'data of a valume');
   expect(await write(place, SECOND, FIRST)).toBe(false);
@@ -95,9 +95,11 @@ it.skipIf(process.platform !== 'linux')('devices and FIFOs are refused, not read
   symlinkSync('/dev/zero', join(folder, 'zero'));
   execFileSync('mkfifo', [join(folder, 'fifo')]);
   for (const file of ['zero', 'fifo']) {
-    const read = folderPlace(join(root, 'special'), Date.now).read(FIRST, file);
+    const read = folderLocation(join(root, 'special'), Date.now).read(FIRST, file);
     await expect(read).rejects.toThrow('is not a regular file');
-    await expect(filePlace(join(folder, file), Date.now).list()).rejects.toThrow('not a regular');
+    await expect(fileLocation(join(folder, file), Date.now).list()).rejects.toThrow(
+      'not a regular',
+    );
   }
 });
 
@@ -109,7 +111,7 @@ it('a folder deletes unfinished backups that are a day old', async () => {
   const file = join(folder, `.web.tar.${FIRST}.part`);
   writeFileSync(file, '');
   utimesSync(file, 0, 0);
-  await write(folderPlace(folder, Date.now), '20261221T030000.000Z-all');
+  await write(folderLocation(folder, Date.now), '20261221T030000.000Z-all');
   expect([old, young, file].map((path) => existsSync(path ?? ''))).toEqual([false, true, false]);
 });
 
@@ -133,17 +135,17 @@ it('a failed request to a bucket is retried, and a refusal is reported', async (
   s3.failures = 2;
   expect(await write(bucket('again'), FIRST)).toBe(false);
   const wrong = { ...s3.environment, AWS_SECRET_ACCESS_KEY: 'other' };
-  const place = s3Place(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
+  const place = s3Location(s3Client('bucket', await s3Settings(wrong)), '', Date.now);
   await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
 });
 
 it('a file that is no backup is not written over; others may not read one', async () => {
   const path = join(root, 'thesis.tar');
   writeFileSync(path, 'years of work');
-  await expect(write(filePlace(path, Date.now), FIRST)).rejects.toThrow('is not a backup');
+  await expect(write(fileLocation(path, Date.now), FIRST)).rejects.toThrow('is not a backup');
   const backup = join(root, 'own.tar');
-  await write(filePlace(backup, Date.now), FIRST);
-  await write(filePlace(backup, Date.now), SECOND);
-  expect(await filePlace(backup, Date.now).list()).toEqual([SECOND]);
+  await write(fileLocation(backup, Date.now), FIRST);
+  await write(fileLocation(backup, Date.now), SECOND);
+  expect(await fileLocation(backup, Date.now).list()).toEqual([SECOND]);
   expect(statSync(backup).mode & 0o777).toBe(0o600);
 });

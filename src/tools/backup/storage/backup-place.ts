@@ -1,10 +1,10 @@
 // The interface between backups and the location that stores them: a folder, a file, a bucket or
 // a restic repository.
 import { sha256, unlessDamaged } from '../format/backup-format.ts';
-import type { VolumeEngine } from '../format/volume-data.ts';
+import type { ExternalVolumeStore } from '../format/volume-data.ts';
 import type { Content } from '../format/content.ts';
 
-export interface BackupPlace {
+export interface BackupLocation {
   /** The names of the finished backups, the oldest first. */
   list(): Promise<string[]>;
   /**
@@ -30,7 +30,7 @@ export interface BackupPlace {
    */
   remove(backup: string): Promise<void>;
   /** Absent: volumes are stored as archives among the files of a backup. */
-  readonly engine?: VolumeEngine;
+  readonly engine?: ExternalVolumeStore;
 }
 
 export interface StoredFile {
@@ -60,7 +60,7 @@ export interface BackupDraft {
 
 /** Returns undefined if the file is missing or damaged. */
 export async function readIntact(
-  place: BackupPlace,
+  place: BackupLocation,
   { backup, file, digest }: StoredFile,
 ): Promise<Buffer | undefined> {
   const content = await place.read(backup, file).catch(unlessDamaged);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { formatSums, sha256 } from '../format/backup-format.ts';
 import { CHECKS_FILE, parseChecks } from './checked-parts.ts';
-import { folderPlace } from './folder-place.ts';
+import { folderLocation } from './folder-place.ts';
 
 const content = Buffer.alloc(16 * 2 ** 20);
 const digest = sha256(content);
@@ -15,7 +15,7 @@ const nameOf = (day: number) => `2026120${day}T020000.000Z-shop.db`;
 let root: string;
 let clock = 0;
 /** Each command opens the folder anew. */
-const place = () => folderPlace(root, () => ++clock);
+const place = () => folderLocation(root, () => ++clock);
 
 /** Returns the numbers of the parts that were read, and of those that could not be reused. */
 async function backUp(day: number) {

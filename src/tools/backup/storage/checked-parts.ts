@@ -35,7 +35,7 @@ export interface Check {
 export type Checks = ReadonlyMap<string, Check>;
 
 /** Undefined unless it is a regular file. A new or removed hard link changes the stamp, too. */
-export async function stampOf(path: string) {
+export async function fileStampOf(path: string) {
   const stats = await lstat(path, { bigint: true }).catch(() => undefined);
   if (!stats?.isFile()) return undefined;
   const { ino, size, mtimeNs, ctimeNs } = stats;
@@ -91,7 +91,7 @@ export function partChecker(
   const check = async ({ backup, file, digest }: StoredFile) => {
     if (!trusted.has(backup)) trusted.set(backup, checksOf(backup).then(withoutDue));
     const path = join(root, backup, file);
-    const [known, now] = [(await trusted.get(backup))?.get(file), await stampOf(path)];
+    const [known, now] = [(await trusted.get(backup))?.get(file), await fileStampOf(path)];
     if (known?.digest === digest && known.stamp === now?.stamp) return known;
     const found = await digestOfFile(path, bytesMaxOf(file)).catch(() => undefined);
     return found === digest ? { bytes: 0, stamp: '', ...now, digest, readMs: nowMs() } : undefined;
@@ -106,7 +106,7 @@ export function partChecker(
 /**
  * Returns the checks for which `isValid` accepts the file's current stamp, updated with that stamp.
  */
-export async function restamped(
+export async function withCurrentStamps(
   folder: string,
   checks: Checks,
   isValid: (old: string, now: string) => boolean,
@@ -115,7 +115,7 @@ export async function restamped(
   const entries = [...checks];
   while (entries.length > 0) {
     const some = entries.splice(0, STATS_AT_ONCE).map(async ([file, check]) => {
-      const now = await stampOf(join(folder, file));
+      const now = await fileStampOf(join(folder, file));
       if (now && isValid(check.stamp, now.stamp)) valid.set(file, { ...check, ...now });
     });
     await Promise.all(some);

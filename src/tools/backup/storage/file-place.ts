@@ -14,10 +14,10 @@ import {
   tooLarge,
 } from '../format/backup-format.ts';
 import { AMENDED_FILES } from '../format/backup-format.ts';
-import { readIntact, type BackupDraft, type BackupPlace } from './backup-place.ts';
+import { readIntact, type BackupDraft, type BackupLocation } from './backup-place.ts';
 import { readFileOf, removeLeftDrafts, replaceFile, syncFolder } from './folder-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
-import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
+import { removeOnExit } from './cleanup/unfinished-files.ts';
 import { piecesOf, type Content } from '../format/content.ts';
 
 interface Part {
@@ -30,7 +30,7 @@ const INDEX_BYTES_MAX = bytesMaxOf(SUMS_FILE);
 /** The overhead of an index entry, besides its name. */
 const ENTRY_BYTES = 64;
 
-export function filePlace(path: string, nowMs: () => number): BackupPlace {
+export function fileLocation(path: string, nowMs: () => number): BackupLocation {
   let index: Promise<ReadonlyMap<string, Part>> | undefined;
   const parts = async () => {
     if (!(await exists(path))) return new Map<string, Part>();
@@ -42,7 +42,7 @@ export function filePlace(path: string, nowMs: () => number): BackupPlace {
     for (const old of await place.list())
       for (const file of AMENDED_FILES) await rm(besideOf(old, file), { force: true });
   };
-  const place: BackupPlace = {
+  const place: BackupLocation = {
     async list() {
       const files = [...(await parts()).keys()];
       const names = files.filter((name) => name.endsWith(`/${SUMS_FILE}`)).map(dirname);
@@ -94,7 +94,7 @@ async function createDraft(
 ): Promise<Omit<BackupDraft, 'reuse'>> {
   const draft = join(dirname(path), `.${basename(path)}.${backup}.part`);
   const handle = await open(draft, 'wx', 0o600);
-  const endWatch = removeAtTheEnd(draft);
+  const endWatch = removeOnExit(draft);
   const attributes = { mode: 0o600, uid: 0, gid: 0, mtime };
   // Writes to the archive are queued, because callers may write several files at once.
   let last = Promise.resolve();

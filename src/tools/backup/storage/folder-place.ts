@@ -6,7 +6,12 @@ import { systemErrorCode } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import { bytesMaxOf, damaged, isBackupName, SUMS_FILE, tooLarge } from '../format/backup-format.ts';
 import { parseSums, scopeOf, type Sums } from '../format/backup-format.ts';
-import { readIntact, type BackupDraft, type BackupPlace, type StoredFile } from './backup-place.ts';
+import {
+  readIntact,
+  type BackupDraft,
+  type BackupLocation,
+  type StoredFile,
+} from './backup-place.ts';
 import { openRegularFile, readRange } from './bounded-read.ts';
 import {
   CHECKS_FILE,
@@ -15,8 +20,8 @@ import {
   parseChecks,
   partChecker,
 } from './checked-parts.ts';
-import { restamped, stampOf, type Check } from './checked-parts.ts';
-import { removeAtTheEnd } from './cleanup/unfinished-files.ts';
+import { withCurrentStamps, fileStampOf, type Check } from './checked-parts.ts';
+import { removeOnExit } from './cleanup/unfinished-files.ts';
 import { piecesOf, type Content } from '../format/content.ts';
 
 /**
@@ -32,7 +37,7 @@ const DRAFT_MS_MAX = 24 * 3600 * 1000;
 /** A draft's folder is touched regularly, to show that it is in use. */
 const TOUCH_EVERY_MS = 60_000;
 
-export function folderPlace(root: string, nowMs: () => number): BackupPlace {
+export function folderLocation(root: string, nowMs: () => number): BackupLocation {
   const draftOf = (backup: string) => join(root, `.${backup}.part`);
   const checksOf = async (backup: string) =>
     parseChecks(await readFileOf(root, backup, CHECKS_FILE).catch(() => undefined));
@@ -45,13 +50,13 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
     const last = (await place.list()).findLast((name) => scopeOf(name) === scopeOf(removed));
     if (last === undefined) return await remove();
     const folder = join(root, last);
-    const valid = await restamped(folder, await checksOf(last), (old, now) => old === now);
+    const valid = await withCurrentStamps(folder, await checksOf(last), (old, now) => old === now);
     await remove();
-    const content = formatChecks(await restamped(folder, valid, isSameFile));
+    const content = formatChecks(await withCurrentStamps(folder, valid, isSameFile));
     // A failed write is harmless: without this file, the next backup only takes longer.
     if (content) await replaceFile(join(folder, CHECKS_FILE), content).catch(() => {});
   };
-  const place: BackupPlace = {
+  const place: BackupLocation = {
     async list() {
       const all = (await exists(root)) ? await readdir(root) : [];
       const names = all.filter(isBackupName).toSorted();
@@ -66,7 +71,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
       await removeLeftDrafts(root, nowMs());
       const folder = draftOf(backup);
       await mkdir(folder, { mode: 0o700 });
-      const endWatch = removeAtTheEnd(folder);
+      const endWatch = removeOnExit(folder);
       const draft = folderDraft({ place, root, backup, folder, check, nowMs });
       return {
         ...draft,
@@ -85,7 +90,7 @@ export function folderPlace(root: string, nowMs: () => number): BackupPlace {
 }
 
 interface DraftOptions {
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   readonly root: string;
   readonly backup: string;
   readonly folder: string;
@@ -111,7 +116,7 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
   const write = async (file: string, content: Content) => {
     const path = await prepare(file);
     await writeDurably(path, content);
-    const now = file.startsWith('volumes/') && (await stampOf(path));
+    const now = file.startsWith('volumes/') && (await fileStampOf(path));
     if (now) checks.set(file, { ...now, digest: '', readMs: nowMs() });
   };
   /** Parts with the same content share an inode, so the stamps are taken after the last link. */
@@ -120,7 +125,7 @@ function folderDraft({ place, root, backup, folder, check, nowMs }: DraftOptions
       const digest = sums.get(file);
       return digest === undefined ? [] : [[file, { ...one, digest }] as const];
     });
-    const content = formatChecks(await restamped(folder, new Map(stored), isSameFile));
+    const content = formatChecks(await withCurrentStamps(folder, new Map(stored), isSameFile));
     if (content) await write(CHECKS_FILE, content);
   };
   return {

@@ -6,9 +6,9 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OutageOptions } from '../../../core/client/outage.ts';
 import { isBackupName } from '../format/backup-format.ts';
-import type { BackupPlace } from './backup-place.ts';
-import { folderPlace } from './folder-place.ts';
-import { sparingFilePlace } from './spared-files.ts';
+import type { BackupLocation } from './backup-place.ts';
+import { folderLocation } from './folder-place.ts';
+import { fileLocationWithHolds } from './spared-files.ts';
 import {
   operationContextOf,
   type OperationContext,
@@ -18,8 +18,8 @@ import { parseLocation } from '../restic/location.ts';
 
 const nowMs = () => systemClock.now();
 
-export interface OpenPlace {
-  readonly place: BackupPlace;
+export interface OpenedLocation {
+  readonly place: BackupLocation;
   /** The backup that the user has named, if any. */
   readonly backup?: string;
 }
@@ -28,27 +28,29 @@ export interface OpenPlace {
  * `s3://bucket/prefix`, `restic:REPOSITORY`, a folder, or a file; each may end with the name of a
  * backup.
  */
-export async function openPlace(
+export async function openLocation(
   words: string,
   environment: Environment,
   work?: OperationContext,
-): Promise<OpenPlace> {
+): Promise<OpenedLocation> {
   if (words.startsWith('s3:')) return await openBucket(words, environment, work);
   if (isRestic(words)) {
     const { base, ...named } = parseLocation(words);
-    const { resticPlace } = await import('../restic/restic-place.ts');
+    const { resticLocation } = await import('../restic/restic-place.ts');
     return {
-      place: await resticPlace(base, environment, work ?? operationContextOf({})),
+      place: await resticLocation(base, environment, work ?? operationContextOf({})),
       ...named,
     };
   }
   const path = resolve(words);
   if (isBackupName(basename(path)) && !words.endsWith('.tar')) {
     const isInFile = statSync(dirname(path), { throwIfNoEntry: false })?.isFile();
-    const place = (isInFile ? sparingFilePlace : folderPlace)(dirname(path), nowMs);
+    const place = (isInFile ? fileLocationWithHolds : folderLocation)(dirname(path), nowMs);
     return { place, backup: basename(path) };
   }
-  return { place: isFolder(words) ? folderPlace(path, nowMs) : sparingFilePlace(path, nowMs) };
+  return {
+    place: isFolder(words) ? folderLocation(path, nowMs) : fileLocationWithHolds(path, nowMs),
+  };
 }
 
 export const isRemote = (words: string) => words.startsWith('s3:') || isRestic(words);
@@ -63,7 +65,7 @@ async function openBucket(
   words: string,
   environment: Environment,
   patience?: OutageOptions,
-): Promise<OpenPlace> {
+): Promise<OpenedLocation> {
   // Bucket names are matched loosely: Google allows `_`, Backblaze allows capitals, and Ceph uses
   // `tenant:bucket`.
   const match = /^s3:\/\/([A-Za-z0-9][\w.:-]+)(?:\/+(.*?))?\/*$/.exec(words);
@@ -73,10 +75,14 @@ async function openBucket(
   }
   const [, bucket = '', path = ''] = match;
   const { s3Client } = await import('./s3/s3-client.ts');
-  const { s3Place } = await import('./s3/s3-place.ts');
+  const { s3Location } = await import('./s3/s3-place.ts');
   const { s3Settings } = await import('./s3/s3-settings.ts');
   const last = basename(path);
   const prefix = isBackupName(last) ? path.slice(0, -last.length).replace(/\/+$/, '') : path;
-  const place = s3Place(s3Client(bucket, await s3Settings(environment), patience), prefix, nowMs);
+  const place = s3Location(
+    s3Client(bucket, await s3Settings(environment), patience),
+    prefix,
+    nowMs,
+  );
   return isBackupName(last) ? { place, backup: last } : { place };
 }

@@ -5,15 +5,15 @@ import { constants, copyFile, link, readdir, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { exists } from '../../../core/base/path-exists.ts';
 import { AMENDED_FILES, isBackupName } from '../format/backup-format.ts';
-import { readIntact, type BackupPlace } from './backup-place.ts';
-import { filePlace } from './file-place.ts';
+import { readIntact, type BackupLocation } from './backup-place.ts';
+import { fileLocation } from './file-place.ts';
 
-export function sparingFilePlace(path: string, nowMs: () => number): BackupPlace {
-  const main = filePlace(path, nowMs);
-  const spared = new Map<string, BackupPlace>();
+export function fileLocationWithHolds(path: string, nowMs: () => number): BackupLocation {
+  const main = fileLocation(path, nowMs);
+  const spared = new Map<string, BackupLocation>();
   const pathOf = (backup: string) => `${path}.${backup}.tar`;
   const sparedPlace = (backup: string) => {
-    if (!spared.has(backup)) spared.set(backup, filePlace(pathOf(backup), nowMs));
+    if (!spared.has(backup)) spared.set(backup, fileLocation(pathOf(backup), nowMs));
     return spared.get(backup)!;
   };
   const placeOf = async (backup: string) =>

@@ -1,14 +1,14 @@
 // What every place for backups does: a folder, a file, and a bucket of any service.
 import { beforeEach, expect, it } from 'vitest';
 import { sha256 } from '../format/backup-format.ts';
-import type { BackupPlace } from '../storage/backup-place.ts';
+import type { BackupLocation } from '../storage/backup-place.ts';
 
 export const FIRST = '20261221T010000.000Z-shop.web';
 export const SECOND = '20261221T020000.000Z-shop.web';
 export const PART = 'volumes/shop/data-web-0.tar.zst.000000';
 export const DATA = Buffer.from('data of a volume');
 
-export async function write(place: BackupPlace, name: string, from?: string): Promise<boolean> {
+export async function write(place: BackupLocation, name: string, from?: string): Promise<boolean> {
   const draft = await place.create(name);
   await draft.write('backup.yaml', Buffer.from('format: 1\n'));
   const isReused =
@@ -21,14 +21,14 @@ export async function write(place: BackupPlace, name: string, from?: string): Pr
 
 interface TestedPlace {
   /** Returns an empty place. */
-  readonly open: () => BackupPlace;
+  readonly open: () => BackupLocation;
   /** The files of unfinished backups. */
   readonly leftovers: () => string[] | Promise<string[]>;
   readonly holdsOnlyOne?: boolean;
 }
 
 export function placeConformance({ open, leftovers, holdsOnlyOne }: TestedPlace): void {
-  let place: BackupPlace;
+  let place: BackupLocation;
   beforeEach(() => void (place = open()));
 
   it('stores a file that is produced in pieces', async () => {

@@ -23,7 +23,7 @@ import { resumeOwners } from '../../owners/suspend-owners.ts';
 import { claimUsers, type ClaimUser, dataKindOf, mountsOf } from '../objects/claim-users.ts';
 import { otherSubject } from '../objects/set-name.ts';
 import {
-  concerns,
+  restoreAffects,
   type UnfinishedRestore,
   isHeldMember,
   mayHaveUnpacked,
@@ -49,7 +49,7 @@ export async function abortRestores(
   const name = kind === 'Namespace' ? undefined : set?.split('/').at(-1);
   const read = async () =>
     (await readUnfinished(client, await viewNamespace(client, namespace))).filter(
-      (one) => !name || concerns(one, name),
+      (one) => !name || restoreAffects(one, name),
     );
   const restores = await onceEnded(client, read, work);
   if (restores.length === 0) {

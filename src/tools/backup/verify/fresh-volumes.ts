@@ -6,23 +6,23 @@ import type { Client } from '../../../core/client/client.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { handWrittenError } from '../restore/claims/new-volumes.ts';
+import { handWrittenVolumeError } from '../restore/claims/new-volumes.ts';
 import {
   provisions,
   withClass,
   classesIn,
   defaultClassOf,
 } from '../restore/claims/restore-class.ts';
-import type { Wanted } from '../restore/objects/restore-selection.ts';
+import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 
 /**
  * Gives the copy the default storage class in place of each class that does not provision volumes.
  */
 export async function onFreshVolumes(
   client: Client,
-  all: readonly Wanted[],
+  all: readonly ObjectToRestore[],
   { warn }: OperationContext,
-): Promise<Wanted[]> {
+): Promise<ObjectToRestore[]> {
   const fallback = await defaultClassOf(client);
   const claims = all.map(({ object }) => object).filter(isClaim);
   const replaced: string[] = [];
@@ -52,13 +52,16 @@ export async function onFreshVolumes(
  * Throws if a PVC of the copy would bind to an existing volume. Kubernetes prefers an Available
  * volume to a new one, even in a class with dynamic provisioning.
  */
-export async function refuseExistingVolumes(client: Client, all: readonly Wanted[]): Promise<void> {
+export async function refuseExistingVolumes(
+  client: Client,
+  all: readonly ObjectToRestore[],
+): Promise<void> {
   const volumes = await listVolumes(client);
   for (const claim of all.map(({ object }) => object).filter(isClaim)) {
     const existing = findMatchingVolume({ claim, volumes: volumes ?? [] });
     // A user who may not read classes cannot know the default one.
     const isKnown = !!volumes || classOf(claim) !== '';
     if (existing || (isKnown && (await provisions(client, classOf(claim))) === false))
-      throw handWrittenError(claim, existing && nameOf(existing));
+      throw handWrittenVolumeError(claim, existing && nameOf(existing));
   }
 }

@@ -112,7 +112,7 @@ export async function isolate(
 const digestOf = (value: object) => sha256(JSON.stringify(value)).slice(0, 8);
 
 /** Labels the helper pods of the backup, if they have to reach the storage to fetch the data. */
-export function withFetchers(
+export function labelFetchingHelpers(
   backup: ReadBackup,
   owner: OwnerReference,
 ): Pick<Isolation, 'fetchers'> & { readonly backup: ReadBackup } {

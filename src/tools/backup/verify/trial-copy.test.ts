@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { leakOf, trialCopy } from './trial-copy.ts';
+import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
 const metadata = { namespace: 'scratch', name: 'db' };
 const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'lock', uid: '1' };
@@ -37,8 +37,8 @@ test('what NetworkPolicies cannot confine is found, also in an override', () => 
     containers: [{ name: 'db', volumeMounts: [{ name: 'shared', readOnly }] }],
     volumes: [{ name: 'shared', nfs: { server: 'nas', path: '/' } }],
   });
-  expect(leakOf([set(mounting(true))])).toBeUndefined();
-  expect(leakOf([set(mounting(false))])).toContain('nfs volume shared');
+  expect(isolationLeakOf([set(mounting(true))])).toBeUndefined();
+  expect(isolationLeakOf([set(mounting(false))])).toContain('nfs volume shared');
   const overrides = [{ ordinals: [1], template: { spec: { hostNetwork: true } } }];
-  expect(leakOf([set({}, { overrides })])).toContain("host's network");
+  expect(isolationLeakOf([set({}, { overrides })])).toContain("host's network");
 });

@@ -12,9 +12,9 @@ import { ordinalsOf } from '../../../core/api/ordinal/chosen-ordinals.ts';
 import { parseOrdinals, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
-import type { Wanted } from '../restore/objects/restore-selection.ts';
+import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { withOperatorCa } from '../restore/operators/own-databases.ts';
-import { isSet, memberClaimParts, variantsOf } from '../objects/set-objects.ts';
+import { isSet, memberClaimParts, overrideVariantsOf } from '../objects/set-objects.ts';
 import { withPodSpec } from '../objects/claim-users.ts';
 import { sharedVolumesOf, volumeText } from '../objects/shared-volumes.ts';
 
@@ -51,9 +51,9 @@ export interface Trial {
   readonly cluster: string | undefined;
 }
 
-export function trialCopy(wanted: readonly Wanted[], trial: Trial): Wanted[] {
+export function trialCopy(wanted: readonly ObjectToRestore[], trial: Trial): ObjectToRestore[] {
   const claims = wanted.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
-  const isCopied = ({ object }: Wanted) =>
+  const isCopied = ({ object }: ObjectToRestore) =>
     isWorkload(object) || [...COPIED_KINDS, trial.customKind].includes(groupKindOf(object));
   const members = { claims, cluster: trial.cluster };
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
@@ -158,9 +158,9 @@ function confinedPod({ priorityClassName: _class, priority: _priority, ...pod }:
 }
 
 /** How the pods could affect the original in spite of NetworkPolicies; undefined if they cannot. */
-export function leakOf(wanted: readonly Wanted[]): string | undefined {
+export function isolationLeakOf(wanted: readonly ObjectToRestore[]): string | undefined {
   const sets = wanted.flatMap(({ object, earlier }) => [object, ...(earlier ? [earlier] : [])]);
-  for (const set of sets.filter(isWorkload).flatMap(variantsOf)) {
+  for (const set of sets.filter(isWorkload).flatMap(overrideVariantsOf)) {
     const spec = set.spec?.template.spec;
     if (spec?.hostNetwork) return `the pods of ${set.kind} ${nameOf(set)} use the host's network`;
     const [volume] = spec ? sharedVolumesOf(spec).map(volumeText) : [];

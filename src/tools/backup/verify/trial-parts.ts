@@ -5,13 +5,13 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
 import { isSetName, type SetName } from '../objects/set-name.ts';
-import { isSet, variantsOf, workloadObjects } from '../objects/set-objects.ts';
+import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
 import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
-import type { Wanted } from '../restore/objects/restore-selection.ts';
-import { isAlias, isWorkload, leakOf } from './trial-copy.ts';
+import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
+import { isAlias, isWorkload, isolationLeakOf } from './trial-copy.ts';
 
 export interface TrialParts {
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly ObjectToRestore[];
   /** The sets and Deployments that have to work. */
   readonly workloads: readonly KubernetesObject[];
   /** The workloads in whose pods the command runs. */
@@ -24,18 +24,22 @@ export interface TrialParts {
    */
   readonly notStarted: readonly string[];
   /** The PVCs with data that none of the workloads uses. */
-  readonly unused: readonly Wanted[];
+  readonly unused: readonly ObjectToRestore[];
 }
 
 const shortTitle = (object: KubernetesObject) => `${object.kind} ${nameOf(object)}`;
-const isBinding = ({ object }: Wanted) => object.kind === 'RoleBinding';
+const isBinding = ({ object }: ObjectToRestore) => object.kind === 'RoleBinding';
 const isCustom = (object: KubernetesObject) =>
   groupOf(object).includes('.') && !groupOf(object).endsWith('.k8s.io');
 const hasPods = (object: KubernetesObject) =>
   isSet(object) ? activeOrdinalsOf(object).length > 0 : (object as Deployment).spec?.replicas !== 0;
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if `runIn` names none of the workloads. */
-export function trialParts(all: readonly Wanted[], subject: SetName, runIn?: string): TrialParts {
+export function trialParts(
+  all: readonly ObjectToRestore[],
+  subject: SetName,
+  runIn?: string,
+): TrialParts {
   const isOfSets = isSetName(subject) || !!subject.custom;
   const candidates = all
     .filter(({ object }) => (isOfSets ? isSet(object) : isWorkload(object)) && hasPods(object))
@@ -43,7 +47,8 @@ export function trialParts(all: readonly Wanted[], subject: SetName, runIn?: str
   // A workload without data that uses the API server or its node is not started, because it is a
   // controller or an agent.
   const started = candidates.filter(
-    ({ hasData, needs }) => isOfSets || hasData || !(needs.some(isBinding) || leakOf(needs)),
+    ({ hasData, needs }) =>
+      isOfSets || hasData || !(needs.some(isBinding) || isolationLeakOf(needs)),
   );
   const needed = new Set(started.flatMap(({ needs }) => needs));
   const wanted = all.filter((one) =>
@@ -68,9 +73,11 @@ export function trialParts(all: readonly Wanted[], subject: SetName, runIn?: str
   };
 }
 
-function withNeeds({ object, earlier }: Wanted, all: readonly Wanted[]) {
+function withNeeds({ object, earlier }: ObjectToRestore, all: readonly ObjectToRestore[]) {
   const objects = all.map((one) => one.object);
-  const versions = isSet(object) ? [object, earlier ?? object].flatMap(variantsOf) : [object];
+  const versions = isSet(object)
+    ? [object, earlier ?? object].flatMap(overrideVariantsOf)
+    : [object];
   const own = new Set(versions.flatMap((version) => workloadObjects(objects, version)));
   const needs = all.filter((one) => own.has(one.object));
   return { object, needs, hasData: needs.some(({ volume }) => volume) };

@@ -14,16 +14,16 @@ import type { ReadBackup } from '../format/read-backup.ts';
 import { activeOrdinalsOf, templateOf } from '../objects/claim-users.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
-import { checkStillThere } from '../restore/claims/claim-identity.ts';
-import { disposeOf, lastLookOf } from '../restore/claims/new-volumes.ts';
+import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
+import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';
 import { restoreObjects } from '../restore/objects/restore-objects.ts';
-import type { Wanted } from '../restore/objects/restore-selection.ts';
+import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 import { refuseExistingVolumes, onFreshVolumes } from './fresh-volumes.ts';
-import { isolate, isolateAndCheck, withFetchers, type Isolation } from './isolation.ts';
+import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type Copy } from './observe-copy.ts';
 import type { Observation } from './plan/verdict.ts';
 import { withScratchNamespace, type Scratch } from './scratch-namespace.ts';
-import { leakOf, trialCopy } from './trial-copy.ts';
+import { isolationLeakOf, trialCopy } from './trial-copy.ts';
 
 interface Attempt extends Copy {
   readonly backup: ReadBackup;
@@ -39,7 +39,7 @@ export async function tryCopy(
   work: OperationContext,
 ): Promise<void> {
   const { backup, original: set, namespace: name, withoutIsolation, apiUsers } = attempt;
-  const leak = leakOf(attempt.wanted);
+  const leak = isolationLeakOf(attempt.wanted);
   if (leak && !withoutIsolation) throw notIsolated(leak);
   const { client } = cluster;
   const provisionsAll = attempt.storageClass === undefined;
@@ -74,14 +74,14 @@ export async function tryCopy(
       const action = "if an operator runs them, name the operator's object, such as mongodb/shop";
       throw new OrdinalError('ORD_VERIFY_INCONCLUSIVE', message, { action });
     }
-    const { backup: source, fetchers } = withFetchers(backup, scratch.owner);
+    const { backup: source, fetchers } = labelFetchingHelpers(backup, scratch.owner);
     const policy = 'ordinal-verify';
     const isolation = { scratch, policy, member: withoutPlacement(member), apiUsers, fetchers };
     await cutOff(cluster, { ...isolation, isChecked: !withoutIsolation }, work);
     const owners = [scratch.owner];
     try {
       const restoring = { backup: source, wanted, owners, ignorePlacement: false, provisionsAll };
-      await checkStillThere(client, (await restoreObjects(cluster, restoring, work)).claims);
+      await assertClaimsStillExist(client, (await restoreObjects(cluster, restoring, work)).claims);
     } finally {
       await dropVolumesAfterwards(cluster, { scratch, wanted }, work);
     }
@@ -98,7 +98,7 @@ function disposer(cluster: OpenCluster, { backup, workloads }: Attempt, work: Op
     backup.volumes[0] && (await backup.reader.ownerOf(backup.volumes[0], undefined));
   const examiner = { ...backup.reader.helper, member, findUser };
   return (claim: PersistentVolumeClaim) =>
-    disposeOf(cluster, { claim, examiner }, lastLookOf(work));
+    deleteUnexaminedClaim(cluster, { claim, examiner }, cleanupContextOf(work));
 }
 
 const membersOf = (workload: KubernetesObject): Member[] =>
@@ -125,7 +125,7 @@ async function cutOff(
  */
 async function dropVolumesAfterwards(
   { client }: OpenCluster,
-  { scratch, wanted }: { scratch: Scratch; wanted: readonly Wanted[] },
+  { scratch, wanted }: { scratch: Scratch; wanted: readonly ObjectToRestore[] },
   work: OperationContext,
 ): Promise<void> {
   const list = await client

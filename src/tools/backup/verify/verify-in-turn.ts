@@ -6,7 +6,7 @@ import { describeBackups } from '../format/backup-description.ts';
 import { scopeOf } from '../format/backup-format.ts';
 import { identityOf, originOf } from '../format/cluster-id.ts';
 import { hasRules } from '../retention/retention.ts';
-import { openPlace } from '../storage/open-place.ts';
+import { openLocation } from '../storage/open-place.ts';
 import { NOT_ENFORCED } from './isolation.ts';
 import { nextNamespaces } from './plan/next-namespaces.ts';
 import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts';
@@ -16,7 +16,10 @@ import { verifyBackup, type VerifyOptions, type VerifyResult } from './verify.ts
  * stay next for ever. The following namespaces are therefore tried until one gives a result. Throws
  * unless all namespaces that were tried have passed.
  */
-export async function verifyInTurn(cluster: OpenCluster, options: VerifyOptions): Promise<void> {
+export async function verifyNextNamespace(
+  cluster: OpenCluster,
+  options: VerifyOptions,
+): Promise<void> {
   const work = operationContextOf(options);
   const { from, order } = await planTurn(cluster, options);
   const inconclusive: string[] = [];
@@ -53,7 +56,7 @@ async function planTurn({ client }: OpenCluster, options: VerifyOptions) {
     const message = '--all-namespaces takes no application, no --run and no --keep option';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action: 'remove one of them' });
   }
-  const { place, backup } = await openPlace(
+  const { place, backup } = await openLocation(
     options.from,
     options.environment ?? {},
     operationContextOf(options),

@@ -19,14 +19,14 @@ import { ownerOfSets } from '../objects/operated-objects.ts';
 import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/set-name.ts';
 import { isSet } from '../objects/set-objects.ts';
 import { groupOf } from '../objects/stored-objects.ts';
-import { weakProofOf } from '../restore/await-working.ts';
+import { missingProbeCaveat } from '../restore/await-working.ts';
 import { fitStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
 import { removeOld } from '../retention/remove-old.ts';
 import { hasRules, type RetentionPolicy } from '../retention/retention.ts';
-import { openPlace } from '../storage/open-place.ts';
-import type { SeenPod } from './plan/server-crash.ts';
+import { openLocation } from '../storage/open-place.ts';
+import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
 import { trialParts } from './trial-parts.ts';
@@ -51,7 +51,7 @@ export interface VerifyOptions extends BackupSource, RetentionPolicy {
   /** Receives each member's result as soon as it is known. */
   readonly onMember?: (result: MemberResult) => void;
   /** Receives the pods of a copy that has not passed, with their logs, before it is deleted. */
-  readonly onLogs?: (pods: readonly SeenPod[]) => void;
+  readonly onLogs?: (pods: readonly ObservedPod[]) => void;
   /** Receives the result at the end, whichever it is. */
   readonly onResult?: (result: VerifyResult) => void;
 }
@@ -181,7 +181,7 @@ async function examine(
     const { result, reason, culprits = [] } = verdictOf(seen);
     Object.assign(report, { reason, members: seen.members, volumes: seen.claims.length });
     if (result === 'passed') {
-      const weakness = weakProofOf(seen.working.filter((pod) => claimNames(pod).length > 0));
+      const weakness = missingProbeCaveat(seen.working.filter((pod) => claimNames(pod).length > 0));
       if (weakness && options.run === undefined)
         report.notExamined.push(`${weakness}; add --run with a command that reads it`);
       return;
@@ -216,7 +216,7 @@ function errorOf({ backup, result, reason }: VerifyResult): OrdinalError {
  */
 async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
   const { backup } = error;
-  const { place } = await openPlace(
+  const { place } = await openLocation(
     options.from,
     options.environment ?? {},
     operationContextOf(options),

@@ -34,7 +34,7 @@ export interface Database {
   readonly copiedFiles?: RegExp;
   /** How `ordinal check` writes to it. */
   readonly protocol?: Protocol;
-  readonly logSigns?: readonly LogSign[];
+  readonly logSigns?: readonly LogPattern[];
   /** The operators whose behaviour is known. */
   readonly operators?: readonly Operator[];
   /** Matches `KIND.GROUP` of the custom resources of other operators. */
@@ -47,7 +47,7 @@ export interface Database {
    * The ways in which the database writes its data to files. If all of them are turned off, it
    * stores nothing.
    */
-  readonly persistence?: { readonly ways: readonly WayToPersist[]; readonly advice: string };
+  readonly persistence?: { readonly ways: readonly PersistenceOption[]; readonly advice: string };
   /** An application that migrates its data when it starts, on a PVC or in another database. */
   readonly application?: 'with-pvc' | 'with-database';
 }
@@ -156,7 +156,7 @@ export interface Backends {
   readonly advice: string;
 }
 
-export interface WayToPersist {
+export interface PersistenceOption {
   /** The option's name in a configuration file, and after `--` on a command line. */
   readonly option: string;
   /** Matches the option value that disables it. */
@@ -223,7 +223,7 @@ export interface Protocol {
 }
 
 /** A message in the log of a server that does not start or serve. */
-export interface LogSign {
+export interface LogPattern {
   readonly sign: RegExp;
   readonly cause: 'version' | 'owner' | 'mode' | 'quorum' | 'membership';
   /** Absent: the usual advice for the cause. */

@@ -42,7 +42,7 @@ export const COMPANION = anyWord(
 export const CLIENT_IMAGE = anyWord('clients? meta k8s');
 
 /** Programs outside the catalog that listen on the port of a database without being one. */
-export const LOOKALIKE = anyWord(
+export const LOOKALIKE_PROGRAMS = anyWord(
   'crate(db)? yugabyte questdb tidb pd vitess ferretdb ray nginx envoy traefik socat activemq ' +
     'artemis kapacitor logstash ocis opencloud',
 );

@@ -30,7 +30,7 @@ export const isMatch = (object: unknown, { path, value }: Match) =>
   valuesAt(object, path).some((one) => !value || (typeof one !== 'object' && value.test(`${one}`)));
 
 /** True for an object of an unknown operator whose name suggests a one-time action. */
-export const soundsLikeAction = (object: KubernetesObject) =>
+export const looksLikeOneTimeAction = (object: KubernetesObject) =>
   isCustom(object) &&
   !recoveryOf(object) &&
   OTHER_ACTIONS.kind.test(object.kind) &&
@@ -41,7 +41,7 @@ export const soundsLikeAction = (object: KubernetesObject) =>
  * any state, because one that was running during the backup has ended since.
  */
 export function isPastAction(object: KubernetesObject): boolean {
-  if (soundsLikeAction(object)) return Object.keys(keptStatusOf(object)!).length > 0;
+  if (looksLikeOneTimeAction(object)) return Object.keys(statusToBackUp(object)!).length > 0;
   return (recoveryOf(object)?.actions ?? []).some(
     (one) =>
       one.kinds.includes(object.kind) &&
@@ -55,8 +55,8 @@ export function isPastAction(object: KubernetesObject): boolean {
  * restore, or the proof that an action of an unknown kind has ended. It never includes health
  * information. Undefined for kinds that need no status.
  */
-export function keptStatusOf(object: KubernetesObject): JsonObject | undefined {
-  if (soundsLikeAction(object)) {
+export function statusToBackUp(object: KubernetesObject): JsonObject | undefined {
+  if (looksLikeOneTimeAction(object)) {
     const { states, end } = OTHER_ACTIONS;
     const ended = states.filter((path) => isMatch(statusOf(object), { path, value: end }));
     return partOfStatus(object, ended, (type) => end.test(type));

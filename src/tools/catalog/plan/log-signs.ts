@@ -1,12 +1,12 @@
 // Finds the cause of a failure in the log of a database, for `ordinal why` and `ordinal check`.
 import { CATALOG } from './catalog.ts';
-import type { Database, LogSign } from './database.ts';
+import type { Database, LogPattern } from './database.ts';
 
-export interface LoggedCause extends Omit<LogSign, 'advice'> {
+export interface LoggedCause extends Omit<LogPattern, 'advice'> {
   readonly advice: string;
 }
 
-function usualAdvice({ cause }: LogSign, { versions, members }: Database): string {
+function usualAdvice({ cause }: LogPattern, { versions, members }: Database): string {
   switch (cause) {
     case 'version':
       return `This version cannot open the data of the one that ran before. Go back to that image. ${versions?.advice ?? ''}`.trim();

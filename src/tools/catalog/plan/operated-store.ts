@@ -59,12 +59,12 @@ const textsAt = (object: KubernetesObject, fields: readonly FieldPath[]) =>
     [...fieldsAt(object, path).values()].flatMap((one) => scalarText(one) ?? []),
   );
 
-export const holds = ({ fields, value }: Condition, object: KubernetesObject) =>
+export const conditionHolds = ({ fields, value }: Condition, object: KubernetesObject) =>
   textsAt(object, fields).some((text) => value.test(text));
 
 export function deletesClaims({ deletesClaims: rule }: Operator, object: KubernetesObject) {
   if (typeof rule === 'boolean') return rule;
-  return 'if' in rule ? holds(rule.if, object) : !holds(rule.unless, object);
+  return 'if' in rule ? conditionHolds(rule.if, object) : !conditionHolds(rule.unless, object);
 }
 
 /** The fields in which to look for the version if the catalog does not describe the operator. */

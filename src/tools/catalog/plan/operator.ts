@@ -6,7 +6,7 @@
  */
 export type FieldPath = string;
 
-export interface Reaction {
+export interface OperatorReaction {
   /** `error` if the upgrade fails, or if the database stops or loses data. */
   readonly severity: 'error' | 'warning';
   /** A phrase that follows the name of the operator, as in "CloudNativePG rejects that". */
@@ -14,7 +14,7 @@ export interface Reaction {
   readonly advice?: string;
 }
 
-export interface FieldRule extends Reaction {
+export interface FieldRule extends OperatorReaction {
   readonly fields: readonly FieldPath[];
   /** `shrinks` is for sizes, and `loses-majority` for numbers of members. */
   readonly when: 'shrinks' | 'changes' | 'is-removed' | 'loses-majority' | 'falls';
@@ -41,10 +41,10 @@ export interface Operator {
    * What the operator does on an upgrade. If absent, it only replaces the image, and the outcome
    * depends on the database.
    */
-  readonly onUpgrade?: Reaction;
+  readonly onUpgrade?: OperatorReaction;
   /** The operator rejects an upgrade to a major version before this one. */
   readonly oldestUpgradeTarget?: string;
-  readonly onDowngrade?: Reaction;
+  readonly onDowngrade?: OperatorReaction;
   /** The operator rejects a change that the database would not survive. */
   readonly guardsVersion?: true;
   /** The kind of the object that makes the operator convert the data files. */
@@ -61,15 +61,15 @@ export interface Operator {
   readonly endings: readonly string[];
 }
 
-export const REJECTS: Reaction = {
+export const REJECTS: OperatorReaction = {
   severity: 'error',
   effect: 'rejects that, so the upgrade fails',
 };
-export const CANNOT_APPLY: Reaction = {
+export const CANNOT_APPLY: OperatorReaction = {
   severity: 'error',
   effect: 'cannot apply that to the existing PVCs, and reports an error',
 };
-export const IGNORES: Reaction = {
+export const IGNORES: OperatorReaction = {
   severity: 'warning',
   effect: 'leaves the existing PVCs as they are',
 };
@@ -77,7 +77,7 @@ export const IGNORES: Reaction = {
 /** The rules for a smaller size and another class in the specs of PVCs. */
 export function claimRules(
   specs: readonly FieldPath[],
-  { smaller, otherClass }: Record<'smaller' | 'otherClass', Reaction>,
+  { smaller, otherClass }: Record<'smaller' | 'otherClass', OperatorReaction>,
 ): FieldRule[] {
   const below = (field: string) => specs.map((spec) => `${spec}.${field}`);
   return [

@@ -1,7 +1,7 @@
 // A change to the manifests that advice recommends. For a chart, the value that produces this
 // change is then found by rendering candidates.
 
-export type Wish =
+export type RecommendedChange =
   | {
       readonly change:
         | 'recreate-strategy'
@@ -17,7 +17,7 @@ export type Wish =
   | { readonly change: 'replicas' | 'user'; readonly value: number };
 
 /** `object` is `kind/name` in lower case, such as `deployment/web`. */
-export type WantedChange = Wish & { readonly object: string };
+export type WantedChange = RecommendedChange & { readonly object: string };
 
 export const keyOfChange = (wanted: WantedChange): string =>
   [

@@ -1,11 +1,16 @@
 // Implements the calls that the agent answers, for any driver.
 import { systemClock } from '../../../core/base/clock.ts';
 import type { MemberRead } from '../plan/traffic.ts';
-import type { AgentCalls, AnswerOf, Asking, RequestOf } from '../plan/workloads/agent-messages.ts';
+import type {
+  AgentCalls,
+  AnswerOf,
+  MembersRequest,
+  RequestOf,
+} from '../plan/workloads/agent-messages.ts';
 import type { LoginAnswer, LoginRequest, MemberAddress } from '../plan/workloads/agent-messages.ts';
 import { IdSet } from '../plan/workloads/id-set.ts';
 import type { Driver, Session } from './driver.ts';
-import { describe, kindOf, open, openForWriting, within } from './sessions.ts';
+import { describe, kindOf, open, openForWriting, withTimeout } from './sessions.ts';
 import { Writer } from './writer.ts';
 
 /**
@@ -33,7 +38,7 @@ export function agentCalls(driver: Driver): Calls {
     pause: () => writer.pause().then(() => null),
     collect: async ({ known }) => writer.collect(known),
     async roles(asking) {
-      const roleOf = async (session: Session) => await within(ROLE_MS_MAX, session.role());
+      const roleOf = async (session: Session) => await withTimeout(ROLE_MS_MAX, session.role());
       const answers = await Promise.allSettled(
         asking.members.map(
           async (one) => [one.member, await ask(driver, { asking, one }, roleOf)] as const,
@@ -49,7 +54,7 @@ export function agentCalls(driver: Driver): Calls {
 
 async function ask<T>(
   driver: Driver,
-  { asking, one }: { asking: Asking; one: MemberAddress },
+  { asking, one }: { asking: MembersRequest; one: MemberAddress },
   question: (session: Session) => Promise<T>,
 ): Promise<T> {
   const destination = { ...one, ...asking.access, memberCount: asking.members.length };
@@ -61,7 +66,11 @@ async function ask<T>(
   }
 }
 
-async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise<AnswerOf<'read'>> {
+async function read(
+  driver: Driver,
+  asking: MembersRequest,
+  one: MemberAddress,
+): Promise<AnswerOf<'read'>> {
   let known: Pick<MemberRead, 'member' | 'role'> = { member: one.member };
   const readIds = async (session: Session) => {
     const role = await session.role();
@@ -80,7 +89,7 @@ async function read(driver: Driver, asking: Asking, one: MemberAddress): Promise
     ];
   };
   return await ask(driver, { asking, one }, (session) =>
-    within(READ_MS_MAX, readIds(session)),
+    withTimeout(READ_MS_MAX, readIds(session)),
   ).catch((error: unknown) => [{ ...known, error: describe(error) }]);
 }
 
@@ -101,7 +110,7 @@ async function logIn(driver: Driver, request: LoginRequest): Promise<LoginAnswer
           await session.prepare?.();
           await session.write(0);
         };
-        await within(FIRST_WRITE_MS_MAX, writeOnce());
+        await withTimeout(FIRST_WRITE_MS_MAX, writeOnce());
         return { login: position, transport };
       } catch (error) {
         const kind = kindOf(driver, error);

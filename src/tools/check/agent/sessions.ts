@@ -24,7 +24,7 @@ interface Patience {
 
 export type Destination = Omit<Target, 'signal'> & Patience;
 
-export async function within<T>(limitMs: number, work: Promise<T>): Promise<T> {
+export async function withTimeout<T>(limitMs: number, work: Promise<T>): Promise<T> {
   let timer;
   const timeout = new Promise<never>((_, reject) => {
     const fail = () => reject(new Error(`no answer within ${limitMs / 1000}s`));
@@ -61,7 +61,7 @@ export async function open(
     return session;
   };
   try {
-    const session = await within(destination.connectMsMax ?? CONNECT_MS_MAX, connect());
+    const session = await withTimeout(destination.connectMsMax ?? CONNECT_MS_MAX, connect());
     return { session, member: destination.member, close: () => closing.abort() };
   } catch (error) {
     closing.abort();
@@ -122,7 +122,7 @@ async function askSentinels(
   const ask = async (address: Address) =>
     await driver.askSentinel?.({ ...address, ...shared, signal: closing.signal });
   try {
-    return await Promise.any(sentinels.map((address) => within(CONNECT_MS_MAX, ask(address))));
+    return await Promise.any(sentinels.map((address) => withTimeout(CONNECT_MS_MAX, ask(address))));
   } catch (error) {
     const cause = mostTelling(driver, (error as AggregateError).errors);
     if (kindOf(driver, cause) === 'login') return undefined;

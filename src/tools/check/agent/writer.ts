@@ -1,10 +1,10 @@
 // Writes consecutive IDs at a steady rate, and records the outcome of each.
 import { foregroundClock, sleep, steadyMs } from '../../../core/base/clock.ts';
 import type { WriteRun } from '../plan/traffic.ts';
-import type { Route, Writing } from '../plan/workloads/agent-messages.ts';
+import type { Route, WriteRequest } from '../plan/workloads/agent-messages.ts';
 import { appendWrite } from '../plan/workloads/append-write.ts';
 import type { Driver } from './driver.ts';
-import { describe, kindOf, openForWriting, within, type OpenSession } from './sessions.ts';
+import { describe, kindOf, openForWriting, withTimeout, type OpenSession } from './sessions.ts';
 
 /** After this long the outcome counts as unknown, and the next write gets a new connection. */
 const WRITE_MS_MAX = 3000;
@@ -42,7 +42,7 @@ export class Writer {
     this.#driver = driver;
   }
 
-  async start(writing: Writing): Promise<void> {
+  async start(writing: WriteRequest): Promise<void> {
     await this.pause();
     this.#nextId ||= writing.firstId;
     this.#route = writing.route;
@@ -66,7 +66,7 @@ export class Writer {
     return this.#sent;
   }
 
-  async #keepWriting(writing: Writing, signal: AbortSignal): Promise<void> {
+  async #keepWriting(writing: WriteRequest, signal: AbortSignal): Promise<void> {
     const pace = {
       dueMs: steadyMs(clock),
       stepMs: 1000 / this.#driver.writesPerSecond / writing.share,
@@ -81,13 +81,16 @@ export class Writer {
   }
 
   /** A failure to connect counts as a refused write. */
-  async #open({ route, access }: Writing, isPrepared: boolean): Promise<OpenSession | undefined> {
+  async #open(
+    { route, access }: WriteRequest,
+    isPrepared: boolean,
+  ): Promise<OpenSession | undefined> {
     const startMs = clock.now();
     let opened;
     try {
       opened = await openForWriting(this.#driver, this.#route ?? route, access);
       if (!isPrepared && opened.session.prepare)
-        await within(WRITE_MS_MAX, opened.session.prepare());
+        await withTimeout(WRITE_MS_MAX, opened.session.prepare());
       return opened;
     } catch (error) {
       opened?.close();
@@ -125,7 +128,7 @@ export class Writer {
     const id = this.#nextId++;
     const write = { ids: [id, id], startMs: clock.now(), ...(member && { member }) } as const;
     try {
-      await within(WRITE_MS_MAX, session.write(id));
+      await withTimeout(WRITE_MS_MAX, session.write(id));
       return { ...write, endMs: clock.now(), outcome: 'acknowledged' };
     } catch (error) {
       const outcome = kindOf(this.#driver, error) ? 'refused' : 'unknown';

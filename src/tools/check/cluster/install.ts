@@ -8,7 +8,7 @@ import type { CheckOptions } from '../check-options.ts';
 import type { CheckedCluster } from '../checked-cluster.ts';
 import type { Application } from '../observe/application.ts';
 import { logOf } from '../observe/diagnose.ts';
-import { imageGuard } from '../observe/until-ready.ts';
+import { imagePullWatchdog } from '../observe/until-ready.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
 import { watchPods } from '../observe/watch-pods.ts';
 import { restartsOf } from '../plan/application-state.ts';
@@ -96,7 +96,7 @@ export async function install(
     );
     if (isHook(pod) && (hasFailed || restartsOf(pod) > 0)) keepLog(pod);
   });
-  const [ended, guardImages] = [new AbortController(), imageGuard()];
+  const [ended, guardImages] = [new AbortController(), imagePullWatchdog()];
   const tools = { ...options, signal: AbortSignal.any([options.signal, ended.signal]) };
   const report = waitReporter(options);
   const guard = () => {

@@ -8,8 +8,8 @@ import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { Application } from '../observe/application.ts';
 import { diagnose } from '../observe/diagnose.ts';
 import { runsPlainProcesses } from '../observe/node-runtime.ts';
-import { areServersListening, learnPorts, silentMembers } from '../observe/ports.ts';
-import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
+import { areServersListening, recordListeningPorts, silentMembers } from '../observe/ports.ts';
+import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { whatIsNotReady, type ApplicationState } from '../plan/application-state.ts';
 import { imagesOf, isProbed, targetsOf } from '../plan/layout.ts';
 import { install, withStorage } from './install.ts';
@@ -43,7 +43,7 @@ const UNKNOWN_PORTS_MS = 10_000;
  */
 const COPY_SETTLE_MS = 600;
 
-export interface Prepared extends Traffic {
+export interface PreparedCluster extends Traffic {
   readonly application: Application;
   /** The installer that installed the application. */
   readonly installer: Installer;
@@ -53,11 +53,11 @@ export interface Prepared extends Traffic {
  * Holds the cluster of one run, so that the cluster can be kept or stopped even if its start has
  * failed.
  */
-export interface Slot {
+export interface ClusterHolder {
   cluster?: CheckedCluster | undefined;
 }
 
-export async function stopCluster(slot: Slot): Promise<void> {
+export async function stopCluster(slot: ClusterHolder): Promise<void> {
   const { cluster } = slot;
   slot.cluster = undefined;
   await cluster?.stop();
@@ -96,7 +96,7 @@ export class Preparer {
   }
 
   /** Throws OrdinalError if the application or its workload does not work without any fault. */
-  async prepare(slot: Slot, installer: Installer): Promise<Prepared> {
+  async prepare(slot: ClusterHolder, installer: Installer): Promise<PreparedCluster> {
     const isCurrent = installer === this.#options.installer;
     const copy = isCurrent ? await this.#copy(slot) : undefined;
     if (copy) return { ...copy, installer };
@@ -105,11 +105,11 @@ export class Preparer {
     const timeoutMs = this.#options.timeoutMs ?? FIRST_WRITE_MS + this.firstStartMs;
     const traffic = await startTraffic(application, this.#options, timeoutMs);
     if (isCurrent) this.#refusals = traffic.layout.refused.length;
-    await learnPorts(application);
+    await recordListeningPorts(application);
     return { application, installer, ...traffic };
   }
 
-  async #install(slot: Slot, installer: Installer): Promise<Application> {
+  async #install(slot: ClusterHolder, installer: Installer): Promise<Application> {
     const options = this.#options;
     options.onProgress?.('starting a cluster');
     await stopCluster(slot);
@@ -216,7 +216,7 @@ export class Preparer {
     }
   }
 
-  async #copy(slot: Slot): Promise<Omit<Prepared, 'installer'> | undefined> {
+  async #copy(slot: ClusterHolder): Promise<Omit<PreparedCluster, 'installer'> | undefined> {
     if (!this.#checkpoint) return undefined;
     const { start, original } = this.#checkpoint;
     const options = this.#options;
@@ -260,7 +260,7 @@ export class Preparer {
  */
 function notRunning(state: ApplicationState): string[] {
   const groups = targetsOf(state);
-  if (groups.length === 0) return usualWaits(state);
+  if (groups.length === 0) return readinessWaits(state);
   return groups
     .filter(
       ({ members }) =>

@@ -7,7 +7,7 @@ import { breakTargets, FaultRefused, type Target } from '../../../cluster/faults
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
 import { Skipped, type Run } from '../run/run.ts';
-import { lackOfDisks, lackOfSandbox } from './machine-limits.ts';
+import { skipForMissingDisks, skipForMissingSandbox } from './machine-limits.ts';
 
 const SEE_DOCTOR = '(see `ordinal doctor`)';
 
@@ -51,8 +51,8 @@ export async function breakAll(
     // Strips the advice, which is meant for users of `ordinal break`.
     const cause = error.message.replace(/; use --.*/, '');
     const problem = cause.includes(SEE_DOCTOR) ? cause : `${cause} ${SEE_DOCTOR}`;
-    if (cause.includes(' is a directory')) throw lackOfDisks(run, problem);
-    throw breakage === 'cut' ? await lackOfSandbox(run, problem) : new Skipped(problem);
+    if (cause.includes(' is a directory')) throw skipForMissingDisks(run, problem);
+    throw breakage === 'cut' ? await skipForMissingSandbox(run, problem) : new Skipped(problem);
   });
 }
 

@@ -40,7 +40,7 @@ const FAULTS: Readonly<Record<FaultName, Fault>> = {
 };
 
 /** Why a schedule cannot run on a user's own cluster, if it cannot. */
-export function beyondNamespace(schedule: Schedule): string | undefined {
+export function ownClusterObstacle(schedule: Schedule): string | undefined {
   const step = schedule.find(
     (one): one is Injection => one.do === 'inject' && !FAULT_TRAITS[one.fault].isWithinNamespace,
   );

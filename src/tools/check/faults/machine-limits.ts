@@ -5,7 +5,7 @@ import { Skipped, type Run } from '../run/run.ts';
 /** sudo has a PATH of its own, which often lacks Node.js, this program and helm. */
 const WITH_SUDO = 'put `sudo env "PATH=$PATH"` before the command';
 
-export function lackOfDisks({ application }: Run, problem: string): Skipped {
+export function skipForMissingDisks({ application }: Run, problem: string): Skipped {
   return new Skipped(
     application.cluster.isRootless
       ? `it needs root, to give each volume its own file system; ${WITH_SUDO}`
@@ -17,7 +17,7 @@ export function lackOfDisks({ application }: Run, problem: string): Skipped {
  * Returns the error that skips a run because of `problem`. If pods run as plain processes for lack
  * of root, it says how to get a sandbox instead.
  */
-export async function lackOfSandbox(run: Run, problem: string): Promise<Skipped> {
+export async function skipForMissingSandbox(run: Run, problem: string): Promise<Skipped> {
   const isForRoot = run.application.cluster.isRootless && (await runsPlainProcesses(run.client));
   return new Skipped(
     isForRoot

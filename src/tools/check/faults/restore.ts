@@ -13,7 +13,7 @@ import { runsPlainProcesses } from '../observe/node-runtime.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import type { Run } from '../run/run.ts';
 import type { Fault } from './fault.ts';
-import { lackOfSandbox } from './machine-limits.ts';
+import { skipForMissingSandbox } from './machine-limits.ts';
 
 export const backUpAndRestore: Fault = async (run, { begin }) => {
   const { cluster } = run.application;
@@ -25,7 +25,7 @@ export const backUpAndRestore: Fault = async (run, { begin }) => {
   // Without the sandbox, a helper pod cannot read a volume.
   const isMachineLimit = await runsPlainProcesses(run.client);
   const incomplete = async (problem: string) =>
-    isMachineLimit ? await lackOfSandbox(run, problem) : new Error(problem);
+    isMachineLimit ? await skipForMissingSandbox(run, problem) : new Error(problem);
 
   run.record({ kind: 'writes-stopped', cause: 'later writes would be missing from the backup' });
   await Promise.all(run.setting.workloads.map((workload) => workload.stop()));

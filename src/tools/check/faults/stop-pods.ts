@@ -5,7 +5,7 @@ import { resourceQuotas } from '../../../core/api/other-resources.ts';
 import { nodes } from '../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { logOf } from '../observe/diagnose.ts';
-import { errorsUntilStopped } from '../observe/follow-log.ts';
+import { errorsLoggedDuringStop } from '../observe/follow-log.ts';
 import { GRACE_MS_MAX } from '../observe/until-ready.ts';
 import { CLIENT_LABELS, type Member } from '../plan/subject.ts';
 import type { Run } from '../run/run.ts';
@@ -28,7 +28,7 @@ export const restart: Fault = async (run, { members, names, begin }) => {
 
 export async function stopMember(run: Run, member: Member): Promise<void> {
   const { name, pod, group } = member;
-  const lines = await errorsUntilStopped(run.application, pod, () => deleteMember(run, member));
+  const lines = await errorsLoggedDuringStop(run.application, pod, () => deleteMember(run, member));
   if (lines.length > 0) run.record({ kind: 'logged-errors', member: name, group, lines });
 }
 

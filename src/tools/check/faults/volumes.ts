@@ -11,7 +11,7 @@ import { lastSnapshotsOf } from '../plan/run-state.ts';
 import { CLIENT_LABELS, claimsOf, type Member } from '../plan/subject.ts';
 import { Skipped, type Run } from '../run/run.ts';
 import { breakAll, NotApplicable, podTarget, type Fault } from './fault.ts';
-import { lackOfSandbox } from './machine-limits.ts';
+import { skipForMissingSandbox } from './machine-limits.ts';
 import { kill } from './processes.ts';
 
 function withVolumes(members: readonly Member[], names: string): readonly Member[] {
@@ -94,7 +94,7 @@ export const damage =
       (one) => one.member === member?.name,
     );
     if (!member || !listing?.files)
-      throw await lackOfSandbox(run, 'this cluster cannot list the files of a pod');
+      throw await skipForMissingSandbox(run, 'this cluster cannot list the files of a pod');
     const earlier = run.events
       .find((event) => event.kind === 'files')
       ?.members.find((one) => one.member === member.name);

@@ -14,7 +14,7 @@ const LINE_LENGTH_MAX = 300;
 const TIMEOUT_MS = 2000;
 
 /** Runs `stop`, and returns the last errors that the main container has logged until its end. */
-export async function errorsUntilStopped(
+export async function errorsLoggedDuringStop(
   { cluster }: Application,
   pod: Pod,
   stop: () => Promise<void>,

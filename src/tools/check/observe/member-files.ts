@@ -7,9 +7,9 @@ import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { sqliteState } from './sqlite-state.ts';
 import { allMembers } from '../plan/application-state.ts';
-import { namesPath } from '../plan/data-files.ts';
+import { mentionsPath } from '../plan/data-files.ts';
 import type { ClaimMount, MemberFiles } from '../plan/history.ts';
-import { withStillTables } from '../plan/sqlite-rows.ts';
+import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
 import type { Member } from '../plan/subject.ts';
 import type { Application } from './application.ts';
 
@@ -22,12 +22,15 @@ const STILL_MS = 1000;
 /**
  * The files before the first fault. Rows are recorded only for SQLite tables that are not changing.
  */
-export async function listFilesAtRest(application: Application, signal: AbortSignal) {
+export async function listFilesBeforeFaults(application: Application, signal: AbortSignal) {
   const first = await listStoredFiles(application);
   if (first.members.every(({ sqlite }) => sqlite.length === 0)) return first;
   await sleep(systemClock, STILL_MS, signal);
   const second = await listStoredFiles(application);
-  return { ...second, members: second.members.map((one) => withStillTables(one, first.members)) };
+  return {
+    ...second,
+    members: second.members.map((one) => withUnchangedTablesOnly(one, first.members)),
+  };
 }
 
 /**
@@ -73,7 +76,7 @@ async function filesOf(
     member: name,
     group,
     startedMs: times.length > 0 ? Math.min(...times) : 0,
-    namesMount: namesPath(
+    namesMount: mentionsPath(
       settings,
       mounts.map(({ path }) => path),
     ),

@@ -38,7 +38,7 @@ export async function areServersListening(application: Application): Promise<boo
 }
 
 /** Remembers the ports on which all members of a group without a probe listen now. */
-export async function learnPorts(application: Application): Promise<void> {
+export async function recordListeningPorts(application: Application): Promise<void> {
   const groups = targetsOf(await application.read()).filter(({ members }) =>
     members.some(({ pod }) => !isProbed(pod)),
   );

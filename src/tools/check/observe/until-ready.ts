@@ -59,7 +59,7 @@ export interface ReadyWait {
 export const pauseAfter = (waitedMs: number): number =>
   Math.min(Math.max(waitedMs / 8, POLL_MS), POLL_MS_MAX);
 
-export function usualWaits(state: ApplicationState): string[] {
+export function readinessWaits(state: ApplicationState): string[] {
   const waits = whatIsNotReady(state);
   return waits.length > 0 || allMembers(state).length > 0
     ? waits
@@ -67,7 +67,7 @@ export function usualWaits(state: ApplicationState): string[] {
 }
 
 /** Returns a function that throws when pods have been unable to pull an image for too long. */
-export function imageGuard(): (pods: readonly Pod[]) => void {
+export function imagePullWatchdog(): (pods: readonly Pod[]) => void {
   let sinceMs: number | undefined;
   return (pods) => {
     const problems = missingImages(pods);
@@ -91,7 +91,7 @@ export async function untilReady(
   options: CheckOptions,
 ): Promise<string[]> {
   const startMs = steadyMs(systemClock);
-  const [seenReady, guardImages] = [new Set<string>(), imageGuard()];
+  const [seenReady, guardImages] = [new Set<string>(), imagePullWatchdog()];
   let [progressMs, activeMs, steadySinceMs, changedMs] = [startMs, startMs, startMs, startMs];
   let [lastWaits, fingerprint] = ['', ''];
   const isOwnCluster = application.cluster.namespace !== undefined;
@@ -101,7 +101,7 @@ export async function untilReady(
     const state = await application.read();
     guardImages(state.pods);
     const waits = [
-      ...(wait.waitsOf ?? usualWaits)(state),
+      ...(wait.waitsOf ?? readinessWaits)(state),
       ...(wait.isBeforeSetup ? [] : await runAfterRestart(application, state, options)),
     ];
     const nowMs = steadyMs(systemClock);

@@ -8,7 +8,7 @@ import {
 import type { History } from './history.ts';
 import { judge } from './judge.ts';
 import { storesOf } from './layout.ts';
-import type { Advised, CheckReport, Exploration, LintFinding, RunName } from './report.ts';
+import type { ChartAdvice, CheckReport, Exploration, LintFinding, RunName } from './report.ts';
 import { checkedStores } from './stores.ts';
 
 /** What `--save-history` writes. */
@@ -58,7 +58,7 @@ export function withChartSettings(
   settings: ChartSettings,
   word: (text: string) => string,
 ): CheckReport {
-  const setOf = ({ wanted }: Advised) => wanted && settings[keyOfChange(wanted)];
+  const setOf = ({ wanted }: ChartAdvice) => wanted && settings[keyOfChange(wanted)];
   const stores = report.stores.map((store) => {
     const set = setOf(store);
     return set ? { ...store, set, nextStep: withSettings(store.nextStep ?? '', set, word) } : store;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
-import { dataOutsideClaims, namesPath } from './data-files.ts';
+import { dataOutsideClaims, mentionsPath } from './data-files.ts';
 
 const file = (path: string, more: Partial<WrittenFile> = {}): WrittenFile => {
   return { path, size: 10, mode: 0o644, modifiedMs: 2000, storage: 'container', ...more };
@@ -12,7 +12,7 @@ const outside = (files: WrittenFile[], notData: string[] = [], settings: string[
     startedMs: 1000,
     claimPaths: ['/pvc'],
     notData,
-    namesMount: namesPath(settings, ['/pvc']),
+    namesMount: mentionsPath(settings, ['/pvc']),
   }).map(({ path }) => path);
 
 test.each(['/srv/rows', '/var/lib/app/catalog', '/tmp/kafka-logs/meta.properties', '/x/dump.rdb'])(

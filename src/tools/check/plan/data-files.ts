@@ -27,7 +27,7 @@ export interface PodFiles {
   readonly claimPaths: readonly string[];
   /** See `GroupLayout`. */
   readonly transientDirectories?: readonly string[] | undefined;
-  /** See `namesPath`. */
+  /** See `mentionsPath`. */
   readonly namesMount: boolean;
   /**
    * Nothing suggests that the pod keeps data, so a file counts as data only if its name says so.
@@ -38,7 +38,7 @@ export interface PodFiles {
 }
 
 /** Whether commands, arguments or environment values name one of the paths, or a file below it. */
-export function namesPath(settings: readonly string[], paths: readonly string[]): boolean {
+export function mentionsPath(settings: readonly string[], paths: readonly string[]): boolean {
   const words = settings.flatMap((text) => text.split(/[\s=;'"]+/));
   return paths.some((path) => words.some((word) => `${word}/`.startsWith(`${path}/`)));
 }

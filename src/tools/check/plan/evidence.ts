@@ -1,10 +1,14 @@
 // Derives the level of evidence for each store's data from the rules' comparisons.
-import { acceptanceOf, faultsOf, type History } from './history.ts';
+import { acceptanceOf, faultStepsOf, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
-import { EVIDENCE, type Compared, type Outcome, type Verified } from './report.ts';
+import { EVIDENCE, type ComparedData, type Outcome, type EvidenceLevel } from './report.ts';
 import type { PassingEvidence, StoreEvidence } from './report.ts';
 
-export const countIn = (compared: readonly Compared[], store: string, what: Compared['what']) =>
+export const comparedCountOf = (
+  compared: readonly ComparedData[],
+  store: string,
+  what: ComparedData['what'],
+) =>
   compared.reduce(
     (sum, one) => sum + (one.store === store && one.what === what ? one.count : 0),
     0,
@@ -14,7 +18,10 @@ export const countIn = (compared: readonly Compared[], store: string, what: Comp
  * Returns the user's reason for accepting that the store's data is not verified. Undefined if the
  * user has not accepted that.
  */
-export function excuseFor({ comparesFiles, limits }: History, store: string): string | undefined {
+export function unverifiedAcceptanceOf(
+  { comparesFiles, limits }: History,
+  store: string,
+): string | undefined {
   if (!comparesFiles) return '--workload none';
   return acceptanceOf(limits, 'nothing-verified', store)?.reason;
 }
@@ -24,21 +31,21 @@ export function excuseFor({ comparesFiles, limits }: History, store: string): st
  * power losses: files are flushed before the first fault, so only later writes can be lost.
  */
 function needsWrites(history: History): boolean {
-  const faults = faultsOf(history);
+  const faults = faultStepsOf(history);
   return faults.length > 0 && faults.every(({ fault }) => fault === 'power-loss');
 }
 
-export function evidenceOf(history: History, compared: readonly Compared[]): StoreEvidence[] {
+export function evidenceOf(history: History, compared: readonly ComparedData[]): StoreEvidence[] {
   return storesOf(history.layout).map(({ object: store }): StoreEvidence => {
     const kinds = ['writes', 'files'] as const;
-    const verified = kinds.find((what) => countIn(compared, store, what) > 0);
+    const verified = kinds.find((what) => comparedCountOf(compared, store, what) > 0);
     // If the application has no PVC, surviving writes prove nothing, because an emptyDir also
     // survives a crash.
     const isCompared = verified !== undefined && hasAnyPvc(history.layout);
     const lacksWrites = isCompared && verified === 'files' && needsWrites(history);
     if (isCompared && !lacksWrites) return { store, verified };
     const nothing = { store, verified: 'nothing', ...(lacksWrites && { lacksWrites }) } as const;
-    const accepted = excuseFor(history, store);
+    const accepted = unverifiedAcceptanceOf(history, store);
     return accepted === undefined ? nothing : { ...nothing, accepted };
   });
 }
@@ -54,5 +61,5 @@ export function outcomeOf(stores: readonly StoreEvidence[]): Outcome {
     : { result: 'unverified', stores };
 }
 
-export const weakestOf = (all: readonly { readonly verified: Verified }[]): Verified =>
+export const weakestOf = (all: readonly { readonly verified: EvidenceLevel }[]): EvidenceLevel =>
   EVIDENCE.find((kind) => all.some(({ verified }) => verified === kind)) ?? 'nothing';

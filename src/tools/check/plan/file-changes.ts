@@ -1,7 +1,13 @@
 // Pairs the files of each member before the faults with those that it has afterwards.
 import type { WrittenFile } from '../../../core/api/ordinal/written-files.ts';
 import { mountFinder, storedFiles } from './data-files.ts';
-import { faultsOf, filesAt, type ClaimMount, type History, type MemberFiles } from './history.ts';
+import {
+  faultStepsOf,
+  filesAt,
+  type ClaimMount,
+  type History,
+  type MemberFiles,
+} from './history.ts';
 import { destroyedBy } from './schedules/fault-traits.ts';
 import { writeOutcomes } from './write-outcome.ts';
 
@@ -56,7 +62,7 @@ export const storedCountOf = ({ before, stored }: FileChange): number =>
 function pairFiles(history: History): FileChange[] {
   const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
   if (!first || !last || !history.comparesFiles) return [];
-  const damaged = faultsOf(history).flatMap(({ fault, members = [] }) =>
+  const damaged = faultStepsOf(history).flatMap(({ fault, members = [] }) =>
     destroyedBy(fault) === 'nothing' ? [] : members,
   );
   const outcomes = writeOutcomes(history);

@@ -14,7 +14,7 @@ const LISTED_UNCHANGED_MAX = 2000;
  */
 const SAME_TIME_MS = 1000;
 
-export function foldUnchangedFiles(history: History): History {
+export function summarizeUnchangedFiles(history: History): History {
   const [first, last] = [filesAt(history, 'before'), filesAt(history, 'after')];
   if (!first || !last) return history;
   const folded = new Map<MemberFiles, MemberFiles>();

@@ -169,10 +169,10 @@ export function eventsOf<K extends EventKind>({ events }: Recorded, kind: K): Ev
   return events.filter((event) => event.kind === kind) as unknown as EventOf<K>[];
 }
 
-export const faultsOf = (history: Recorded): EventOf<'step'>[] =>
+export const faultStepsOf = (history: Recorded): EventOf<'step'>[] =>
   eventsOf(history, 'step').filter(({ fault }) => fault !== undefined);
 
-export const excusedIn = ({ events }: Recorded): string[] =>
+export const excusedMembersIn = ({ events }: Recorded): string[] =>
   events.flatMap((event) => (event.kind === 'excused' ? event.member : []));
 
 export const filesAt = (history: History, moment: 'before' | 'after') =>

@@ -16,7 +16,7 @@ import { applyRules } from './rules/find-failures.ts';
 import {
   acknowledgedOf,
   longestGap,
-  runsWith,
+  writeRunsWithIds,
   writeOutcomes,
   type WriteOutcome,
 } from './write-outcome.ts';
@@ -109,8 +109,8 @@ function timelineOf(history: History, outcomes: readonly WriteOutcome[]): Timeli
       const parts =
         run.outcome === 'acknowledged'
           ? ([
-              ['acknowledged', runsWith([run], without([run.ids], final?.lost ?? []))],
-              ['lost', runsWith([run], final?.lost ?? [])],
+              ['acknowledged', writeRunsWithIds([run], without([run.ids], final?.lost ?? []))],
+              ['lost', writeRunsWithIds([run], final?.lost ?? [])],
             ] as const)
           : ([['failed', [run]]] as const);
       return parts.flatMap(([outcome, own]) =>

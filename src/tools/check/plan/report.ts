@@ -70,14 +70,14 @@ export interface Finding {
 }
 
 /** The chart-specific part of advice. */
-export interface Advised {
+export interface ChartAdvice {
   /** The change of the manifests that the advice recommends. */
   readonly wanted?: WantedChange | undefined;
   /** The arguments of `--set` that make this change, as rendering has confirmed. */
   readonly set?: readonly string[];
 }
 
-export interface Failure extends Finding, Advised {
+export interface Failure extends Finding, ChartAdvice {
   /** What `ordinal why` printed when the failure was found. */
   readonly why: string;
   /** Empty if the evidence points to no cause. */
@@ -112,7 +112,7 @@ export interface Timeline {
 }
 
 /** Something that a rule has looked at. Only `writes` and `files` are evidence for a store. */
-export interface Compared {
+export interface ComparedData {
   readonly what:
     | 'writes'
     | 'files'
@@ -139,7 +139,7 @@ export interface Compared {
 
 /** From the weakest to the strongest. */
 export const EVIDENCE = ['nothing', 'files', 'writes'] as const;
-export type Verified = (typeof EVIDENCE)[number];
+export type EvidenceLevel = (typeof EVIDENCE)[number];
 
 interface OfStore {
   readonly store: string;
@@ -174,8 +174,8 @@ export type ScenarioResult = Outcome & ScenarioFacts;
 interface ScenarioFacts {
   readonly name: RunName;
   /** The weakest evidence among its stores. */
-  readonly verified: Verified;
-  readonly compared: readonly Compared[];
+  readonly verified: EvidenceLevel;
+  readonly compared: readonly ComparedData[];
   readonly skipReason?: string;
   /**
    * The scenario was skipped because of an error, and not because of a known limit of the machine.
@@ -205,9 +205,9 @@ export interface StoreSummary {
   readonly credentials?: string;
 }
 
-export interface CheckedStore extends StoreSummary, Advised {
+export interface CheckedStore extends StoreSummary, ChartAdvice {
   /** The weakest evidence among the scenarios that were completed. */
-  readonly verified: Verified;
+  readonly verified: EvidenceLevel;
   /** What was compared, or why nothing was. */
   readonly detail: string;
   /** Why the user accepts that nothing was verified. */

@@ -1,10 +1,10 @@
 // Derives a run's current state from its events. Faults share no other state.
-import { eventsOf, faultsOf, type Recorded } from './history.ts';
+import { eventsOf, faultStepsOf, type Recorded } from './history.ts';
 import type { Role } from './traffic.ts';
 
 /** The last fault, as a clause that can follow "after". */
 export const lastFaultOf = (run: Recorded): string =>
-  faultsOf(run).at(-1)?.after ?? 'the last fault';
+  faultStepsOf(run).at(-1)?.after ?? 'the last fault';
 
 export const lastRolesOf = (run: Recorded, database: string): Readonly<Record<string, Role>> =>
   eventsOf(run, 'roles').findLast((event) => event.database === database)?.roles ?? {};

@@ -18,7 +18,10 @@ const isSame = (left: TableRows, right: TableRows | undefined) =>
   left.count === right?.count && left.digests.join() === right.digests.join();
 
 /** Leaves out the rows of the tables that have changed since an `earlier` listing. */
-export function withStillTables(now: MemberFiles, earlier: readonly MemberFiles[]): MemberFiles {
+export function withUnchangedTablesOnly(
+  now: MemberFiles,
+  earlier: readonly MemberFiles[],
+): MemberFiles {
   const databases = earlier.find(({ member }) => member === now.member)?.sqlite ?? [];
   const sqlite = now.sqlite.map((database) => {
     const { rows: old = {} } = databases.find(({ path }) => path === database.path) ?? {};

@@ -2,12 +2,17 @@
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import { counted } from '../../../core/base/pure/text.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
-import { countIn, isPassing, weakestOf } from './evidence.ts';
+import { comparedCountOf, isPassing, weakestOf } from './evidence.ts';
 import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
 import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
 import type { Subject } from './subject.ts';
-import { gapOf, gapOfWrites, refusalFor, stepToWrites } from './unverified.ts';
+import {
+  evidenceGapOf,
+  gapOfWrites,
+  workloadRefusalFor,
+  supplyWritesAdvice,
+} from './unverified.ts';
 import { NO_PASSWORD } from './workloads/credentials.ts';
 import {
   customResourceStores,
@@ -99,15 +104,15 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   }
   const names = completed.filter((one) => one.verified === verified).map((one) => one.result.name);
   const scope = names.length < completed.length ? ` (in ${names.join(', ')})` : '';
-  const refusal = refusalFor(first.history, object);
+  const refusal = workloadRefusalFor(first.history, object);
   if (first.verified !== 'nothing') {
     const open = untested.map(({ result }) => result.name).join(' and ');
     const detail = `${filesText(object, alike)}${scope}${open && `; that does not test ${open}`}${refusal ? `; no writes, because ${refusal}` : ''}`;
     const lacksWrites = completed.length > 0 && strongest !== 'writes';
-    const nextStep = `Files do not show that ${object} keeps what clients write. ${stepToWrites(first.history, object)}`;
+    const nextStep = `Files do not show that ${object} keeps what clients write. ${supplyWritesAdvice(first.history, object)}`;
     return { object, images, workload, verified, detail, ...(lacksWrites && { nextStep }) };
   }
-  const { cause, nextStep, wanted } = (first.lacksWrites ? gapOfWrites : gapOf)(
+  const { cause, nextStep, wanted } = (first.lacksWrites ? gapOfWrites : evidenceGapOf)(
     first.history,
     object,
   );
@@ -117,8 +122,8 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
 }
 
 function filesText(store: string, runs: readonly JudgedRun[]): string {
-  const most = (what: Parameters<typeof countIn>[2]) =>
-    Math.max(...runs.map(({ result }) => countIn(result.compared, store, what)));
+  const most = (what: Parameters<typeof comparedCountOf>[2]) =>
+    Math.max(...runs.map(({ result }) => comparedCountOf(result.compared, store, what)));
   const [databases, rows] = [most('sqlite-databases'), most('sqlite-rows')];
   const contents =
     rows > 0 ? `integrity, tables and ${counted(rows, 'row')}` : 'integrity and tables';

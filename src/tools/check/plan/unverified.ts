@@ -1,7 +1,7 @@
 // Why the data of a store is not verified, and the one step that would change that.
 import type { WantedChange } from '../../catalog/plan/wanted-change.ts';
 import { storedFiles } from './data-files.ts';
-import { excuseFor } from './evidence.ts';
+import { unverifiedAcceptanceOf } from './evidence.ts';
 import { filesAt, type History } from './history.ts';
 import { hasAnyPvc, storesOf } from './layout.ts';
 import { outsideFiles } from './rules/data-outside-pvc.ts';
@@ -18,13 +18,13 @@ const SUPPLY_WRITES =
   'Supply writes with an `http` entry in the options file (.ordinal.yaml), or with --write and --read.';
 
 /** Why the workload that was detected for the store could not run. */
-export function refusalFor({ layout }: History, store: string): string | undefined {
+export function workloadRefusalFor({ layout }: History, store: string): string | undefined {
   const refusal = layout.refused.find(({ database }) => database.groups.includes(store));
   return refusal && `the ${refusal.database.workload} workload could not run: ${refusal.cause}`;
 }
 
-export function stepToWrites(history: History, store: string): string {
-  const refusal = refusalFor(history, store);
+export function supplyWritesAdvice(history: History, store: string): string {
+  const refusal = workloadRefusalFor(history, store);
   return refusal === undefined ? SUPPLY_WRITES : `Let the check write to it: ${refusal}.`;
 }
 
@@ -56,23 +56,23 @@ function earlyGapOf(history: History, store: string): EvidenceGap | undefined {
   if (cause === undefined) return undefined;
   const [outside] = members.flatMap((member) => outsideFiles(history, member));
   if (outside) return { store, cause, nextStep: `Mount the PVC where it keeps ${outside.path}.` };
-  return { store, cause, nextStep: stepToWrites(history, store) };
+  return { store, cause, nextStep: supplyWritesAdvice(history, store) };
 }
 
 /** The stores of which nothing will be verified, unless the user has accepted that. */
-export const foreseenGaps = (history: History): EvidenceGap[] =>
+export const expectedEvidenceGaps = (history: History): EvidenceGap[] =>
   storesOf(history.layout)
-    .filter(({ object }) => excuseFor(history, object) === undefined)
+    .filter(({ object }) => unverifiedAcceptanceOf(history, object) === undefined)
     .flatMap(({ object }) => earlyGapOf(history, object) ?? []);
 
 export const gapOfWrites = (history: History, store: string): EvidenceGap => ({
   store,
   cause: 'nothing was written to it, and a power loss cannot take files that are already on disk',
-  nextStep: stepToWrites(history, store),
+  nextStep: supplyWritesAdvice(history, store),
 });
 
 /** Explains why the run has verified nothing of a store. */
-export function gapOf(history: History, store: string): EvidenceGap {
+export function evidenceGapOf(history: History, store: string): EvidenceGap {
   const early = earlyGapOf(history, store);
   if (early) return early;
   if (!filesAt(history, 'after'))

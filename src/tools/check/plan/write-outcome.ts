@@ -1,5 +1,5 @@
 // Compares what the clients of one database have written with what its members have at the end.
-import { eventsOf, excusedIn, faultsOf, type EventOf, type History } from './history.ts';
+import { eventsOf, excusedMembersIn, faultStepsOf, type EventOf, type History } from './history.ts';
 import { commonTo, countOf, unionOf, without, type Ids } from './id-ranges.ts';
 import { destroyedBy } from './schedules/fault-traits.ts';
 import type { MemberRead, Role, WriteRun } from './traffic.ts';
@@ -51,7 +51,7 @@ export interface WriteOutcome {
 }
 
 export function writeOutcomes(history: History): WriteOutcome[] {
-  const excused = excusedIn(history);
+  const excused = excusedMembersIn(history);
   return eventsOf(history, 'writes').map(({ database, runs }) => {
     const read = eventsOf(history, 'reads').find((one) => one.database === database && one.isFinal);
     const members = read?.members.filter(({ member }) => !excused.includes(member));
@@ -63,7 +63,7 @@ export function writeOutcomes(history: History): WriteOutcome[] {
  * Cuts the runs of writes down to the given IDs. To estimate the times, the writes of a run are
  * assumed to be evenly spaced.
  */
-export function runsWith(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
+export function writeRunsWithIds(runs: readonly WriteRun[], ids: Ids): WriteRun[] {
   return runs.flatMap((run) => {
     const stepMs = (run.endMs - run.startMs) / countOf([run.ids]);
     const timeOf = (id: number) => Math.round(run.startMs + (id - run.ids[0]) * stepMs);
@@ -110,9 +110,11 @@ export interface Loss {
 export function lossOf(history: History, { runs, final }: WriteOutcome): Loss | undefined {
   if (!final || final.lost.length === 0) return undefined;
   const acknowledged = runs.filter(({ outcome }) => outcome === 'acknowledged');
-  const lost = runsWith(acknowledged, final.lost);
-  const kept = runsWith(acknowledged, final.stored).filter(({ isFromCutNode }) => !isFromCutNode);
-  const faults = faultsOf(history);
+  const lost = writeRunsWithIds(acknowledged, final.lost);
+  const kept = writeRunsWithIds(acknowledged, final.stored).filter(
+    ({ isFromCutNode }) => !isFromCutNode,
+  );
+  const faults = faultStepsOf(history);
   const firstKeptMs = kept.reduce((first, { endMs }) => Math.min(first, endMs), Infinity);
   const wipe = faults.findLast(({ atMs }) => atMs < firstKeptMs);
   const earlier = lost.filter(({ startMs }) => startMs < firstKeptMs).map(({ ids }) => ids);
@@ -143,13 +145,13 @@ export function isAcceptedLoss({ limits }: History, { allBefore, window }: Loss)
   return limits.maxLossMs > 0 && window.ms <= limits.maxLossMs + LOSS_MARGIN_MS;
 }
 
-export interface Gap {
+export interface WriteGap {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
 /** The longest time without an acknowledged write, up to the comparison of the data. */
-export function longestGap(history: History, { database, runs }: WriteOutcome): Gap {
+export function longestGap(history: History, { database, runs }: WriteOutcome): WriteGap {
   const check = eventsOf(history, 'write-check').find((one) => one.database === database);
   const endMs = check?.outcome === 'ok' ? check.fromMs : history.durationMs;
   const times = runs

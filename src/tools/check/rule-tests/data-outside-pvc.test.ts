@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { judge } from '../plan/judge.ts';
-import { foreseenGaps } from '../plan/unverified.ts';
+import { expectedEvidenceGaps } from '../plan/unverified.ts';
 import { file, historyOf, listings } from './histories.fixture.ts';
 
 const events = listings({ files: [{ ...file('/srv/dump.rdb'), storage: 'emptyDir' }] });
@@ -16,7 +16,7 @@ test('restart fails for the file of a database on an emptyDir', () => {
 
 test('another scenario does not fail for it, but does not pass either', () => {
   expect(judge(historyOf(events), '').result).toBe('unverified');
-  expect(foreseenGaps(historyOf(events))).toMatchObject([
+  expect(expectedEvidenceGaps(historyOf(events))).toMatchObject([
     { nextStep: 'Mount the PVC where it keeps /srv/dump.rdb.' },
   ]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { History, SqliteState } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
-import { withStillTables } from '../plan/sqlite-rows.ts';
+import { withUnchangedTablesOnly } from '../plan/sqlite-rows.ts';
 import { historyOf, listings } from './histories.fixture.ts';
 
 /** Each letter is a row. */
@@ -44,7 +44,7 @@ test('sessions may expire, and a migration may delete rows', () => {
 test('a table that the running application changes is not compared', () => {
   const listing = (rows: string) => ({ member: 'db-0', sqlite: [state(rows)] }) as never;
   const resultAfter = (earlier: string) =>
-    withStillTables(listing('abc'), [listing(earlier)]).sqlite.map(
+    withUnchangedTablesOnly(listing('abc'), [listing(earlier)]).sqlite.map(
       (one) => verdict(one, state('a')).result,
     );
   expect(resultAfter('abcd')).toEqual(['passed']);

@@ -3,7 +3,7 @@ import { reportOf } from '../plan/check-report.ts';
 import type { History } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { exitCodeOf } from '../plan/report.ts';
-import { foreseenGaps } from '../plan/unverified.ts';
+import { expectedEvidenceGaps } from '../plan/unverified.ts';
 import { htmlReport } from '../report/html.ts';
 import { junitReport } from '../report/junit.ts';
 import { conclusionOf, nextStepLines, summaryRows } from '../report/text.ts';
@@ -55,7 +55,7 @@ test.each<[string, History]>([
   expect(found.stores).toHaveLength(history.layout.groups.length);
   expect(exitCodeOf(found)).toBe(2);
   const begun = { ...history, events: history.events.slice(0, 1) };
-  expect(foreseenGaps(begun)).toMatchObject([{ cause: expect.stringContaining(cause) }]);
+  expect(expectedEvidenceGaps(begun)).toMatchObject([{ cause: expect.stringContaining(cause) }]);
 });
 
 test('a pass on files alone says how to supply writes', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { foldUnchangedFiles } from '../plan/fold-files.ts';
+import { summarizeUnchangedFiles } from '../plan/fold-files.ts';
 import type { MemberFiles } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { file, historyOf, listings, mount, reasonsOf } from './histories.fixture.ts';
@@ -49,7 +49,7 @@ test.each([
 test('a history that only counts most files gives the same verdict', () => {
   const files = Array.from({ length: 3000 }, (_, n) => file(`/data/thumbnails/${n}`));
   const whole = historyOf(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
-  const folded = foldUnchangedFiles(whole);
+  const folded = summarizeUnchangedFiles(whole);
   expect(JSON.stringify(folded).length).toBeLessThan(0.7 * JSON.stringify(whole).length);
   expect(judge(folded, '')).toEqual(judge(whole, ''));
   expect(judge(folded, '').failures).toMatchObject([

@@ -1,7 +1,7 @@
 // The end of a run: a new client writes, and then every member is read.
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
-import { excusedIn } from '../plan/history.ts';
+import { excusedMembersIn } from '../plan/history.ts';
 import { countOf } from '../plan/id-ranges.ts';
 import { areWritesOverdue, areWritesStopped } from '../plan/run-state.ts';
 import type { MemberRead } from '../plan/traffic.ts';
@@ -63,7 +63,7 @@ async function readUntilSettled(run: Run, workload: Workload): Promise<MemberRea
   const { timeoutMs, layout, lagging, options } = run.setting;
   const acknowledged = acknowledgedOf(workload.writes);
   const known = layout.databases.find(({ name }) => name === workload.database.name)?.members ?? [];
-  const excused = excusedIn(run);
+  const excused = excusedMembersIn(run);
   let [mostRead, progressMs] = [-1, 0];
   const report = waitReporter(options, run.setting.name);
   for (;;) {

@@ -2,7 +2,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { crashRecoveryIn } from '../../catalog/plan/log-signs.ts';
-import { faultsOf } from '../plan/history.ts';
+import { faultStepsOf } from '../plan/history.ts';
 import { wasLeader } from '../plan/run-state.ts';
 import { isSet, type Member } from '../plan/subject.ts';
 import type { Run } from './run.ts';
@@ -18,7 +18,7 @@ const LINE_LENGTH_MAX = 300;
 const createdAt = ({ pod }: Member) => pod.metadata.creationTimestamp ?? '';
 
 export async function readStartLogs(run: Run): Promise<void> {
-  const { fault, members: [name] = [], atMs = 0 } = faultsOf(run).at(-1) ?? {};
+  const { fault, members: [name] = [], atMs = 0 } = faultStepsOf(run).at(-1) ?? {};
   if (fault !== 'restart' || name === undefined) return;
   const { groups } = await run.application.read();
   const group = groups.find(({ members }) => members.some((one) => one.name === name));

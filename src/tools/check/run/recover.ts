@@ -2,9 +2,9 @@
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { silentMembers } from '../observe/ports.ts';
-import { untilReady, usualWaits, type ReadyWait } from '../observe/until-ready.ts';
+import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { allMembers, type ApplicationState } from '../plan/application-state.ts';
-import { excusedIn } from '../plan/history.ts';
+import { excusedMembersIn } from '../plan/history.ts';
 import { areWritesStopped, damagedMemberOf, lastFaultOf } from '../plan/run-state.ts';
 import { Stopped, type Run } from './run.ts';
 
@@ -25,8 +25,8 @@ export class FaultsEnded extends Error {}
  * its owner.
  */
 function waitsOf(run: Run, state: ApplicationState): string[] {
-  const excused = excusedIn(run);
-  if (excused.length === 0) return usualWaits(state);
+  const excused = excusedMembersIn(run);
+  if (excused.length === 0) return readinessWaits(state);
   return allMembers(state)
     .filter(({ name, pod }) => !excused.includes(name) && !isUp(pod))
     .map(({ name }) => `${name} is not ready`);
@@ -59,7 +59,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   });
   if (waits.length > 0) throw new Stopped();
   const isListening = async () =>
-    (await silentMembers(application)).every((name) => excusedIn(run).includes(name));
+    (await silentMembers(application)).every((name) => excusedMembersIn(run).includes(name));
   if (await run.until(isListening, timeoutMs, () => 'a member has not opened its ports again'))
     return;
   const silent = (await silentMembers(application)).join(', ');
@@ -70,7 +70,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
 /** Also waits for writes, so that the next fault never overlaps with this one. */
 export async function recover(run: Run): Promise<void> {
   await untilRecovered(run);
-  if (excusedIn(run).length > 0) throw new FaultsEnded();
+  if (excusedMembersIn(run).length > 0) throw new FaultsEnded();
   if (areWritesStopped(run)) return;
   const { workloads, timeoutMs } = run.setting;
   const written = await Promise.all(

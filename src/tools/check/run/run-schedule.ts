@@ -4,9 +4,9 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { NotApplicable, type ActiveFault } from '../faults/fault.ts';
 import { inject } from '../faults/inject.ts';
 import { diagnose } from '../observe/diagnose.ts';
-import { listFilesAtRest, listStoredFiles } from '../observe/member-files.ts';
+import { listFilesBeforeFaults, listStoredFiles } from '../observe/member-files.ts';
 import { watchPods } from '../observe/watch-pods.ts';
-import { foldUnchangedFiles } from '../plan/fold-files.ts';
+import { summarizeUnchangedFiles } from '../plan/fold-files.ts';
 import {
   HISTORY_FORMAT,
   redactHistory,
@@ -17,13 +17,13 @@ import {
 import { findFailures } from '../plan/rules/find-failures.ts';
 import { areWritesStopped } from '../plan/run-state.ts';
 import { stepText, type Injection, type Step } from '../plan/schedules/schedule.ts';
-import { foreseenGaps, type EvidenceGap } from '../plan/unverified.ts';
+import { expectedEvidenceGaps, type EvidenceGap } from '../plan/unverified.ts';
 import type { Workload } from '../workload/workload.ts';
 import { compareData } from './compare-data.ts';
 import { followRoles, readRoles } from './follow-roles.ts';
 import { readStartLogs } from './read-start-logs.ts';
 import { FaultsEnded, recover, untilRecovered } from './recover.ts';
-import { hiding, Run, Skipped, Stopped, type RunSetting } from './run.ts';
+import { secretRedactor, Run, Skipped, Stopped, type RunContext } from './run.ts';
 
 /** How long the application must stay ready at the end. */
 const SETTLE_MS = 1000;
@@ -42,7 +42,7 @@ const IN_FLIGHT_MS = 1000;
 
 /** `onGaps` gets, before the first fault, the stores of which nothing can be verified. */
 export async function runSchedule(
-  setting: RunSetting,
+  setting: RunContext,
   onGaps: (gaps: readonly EvidenceGap[]) => Promise<void>,
 ): Promise<History> {
   const { application, workloads, options } = setting;
@@ -52,9 +52,9 @@ export async function runSchedule(
     run.record({ kind: 'reads', database: database.name, ...reads, isFinal: false });
   }
   options.onProgress?.(`${setting.name}: list the files`);
-  const files = await listFilesAtRest(application, options.signal);
+  const files = await listFilesBeforeFaults(application, options.signal);
   run.record({ kind: 'files', moment: 'before', ...files });
-  await onGaps(foreseenGaps(historyOf(run, systemClock.now())));
+  await onGaps(expectedEvidenceGaps(historyOf(run, systemClock.now())));
   await Promise.all(workloads.map((workload) => readRoles(run, workload)));
   const startMs = systemClock.now();
   const watch = await watchPods(application, (pod, isGone) => run.seePod(pod, isGone));
@@ -76,9 +76,9 @@ export async function runSchedule(
   }
   for (const { database, writes } of workloads)
     run.record({ kind: 'writes', database: database.name, runs: [...writes] });
-  const history = foldUnchangedFiles(historyOf(run, startMs));
+  const history = summarizeUnchangedFiles(historyOf(run, startMs));
   const events = [...history.events, ...(await diagnosisOf(run, history))];
-  return redactHistory({ ...history, events }, hiding(options.secrets));
+  return redactHistory({ ...history, events }, secretRedactor(options.secrets));
 }
 
 function historyOf({ setting, events }: Run, startMs: number): History {

@@ -8,7 +8,7 @@ import { isUp } from '../../../core/workload/plan/working-pods.ts';
 import { redact, redactNamed } from '../../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { CheckOptions } from '../check-options.ts';
-import type { Prepared } from '../cluster/prepare-cluster.ts';
+import type { PreparedCluster } from '../cluster/prepare-cluster.ts';
 import type { Application } from '../observe/application.ts';
 import { pauseAfter } from '../observe/until-ready.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
@@ -23,7 +23,7 @@ export class Stopped extends Error {}
 /** Ends a run that this machine or application does not support. */
 export class Skipped extends Error {}
 
-export interface RunSetting extends Prepared {
+export interface RunContext extends PreparedCluster {
   readonly name: RunName;
   readonly schedule: Schedule;
   readonly options: CheckOptions;
@@ -36,11 +36,11 @@ export interface RunSetting extends Prepared {
   readonly deafGroups: Set<string>;
 }
 
-export const hiding = (secrets: ReadonlySet<string>) => (text: string) =>
+export const secretRedactor = (secrets: ReadonlySet<string>) => (text: string) =>
   redactNamed(redact(text, secrets));
 
 export class Run {
-  readonly setting: RunSetting;
+  readonly setting: RunContext;
   readonly application: Application;
   readonly client: Client;
   /** Event times are absolute here, and become relative in the history. */
@@ -51,7 +51,7 @@ export class Run {
   readonly #present = new Map<string, Pod>();
   readonly #states = new Map<string, MemberState>();
 
-  constructor(setting: RunSetting) {
+  constructor(setting: RunContext) {
     this.setting = setting;
     this.application = setting.application;
     this.client = setting.application.client;
@@ -155,7 +155,7 @@ export class Run {
       return last !== undefined && last.startMs >= fromMs;
     };
     const obstacle = () =>
-      `no write to ${workload.database.name} succeeds (${hiding(this.setting.options.secrets)(workload.writes.at(-1)?.error ?? 'no answer')})`;
+      `no write to ${workload.database.name} succeeds (${secretRedactor(this.setting.options.secrets)(workload.writes.at(-1)?.error ?? 'no answer')})`;
     return this.until(isWritten, timeoutMs, obstacle);
   }
 

@@ -3,8 +3,8 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { ClusterSource } from '../checked-cluster.ts';
 import type { Installer } from '../cluster/installers.ts';
-import { Preparer, stopCluster, type Slot } from '../cluster/prepare-cluster.ts';
-import { beyondNamespace } from '../faults/inject.ts';
+import { Preparer, stopCluster, type ClusterHolder } from '../cluster/prepare-cluster.ts';
+import { ownClusterObstacle } from '../faults/inject.ts';
 import { skippedHistory, type History } from '../plan/history.ts';
 import type { Layout } from '../plan/layout.ts';
 import type { RunName } from '../plan/report.ts';
@@ -12,7 +12,7 @@ import { findFailures } from '../plan/rules/find-failures.ts';
 import type { Schedule } from '../plan/schedules/schedule.ts';
 import type { EvidenceGap } from '../plan/unverified.ts';
 import { runSchedule } from './run-schedule.ts';
-import { hiding } from './run.ts';
+import { secretRedactor } from './run.ts';
 
 export interface Task {
   readonly name: RunName;
@@ -48,7 +48,7 @@ export class Runner {
   }
 
   get notes(): string[] {
-    const hide = hiding(this.options.secrets);
+    const hide = secretRedactor(this.options.secrets);
     return [
       ...[...this.#preparer.notes].map(hide),
       ...(this.#kept === undefined ? [] : [this.#kept]),
@@ -74,14 +74,14 @@ export class Runner {
     const known = this.layout && this.#planOf(task, this.layout);
     if (known && 'skip' in known)
       return skippedHistory(task.name, { cause: known.skip, isError: false });
-    const slot: Slot = {};
+    const slot: ClusterHolder = {};
     try {
       const history = await this.#runIn(slot, task);
       if (task.isLast || findFailures(history).length > 0) await this.#keep(slot);
       return history;
     } catch (error) {
       signal.throwIfAborted();
-      const cause = hiding(secrets)(errorMessage(error));
+      const cause = secretRedactor(secrets)(errorMessage(error));
       if (this.layout) return skippedHistory(task.name, { cause, isError: true });
       await this.#keep(slot);
       if (!(error instanceof OrdinalError)) throw error;
@@ -90,7 +90,7 @@ export class Runner {
       throw new OrdinalError(
         error.code,
         message,
-        error.action ? { action: hiding(secrets)(error.action) } : {},
+        error.action ? { action: secretRedactor(secrets)(error.action) } : {},
       );
     } finally {
       await stopCluster(slot);
@@ -99,11 +99,11 @@ export class Runner {
 
   #planOf({ plan }: Task, layout: Layout) {
     const schedule = plan(layout);
-    const obstacle = this.#isConfined && !('skip' in schedule) && beyondNamespace(schedule);
+    const obstacle = this.#isConfined && !('skip' in schedule) && ownClusterObstacle(schedule);
     return obstacle ? { skip: obstacle } : schedule;
   }
 
-  async #runIn(slot: Slot, task: Task): Promise<History> {
+  async #runIn(slot: ClusterHolder, task: Task): Promise<History> {
     const { name, installer = this.options.installer } = task;
     const prepared = await this.#preparer.prepare(slot, installer);
     try {
@@ -137,7 +137,7 @@ export class Runner {
     if (fresh.length > 0) await this.options.onGaps?.(fresh);
   }
 
-  async #keep(slot: Slot): Promise<void> {
+  async #keep(slot: ClusterHolder): Promise<void> {
     if (!this.options.keep || this.#kept !== undefined || this.options.signal.aborted) return;
     this.#kept = await slot.cluster?.keep?.();
     if (this.#kept !== undefined) slot.cluster = undefined;

@@ -10,7 +10,7 @@ import type { WriteRun } from '../plan/traffic.ts';
 import { AGENT_PORT, type AgentCalls, type AnswerLine } from '../plan/workloads/agent-messages.ts';
 import type { AnswerOf, RequestOf } from '../plan/workloads/agent-messages.ts';
 import { containerOf, deleteClientPod, whyGone } from './client-pod.ts';
-import type { WorkloadSetting } from './workload.ts';
+import type { WorkloadContext } from './workload.ts';
 
 /**
  * How long to keep trying to reach the agent, because a node that has just come back needs a moment
@@ -39,14 +39,14 @@ interface Link {
 
 export class AgentClient {
   readonly pod: Pod;
-  readonly #setting: WorkloadSetting;
+  readonly #setting: WorkloadContext;
   readonly #closing = new AbortController();
   #link: Promise<Link> | undefined;
   #callCount = 0;
   #knownRuns = 0;
   #clockOffsetMs = 0;
 
-  constructor(setting: WorkloadSetting, pod: Pod) {
+  constructor(setting: WorkloadContext, pod: Pod) {
     this.#setting = setting;
     this.pod = pod;
   }

@@ -9,8 +9,8 @@ import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { ContainerName } from '../../../core/client/pod-streams.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { CLIENT_LABELS } from '../plan/subject.ts';
-import { clientPolicies, type ClientPlace } from '../plan/workloads/client-pods.ts';
-import type { WorkloadSetting } from './workload.ts';
+import { clientPolicies, type ClientPodPlacement } from '../plan/workloads/client-pods.ts';
+import type { WorkloadContext } from './workload.ts';
 
 /** Long enough to pull the client pod's image. */
 const START_MS_MAX = 300_000;
@@ -19,7 +19,7 @@ export interface ClientRequest {
   readonly namespace: string;
   readonly node: string | undefined;
   readonly hostAliases?: readonly HostAlias[] | undefined;
-  readonly build: (place: ClientPlace) => Pod;
+  readonly build: (place: ClientPodPlacement) => Pod;
   /** The files of the ConfigMap that has the name of the pod. */
   readonly files?: ConfigMap['binaryData'];
   /** What the user can do if the pod does not start. */
@@ -34,7 +34,7 @@ export const containerOf = (pod: Pod): ContainerName => ({
 
 /** Returns the running pod. Throws OrdinalError `ORD_CHECK_WORKLOAD` if it does not start. */
 export async function startClientPod(
-  setting: WorkloadSetting,
+  setting: WorkloadContext,
   request: ClientRequest,
 ): Promise<Pod> {
   const { client } = setting.cluster;
@@ -71,7 +71,7 @@ function problemOf({ status }: Pod): string | undefined {
 }
 
 /** Returns why a client pod no longer runs, or nothing if it does. */
-export async function whyGone({ cluster }: WorkloadSetting, pod: Pod): Promise<string | undefined> {
+export async function whyGone({ cluster }: WorkloadContext, pod: Pod): Promise<string | undefined> {
   const current = await cluster.client
     .resource(pods)
     .get(namespacedName(pod))
@@ -80,7 +80,7 @@ export async function whyGone({ cluster }: WorkloadSetting, pod: Pod): Promise<s
 }
 
 export async function deleteClientPod(
-  { cluster: { client } }: WorkloadSetting,
+  { cluster: { client } }: WorkloadContext,
   pod: Pod,
 ): Promise<void> {
   await client.resource(pods).delete(namespacedName(pod)).catch(ignoring(isNotFound));
@@ -88,7 +88,7 @@ export async function deleteClientPod(
 }
 
 /** An upgrade may add NetworkPolicies, so this is repeated whenever a workload reconnects. */
-export async function admitClients({ cluster }: WorkloadSetting, namespace: string): Promise<void> {
+export async function admitClients({ cluster }: WorkloadContext, namespace: string): Promise<void> {
   const api = cluster.client.resource(networkPolicies);
   for (const policy of clientPolicies((await api.list({ namespace })).items))
     await api.create(policy).catch(ignoring(isAlreadyExists));

@@ -6,12 +6,12 @@ import { readLogLines } from '../../../core/client/pod-streams.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import { commandPod } from '../plan/workloads/client-pods.ts';
-import { baseOfCommands, type Database } from '../plan/workloads/find-databases.ts';
+import { commandBaseContainer, type Database } from '../plan/workloads/find-databases.ts';
 import { IdSet } from '../plan/workloads/id-set.ts';
 import { staleNames } from '../plan/workloads/routes.ts';
 import { PAUSE_FILE, WriteLog } from '../plan/workloads/write-loop.ts';
 import { containerOf, deleteClientPod, startClientPod, whyGone } from './client-pod.ts';
-import type { Workload, WorkloadSetting } from './workload.ts';
+import type { Workload, WorkloadContext } from './workload.ts';
 
 /** Each client has its own range of IDs. They fit into a 32-bit integer column. */
 const IDS_PER_CLIENT = 1_000_000;
@@ -38,14 +38,14 @@ export class CommandWorkload implements Workload {
   readonly endpoint = 'the --write command';
   /** The beginning of what the read command has printed last. */
   lastOutput = '';
-  readonly #setting: WorkloadSetting;
+  readonly #setting: WorkloadContext;
   readonly #commands: { readonly write: string; readonly read: string };
   readonly #clients = new Set<CommandClient>();
   #current: CommandClient | undefined;
   #clientCount = 0;
 
   constructor(
-    setting: WorkloadSetting,
+    setting: WorkloadContext,
     database: Database,
     commands: { write: string; read: string },
   ) {
@@ -118,7 +118,7 @@ export class CommandWorkload implements Workload {
   }
 
   async #start(node: string | undefined, hostAliases?: HostAlias[]): Promise<CommandClient> {
-    const base = baseOfCommands(await this.#setting.readSubject());
+    const base = commandBaseContainer(await this.#setting.readSubject());
     if (!base)
       throw new OrdinalError('ORD_CHECK_WORKLOAD', 'there is no member on which to base a client');
     const firstId = ++this.#clientCount * IDS_PER_CLIENT + 1;

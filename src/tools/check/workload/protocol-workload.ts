@@ -3,7 +3,11 @@ import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { commonTo, unionOf } from '../plan/id-ranges.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import type { Access, Route } from '../plan/workloads/agent-messages.ts';
-import { findCredentials, loginsLike, type Credentials } from '../plan/workloads/credentials.ts';
+import {
+  findCredentials,
+  replacementLogins,
+  type Credentials,
+} from '../plan/workloads/credentials.ts';
 import type { Database } from '../plan/workloads/find-databases.ts';
 import { chooseService, hasService, membersOf, podAddresses } from '../plan/workloads/routes.ts';
 import {
@@ -12,10 +16,10 @@ import {
   staleNames,
   type ServicePortName,
 } from '../plan/workloads/routes.ts';
-import { siteIn, type Site } from '../plan/workloads/site.ts';
+import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/site.ts';
 import { AgentGone, type AgentClient } from './agent-client.ts';
 import { admitClients } from './client-pod.ts';
-import { startAgent, type AgentSetting } from './start-agent.ts';
+import { startAgent, type AgentContext } from './start-agent.ts';
 import type { Workload } from './workload.ts';
 
 const COLLECT_MS = 100;
@@ -30,7 +34,7 @@ const IDS_PER_CLIENT = 100_000_000;
 const FOREIGN_NUMBER_MIN = 1_000_000_000;
 
 export interface LoggedIn {
-  readonly site: Site;
+  readonly site: DatabaseState;
   readonly agent: AgentClient;
   readonly credentials: Credentials;
   readonly access: Access & { readonly login: Credentials['logins'][number] };
@@ -44,7 +48,7 @@ export class ProtocolWorkload implements Workload {
   readonly database: Database;
   readonly writes: WriteRun[] = [];
   lastAnswer: string | undefined;
-  readonly #setting: AgentSetting;
+  readonly #setting: AgentContext;
   readonly #share: number;
   /**
    * Gives each independent server its own IDs, so that a read reveals whether the servers share
@@ -54,13 +58,13 @@ export class ProtocolWorkload implements Workload {
   /** The agents that run, and whether each is on a node that is cut off. */
   readonly #agents = new Map<AgentClient, boolean>();
   #agent: AgentClient;
-  #site: Site;
+  #site: DatabaseState;
   #credentials: Credentials;
   #access: LoggedIn['access'];
   #service: ServicePortName | undefined;
   #lastRange = 0;
 
-  constructor(setting: AgentSetting, loggedIn: LoggedIn) {
+  constructor(setting: AgentContext, loggedIn: LoggedIn) {
     const { site, agent, credentials, access, share, index } = loggedIn;
     this.database = { ...site.database, credentials: access.login.source };
     this.#setting = setting;
@@ -177,7 +181,11 @@ export class ProtocolWorkload implements Workload {
   }
 
   async #refresh(): Promise<void> {
-    this.#site = siteIn(await this.#setting.readSubject(), this.#site, this.#setting.choice);
+    this.#site = findDatabaseAgain(
+      await this.#setting.readSubject(),
+      this.#site,
+      this.#setting.choice,
+    );
   }
 
   async #chooseService(): Promise<void> {
@@ -193,7 +201,7 @@ export class ProtocolWorkload implements Workload {
     const { subject, servers } = this.#site;
     const credentials = findCredentials(subject, servers, this.#setting.choice);
     if (JSON.stringify(credentials) === JSON.stringify(this.#credentials)) return;
-    const logins = loginsLike(this.#access.login, credentials);
+    const logins = replacementLogins(this.#access.login, credentials);
     const { transports, http } = credentials;
     const answer = await this.#agent.call('logIn', {
       route: routeByAddress(this.#site),

@@ -9,15 +9,15 @@ import { AGENT_FILE, agentPod } from '../plan/workloads/client-pods.ts';
 import type { ServedDatabase } from '../plan/workloads/find-databases.ts';
 import { AgentClient } from './agent-client.ts';
 import { startClientPod } from './client-pod.ts';
-import type { WorkloadSetting } from './workload.ts';
+import type { WorkloadContext } from './workload.ts';
 
-export interface AgentSetting extends WorkloadSetting {
+export interface AgentContext extends WorkloadContext {
   readonly image: string;
   /** Pods that run as plain processes have neither cluster IPs nor the cluster's DNS. */
   readonly hasServices: boolean;
 }
 
-export async function agentSettingOf(setting: WorkloadSetting): Promise<AgentSetting> {
+export async function agentContextOf(setting: WorkloadContext): Promise<AgentContext> {
   // A user of one namespace may not be allowed to read the nodes.
   const { items = [] } =
     (await setting.cluster.client
@@ -34,7 +34,7 @@ export async function agentSettingOf(setting: WorkloadSetting): Promise<AgentSet
 }
 
 export async function startAgent(
-  setting: AgentSetting,
+  setting: AgentContext,
   { servers: [{ group, workload }] }: ServedDatabase,
   place: { readonly node: string | undefined; readonly hostAliases?: readonly HostAlias[] },
 ): Promise<AgentClient> {

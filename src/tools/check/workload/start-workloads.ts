@@ -18,12 +18,16 @@ import {
   podAddresses,
   routeByAddress,
 } from '../plan/workloads/routes.ts';
-import { independentSites, siteIn, type Site } from '../plan/workloads/site.ts';
+import {
+  splitIndependentMembers,
+  findDatabaseAgain,
+  type DatabaseState,
+} from '../plan/workloads/site.ts';
 import type { AgentClient } from './agent-client.ts';
 import { CommandWorkload } from './command-workload.ts';
 import { ProtocolWorkload } from './protocol-workload.ts';
-import { agentSettingOf, startAgent, type AgentSetting } from './start-agent.ts';
-import type { StartedWorkloads, Workload, WorkloadSetting } from './workload.ts';
+import { agentContextOf, startAgent, type AgentContext } from './start-agent.ts';
+import type { StartedWorkloads, Workload, WorkloadContext } from './workload.ts';
 
 /**
  * How long a denied login is retried, because a server may create its users just after it has
@@ -43,7 +47,7 @@ type Outcome = Workload | StartedWorkloads['refused'][number];
 type Opened = { close(): void }[];
 
 /** Throws OrdinalError `ORD_CHECK_WORKLOAD` if a client pod does not start. */
-export async function startWorkloads(setting: WorkloadSetting): Promise<StartedWorkloads> {
+export async function startWorkloads(setting: WorkloadContext): Promise<StartedWorkloads> {
   const opened: Opened = [];
   const settled = await Promise.allSettled(await startEach(setting, opened));
   const failure = settled.find((one) => one.status === 'rejected');
@@ -58,7 +62,7 @@ export async function startWorkloads(setting: WorkloadSetting): Promise<StartedW
   };
 }
 
-async function startEach(setting: WorkloadSetting, opened: Opened): Promise<Promise<Outcome[]>[]> {
+async function startEach(setting: WorkloadContext, opened: Opened): Promise<Promise<Outcome[]>[]> {
   const subject = await setting.readSubject();
   const { choice } = setting;
   if (choice.commands)
@@ -67,14 +71,14 @@ async function startEach(setting: WorkloadSetting, opened: Opened): Promise<Prom
     );
   const problem = httpProblemOf(subject, choice);
   if (problem !== undefined) throw new OrdinalError('ORD_CHECK_WORKLOAD', problem);
-  const agentSetting = await agentSettingOf(setting);
+  const agentSetting = await agentContextOf(setting);
   return findServedDatabases(subject, choice).map((served) =>
     startProtocol(agentSetting, { ...served, subject }, opened),
   );
 }
 
 async function startCommands(
-  setting: WorkloadSetting,
+  setting: WorkloadContext,
   database: Database,
   opened: Opened,
 ): Promise<Outcome[]> {
@@ -99,8 +103,8 @@ async function startCommands(
 }
 
 async function startProtocol(
-  setting: AgentSetting,
-  first: Site,
+  setting: AgentContext,
+  first: DatabaseState,
   opened: Opened,
 ): Promise<Outcome[]> {
   const start = async () => {
@@ -130,8 +134,8 @@ async function startProtocol(
   const { hasLocalTables } = PROTOCOLS[site.servers[0].workload];
   const sharedService = hasLocalTables ? undefined : balancingService(site);
   const database = { ...site.database, sharedService };
-  const sites = independentSites({ ...site, database }, roles);
-  const startOne = async (own: Site, index: number) => {
+  const sites = splitIndependentMembers({ ...site, database }, roles);
+  const startOne = async (own: DatabaseState, index: number) => {
     const loggedIn = { site: own, credentials, access, share: 1 / sites.length, index };
     const workload = new ProtocolWorkload(setting, {
       ...loggedIn,
@@ -143,10 +147,10 @@ async function startProtocol(
   return await Promise.all(sites.map(startOne));
 }
 
-async function logIn(setting: AgentSetting, first: Site, agent: AgentClient) {
+async function logIn(setting: AgentContext, first: DatabaseState, agent: AgentClient) {
   let deniedSinceMs: number | undefined;
   const look = async () => {
-    const site = siteIn(await setting.readSubject(), first, setting.choice);
+    const site = findDatabaseAgain(await setting.readSubject(), first, setting.choice);
     const credentials = findCredentials(site.subject, site.servers, setting.choice);
     // Sentinel is skipped here, because it may return the leader's DNS name, and it takes a moment
     // to discover the leader.
@@ -164,7 +168,7 @@ async function logIn(setting: AgentSetting, first: Site, agent: AgentClient) {
 }
 
 async function untilWritten(
-  { timeoutMs, signal }: WorkloadSetting,
+  { timeoutMs, signal }: WorkloadContext,
   workload: Workload,
 ): Promise<Outcome> {
   const look = async () => workload.writes.some(({ outcome }) => outcome === 'acknowledged');

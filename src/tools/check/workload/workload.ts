@@ -4,7 +4,7 @@ import type { Subject } from '../plan/subject.ts';
 import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import type { Database, WorkloadChoice } from '../plan/workloads/find-databases.ts';
 
-export interface WorkloadSetting {
+export interface WorkloadContext {
   readonly cluster: CheckedCluster;
   /** Reads the application as it is now. */
   readonly readSubject: () => Promise<Subject>;

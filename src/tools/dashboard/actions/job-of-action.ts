@@ -11,7 +11,7 @@ import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resourc
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
-import { kubectl, kubectlWords, wordsFor, type Command } from '../../explain/plan/command.ts';
+import { kubectl, plainKubectl, wordsFor, type Command } from '../../explain/plan/command.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
 import {
   previousRevision,
@@ -27,7 +27,7 @@ import { revisionsOf, yamlOf } from '../views/revision-views.ts';
 import { snapshotProblem } from '../views/snapshot-rows.ts';
 import type { Invocation, Job } from './job.ts';
 
-export interface Situation {
+export interface ActionContext {
   readonly object: KubernetesObject;
   /** The workload that is the object or owns it. */
   readonly workload: Workload | undefined;
@@ -38,10 +38,13 @@ export interface Situation {
   readonly formatCommand: (command: Command) => string;
 }
 
-type Maker = (situation: Situation, value: string, other: string) => Job;
+type Maker = (situation: ActionContext, value: string, other: string) => Job;
 
 /** Throws an error with a user-facing message if the input is invalid. */
-export function jobOfAction({ type, value = '', other = '' }: Action, situation: Situation): Job {
+export function jobOfAction(
+  { type, value = '', other = '' }: Action,
+  situation: ActionContext,
+): Job {
   const make = Object.hasOwn(MAKERS, type) ? MAKERS[type] : undefined;
   if (!make) throw new Error(`${type} is not an action that can be run.`);
   return make(situation, type === 'edit' ? value : value.trim(), other);
@@ -96,7 +99,7 @@ const restart: Maker = ({ object, workload }, value) => {
     commands: [
       object.kind === 'OrdinalSet'
         ? patchSet(object, request.patch)
-        : { ...kubectlWords('rollout', 'restart', ...wordsFor(object)), request },
+        : { ...plainKubectl('rollout', 'restart', ...wordsFor(object)), request },
     ],
     note: isByHand
       ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
@@ -111,7 +114,7 @@ const restart: Maker = ({ object, workload }, value) => {
 const undo: Maker = ({ object, workload }, value) => {
   const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
   const words = ['rollout', 'undo', ...wordsFor(object)];
-  if (!workload?.set) return { commands: [kubectlWords(...words)], note };
+  if (!workload?.set) return { commands: [plainKubectl(...words)], note };
   const revisions = revisionsOf(workload.set, workload.facts);
   const wanted =
     value === ''
@@ -121,7 +124,7 @@ const undo: Maker = ({ object, workload }, value) => {
   const command =
     object.kind === 'OrdinalSet'
       ? patchSet(object, undoPatch(workload.set, wanted))
-      : kubectlWords(...words, `--to-revision=${wanted.revision}`);
+      : plainKubectl(...words, `--to-revision=${wanted.revision}`);
   return { commands: [command], note };
 };
 
@@ -142,7 +145,7 @@ const renew: Maker = ({ object, workload }) => {
   const words = [...claims.map((name) => `pvc/${name}`), '-n', namespaceOf(object)];
   return {
     commands: [
-      kubectlWords('delete', ...discarded(words, CONFIRMED), '--wait=false'),
+      plainKubectl('delete', ...discarded(words, CONFIRMED), '--wait=false'),
       kubectl('delete', object, '--wait=false'),
     ],
     note:
@@ -173,7 +176,7 @@ const snapshot: Maker = ({ object }, value) => {
   });
   const note =
     'The snapshot captures the current contents of the volume, and is stored in the cluster.';
-  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+  return { commands: [{ ...plainKubectl('create', '-f', '-'), stdin }], note };
 };
 
 const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
@@ -204,7 +207,7 @@ const restoreSnapshot: Maker = ({ object, findClaim }, value) => {
   const note =
     'No existing PVC is changed. Keep the snapshot until the new PVC is bound, ' +
     'which may happen only when a pod uses it.';
-  return { commands: [{ ...kubectlWords('create', '-f', '-'), stdin }], note };
+  return { commands: [{ ...plainKubectl('create', '-f', '-'), stdin }], note };
 };
 
 const DISCARD_NOTES: Readonly<Record<string, string>> = {

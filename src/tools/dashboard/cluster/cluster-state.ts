@@ -5,20 +5,20 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Ref } from '../protocol.ts';
 import { EventHistory } from './event-history.ts';
 import { ClusterCache } from './cluster-cache.ts';
-import { FilmRecorder } from './film-recorder.ts';
+import { TimelineRecorder } from './film-recorder.ts';
 import { CrashLogs } from './crash-logs.ts';
 import { UsageHistory } from './usage-history.ts';
 import type { WatchOptions } from './watched-kind.ts';
-import { findWorkload, type Circumstances, type Workload } from './workloads.ts';
+import { findWorkload, type NonApiFacts, type Workload } from './workloads.ts';
 
 export class ClusterState implements Runnable {
   readonly clock: Clock;
   readonly cache: ClusterCache;
   readonly usage: UsageHistory;
-  readonly film = new FilmRecorder();
+  readonly film = new TimelineRecorder();
   readonly eventHistory: EventHistory;
   readonly #crashLogs: CrashLogs;
-  readonly #wordListeners: ((pod: Pod) => void)[] = [];
+  readonly #crashLogListeners: ((pod: Pod) => void)[] = [];
   readonly #stopping = new AbortController();
 
   constructor(options: WatchOptions) {
@@ -27,7 +27,7 @@ export class ClusterState implements Runnable {
     this.cache = new ClusterCache(options);
     this.usage = new UsageHistory({ client, clock, cache: this.cache });
     this.#crashLogs = new CrashLogs(client, (pod) => {
-      for (const listener of this.#wordListeners) listener(pod);
+      for (const listener of this.#crashLogListeners) listener(pod);
       this.cache.changed();
     });
     this.eventHistory = new EventHistory(this.cache, () => this.circumstances());
@@ -54,11 +54,11 @@ export class ClusterState implements Runnable {
   }
 
   /** Calls the listener when a crashed pod's log has been read. */
-  onLastWords(listener: (pod: Pod) => void): void {
-    this.#wordListeners.push(listener);
+  onCrashLogRead(listener: (pod: Pod) => void): void {
+    this.#crashLogListeners.push(listener);
   }
 
-  circumstances(): Circumstances {
+  circumstances(): NonApiFacts {
     return { nowMs: this.clock.now(), logs: this.#crashLogs.logs, fills: this.usage.fills };
   }
 

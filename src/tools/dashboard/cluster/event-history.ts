@@ -2,7 +2,7 @@
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ClusterEvent } from '../../explain/plan/cluster-event.ts';
 import { describeChange } from '../../explain/plan/describe-change.ts';
-import { describeTurns } from '../../explain/plan/describe-waits.ts';
+import { describeNextMember } from '../../explain/plan/describe-waits.ts';
 import type { ClusterEventView, Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Change } from './watched-kind.ts';
@@ -13,7 +13,7 @@ import {
   refKey,
   setsIn,
   workloadRefOf,
-  type Circumstances,
+  type NonApiFacts,
 } from './workloads.ts';
 
 const SENTENCES_MAX = 100;
@@ -36,9 +36,9 @@ interface WorkloadHistory {
 export class EventHistory {
   readonly #stories = new Map<string, WorkloadHistory>();
   readonly #cache: ClusterCache;
-  readonly #circumstances: () => Circumstances;
+  readonly #circumstances: () => NonApiFacts;
 
-  constructor(cache: ClusterCache, circumstances: () => Circumstances) {
+  constructor(cache: ClusterCache, circumstances: () => NonApiFacts) {
     this.#cache = cache;
     this.#circumstances = circumstances;
     for (const kind of [...OWNER_KINDS, 'Pod', 'PersistentVolumeClaim']) {
@@ -73,7 +73,7 @@ export class EventHistory {
     const workload = set && size <= TURNS_MEMBERS_MAX && findWorkload(cache, ref, circumstances);
     if (!workload) return;
     const story = this.#story(refKey(ref));
-    const turns = describeTurns(set, workload.facts);
+    const turns = describeNextMember(set, workload.facts);
     for (const [key, turn] of turns)
       if (!story.turns.has(key)) this.#note(turn, circumstances.nowMs);
     story.turns = turns;

@@ -15,7 +15,7 @@ const SCENES_MAX = 200;
  */
 const SETS_MAX = 20_000;
 
-export class FilmRecorder {
+export class TimelineRecorder {
   readonly #sets = new Map<string, Map<string, Scene[]>>();
   /** The time of each set's last recorded change, keyed by its map of lanes. */
   readonly #lastMs = new WeakMap<object, number>();

@@ -12,7 +12,7 @@ import {
   type NodeSummary,
 } from '../../../core/client/node-summary.ts';
 import type { VolumeFill } from '../../explain/plan/facts.ts';
-import { fillsIn } from '../../explain/read-fills.ts';
+import { claimUsageIn } from '../../explain/read-fills.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
 const PERIOD_MS = 5000;
@@ -25,15 +25,15 @@ const NODES_MAX = 100;
 const NODES_AT_ONCE = 10;
 
 /** `room` is a volume's free space. */
-export type Figure = 'cpu' | 'memory' | 'disk' | 'room';
-type Note = (figure: Figure, key: string, value: number | bigint | undefined) => void;
+export type UsageMetric = 'cpu' | 'memory' | 'disk' | 'room';
+type Note = (figure: UsageMetric, key: string, value: number | bigint | undefined) => void;
 
 export interface Usage {
   readonly timesMs: readonly number[];
   /** As of the last sample, by `namespace/claim`. */
   readonly fills: ReadonlyMap<string, VolumeFill>;
   /** One value per sample, NaN where nothing was reported; `key` is `namespace/name`. */
-  values(figure: Figure, key: string): readonly number[];
+  values(figure: UsageMetric, key: string): readonly number[];
 }
 
 export class UsageHistory implements Usage {
@@ -50,7 +50,7 @@ export class UsageHistory implements Usage {
     this.#tools = tools;
   }
 
-  values(figure: Figure, key: string): readonly number[] {
+  values(figure: UsageMetric, key: string): readonly number[] {
     return this.#series.get(`${figure} ${key}`) ?? [];
   }
 
@@ -63,7 +63,7 @@ export class UsageHistory implements Usage {
         if (value !== undefined) sample.set(`${figure} ${key}`, Number(value));
       });
       this.#add(sample);
-      this.fills = fillsIn(summaries);
+      this.fills = claimUsageIn(summaries);
       cache.changed();
       const rounds = Math.ceil(Math.min(cache.kinds.nodes.list().length, NODES_MAX) / 25);
       await sleep(clock, PERIOD_MS * Math.max(rounds, 1), signal);

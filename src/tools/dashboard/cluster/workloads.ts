@@ -59,12 +59,12 @@ export function asSet(object: KubernetesObject): AnySet | undefined {
 }
 
 /** The facts that do not come from API objects. */
-export type Circumstances = Pick<Facts, 'nowMs' | 'logs' | 'fills'>;
+export type NonApiFacts = Pick<Facts, 'nowMs' | 'logs' | 'fills'>;
 
 export function findWorkload(
   cache: ClusterCache,
   ref: Ref,
-  circumstances: Circumstances,
+  circumstances: NonApiFacts,
 ): Workload | undefined {
   const object = [...OWNER_KINDS, 'Pod'].includes(ref.kind) ? cache.find(ref) : undefined;
   if (!object) return undefined;
@@ -121,11 +121,7 @@ export function setsIn(cache: ClusterCache, namespace: string): readonly AnySet[
 }
 
 /** The facts that `ordinal why` would read, from the cache. */
-export function factsIn(
-  cache: ClusterCache,
-  namespace: string,
-  circumstances: Circumstances,
-): Facts {
+export function factsIn(cache: ClusterCache, namespace: string, circumstances: NonApiFacts): Facts {
   const { kinds } = cache;
   return {
     ...circumstances,

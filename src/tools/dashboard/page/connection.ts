@@ -13,7 +13,7 @@ interface Listener<Of> {
   end?(error: string | undefined): void;
 }
 
-export interface Opened<Input> {
+export interface Subscription<Input> {
   input(input: Input): void;
   close(): void;
 }
@@ -64,7 +64,7 @@ export function open<Name extends TopicName>(
   name: Name,
   params: Params<Name>,
   listener: Listener<Data<Name>>,
-): Opened<Topics[Name]['input']> {
+): Subscription<Topics[Name]['input']> {
   const id = ++lastId;
   topics.set(id, { name, params, listener });
   if (!isConnected.peek() && NOT_REPEATED.includes(name)) end(id, LOST);

@@ -1,6 +1,6 @@
 // The global keyboard shortcuts.
 import { signal } from '@preact/signals';
-import { go } from './place.ts';
+import { navigate } from './place.ts';
 import { switchTheme } from './theme.ts';
 
 export const showsHelp = signal(false);
@@ -15,11 +15,11 @@ export const KEYS: readonly (readonly [key: string, does: string, act: () => voi
   ['/', 'Search', () => document.querySelector<HTMLElement>('#search')?.focus()],
   ['j', 'Next set or member; Enter opens it', () => step(1)],
   ['k', 'Previous set or member', () => step(-1)],
-  ['a', 'All sets', () => go('')],
-  ['v', 'Volumes', () => go('volumes')],
-  ['s', 'Services', () => go('services')],
-  ['n', 'Nodes', () => go('nodes')],
-  ['p', 'Plan a manifest', () => go('plan')],
+  ['a', 'All sets', () => navigate('')],
+  ['v', 'Volumes', () => navigate('volumes')],
+  ['s', 'Services', () => navigate('services')],
+  ['n', 'Nodes', () => navigate('nodes')],
+  ['p', 'Plan a manifest', () => navigate('plan')],
   ['t', 'Switch between the dark and light themes', switchTheme],
   ['?', 'Show this help', () => (showsHelp.value = true)],
 ];

@@ -14,7 +14,7 @@ import { Forwards } from './parts/forwards.tsx';
 import { Modal } from './parts/modal.tsx';
 import { onDemand } from './parts/on-demand.tsx';
 import { ContextPicker, NamespacePicker } from './parts/pickers.tsx';
-import { go, linkTo, place, search } from './place.ts';
+import { navigate, linkTo, currentRoute, search } from './place.ts';
 import { PlanPage } from './plan/plan-page.tsx';
 import { switchTheme, theme } from './theme.ts';
 import { WorkloadPage } from './workload/workload-page.tsx';
@@ -33,7 +33,7 @@ const PAGES = {
 
 function App() {
   const cluster = useTopic('cluster', {}).data;
-  const [first = '', namespace, name] = place.value;
+  const [first = '', namespace, name] = currentRoute.value;
   const main = useRef<HTMLElement>(null);
   const title = name ?? (PAGES as Record<string, string>)[first] ?? 'Sets';
   useEffect(() => {
@@ -60,13 +60,13 @@ function App() {
 }
 
 function Page() {
-  const [kind = '', namespace = '', name, tab] = place.value;
+  const [kind = '', namespace = '', name, tab] = currentRoute.value;
   if (kind === 'learn') return <LearnPage />;
   if (kind === 'volumes') return <VolumesPage />;
   if (kind === 'audit') return <AuditPage />;
   if (kind === 'services') return <ServicesPage />;
   if (kind === 'nodes') return <NodesPage />;
-  if (kind === 'plan') return <PlanPage key={place.value.join('/')} />;
+  if (kind === 'plan') return <PlanPage key={currentRoute.value.join('/')} />;
   if (name === undefined) return <OverviewPage />;
   const key = `${kind}/${namespace}/${name}`;
   return <WorkloadPage key={key} target={{ kind, namespace, name }} tab={tab} />;
@@ -76,10 +76,10 @@ function Page() {
 let lessonLink = linkTo('learn');
 
 function Header({ cluster }: { cluster: ClusterView | undefined }) {
-  const [first = ''] = place.value;
-  if (first === 'learn') lessonLink = linkTo(...place.value);
+  const [first = ''] = currentRoute.value;
+  if (first === 'learn') lessonLink = linkTo(...currentRoute.value);
   const onInput = (text: string) => {
-    if (!['', 'volumes', 'services', 'nodes'].includes(first)) go('');
+    if (!['', 'volumes', 'services', 'nodes'].includes(first)) navigate('');
     search.value = text;
   };
   const onKeyDown = ({ key }: KeyboardEvent) => {

@@ -14,8 +14,8 @@ function read(): readonly string[] {
  * The segments of the current route, such as `['volumes']` or `['StatefulSet', 'shop', 'pg',
  * 'logs']`.
  */
-export const place = signal(read());
-addEventListener('hashchange', () => (place.value = read()));
+export const currentRoute = signal(read());
+addEventListener('hashchange', () => (currentRoute.value = read()));
 
 /** What is typed into the search field. */
 export const search = signal('');
@@ -38,7 +38,7 @@ export function chooseNamespace(namespace: string): void {
   else asked.set('namespace', namespace);
   history.replaceState(null, '', `?${asked}${location.hash}`);
   // Leaves a workload's page, which would not reflect the new namespace.
-  if (place.value.length > 2) go('');
+  if (currentRoute.value.length > 2) navigate('');
 }
 
 export const filter = (): Filter => ({ search: search.value, namespace: chosenNamespace.value });
@@ -50,7 +50,7 @@ export const wordsOf = ({ kind, namespace, name }: Ref): string[] => [kind, name
 
 export const refOf = ({ kind, namespace, name }: Ref): Ref => ({ kind, namespace, name });
 
-export function go(...words: readonly string[]): void {
+export function navigate(...words: readonly string[]): void {
   location.hash = linkTo(...words);
-  place.value = read();
+  currentRoute.value = read();
 }

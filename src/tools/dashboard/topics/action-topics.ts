@@ -31,7 +31,7 @@ import { diagnose } from '../views/diagnosis.ts';
 import { plannedObject } from '../views/planned-object.ts';
 import { yamlOf } from '../views/revision-views.ts';
 import { selectedPods } from '../views/service-rows.ts';
-import { keepFresh, type Handlers } from './topic.ts';
+import { sendOnChange, type Handlers } from './topic.ts';
 
 export interface ActionTools {
   readonly state: ClusterState;
@@ -89,7 +89,7 @@ export function actionTopics(tools: ActionTools): Handlers<Names> {
     },
     forwards(_, channel) {
       channel.onInput(({ stop }) => forwards.stop(stop));
-      return keepFresh(state, channel, () => forwards.list());
+      return sendOnChange(state, channel, () => forwards.list());
     },
   };
 }

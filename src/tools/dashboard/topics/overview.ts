@@ -66,7 +66,7 @@ export class Overview {
     };
     for (const kind of [pods, revisions, replicaSets]) kind.listen(onChange);
     for (const kind of OWNER_KINDS) cache.kindOf(kind)?.listen(onChange);
-    state.onLastWords(touch);
+    state.onCrashLogRead(touch);
     for (const kind of [nodes, claims, services]) kind.listen(() => (this.#isDisturbed = true));
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
-import { keepFresh } from './topic.ts';
+import { sendOnChange } from './topic.ts';
 
 test('a view is sent when it differs, after a change or a quiet while, until the page closes', async () => {
   const clock = new ManualClock();
@@ -14,7 +14,7 @@ test('a view is sent when it differs, after a change or a quiet while, until the
   const sent: string[] = [];
   const channel = { signal: closing.signal, send: async (data: string) => void sent.push(data) };
   let view = 'first';
-  const running = keepFresh({ clock, onChange }, channel, () => view);
+  const running = sendOnChange({ clock, onChange }, channel, () => view);
   const pass = async (...pausesMs: number[]) => {
     for (const ms of pausesMs) {
       await settle();

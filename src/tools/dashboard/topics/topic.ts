@@ -61,7 +61,7 @@ export async function repeat(
 }
 
 /** Sends the view whenever it has changed. Nothing is sent while the view is undefined. */
-export function keepFresh<Data>(
+export function sendOnChange<Data>(
   changes: Changes,
   channel: Pick<Channel<Data>, 'send' | 'signal'>,
   view: () => Data | undefined,

@@ -20,7 +20,7 @@ import { snapshotRows } from '../views/snapshot-rows.ts';
 import { volumeRows } from '../views/volume-rows.ts';
 import { workloadView } from '../views/workload-view.ts';
 import { Overview } from './overview.ts';
-import { keepFresh, type Channel, type Handlers } from './topic.ts';
+import { sendOnChange, type Channel, type Handlers } from './topic.ts';
 
 /** The maximum number of listed rows. Search finds the rest. */
 const LISTED_MAX = 200;
@@ -44,7 +44,7 @@ export function viewTopics(
   const { cache, usage } = state;
   const overview = new Overview(state);
   const show = <Data>(channel: Channel<Data>, view: () => Data) =>
-    keepFresh(state, channel, () => (cache.hasSynced ? view() : undefined));
+    sendOnChange(state, channel, () => (cache.hasSynced ? view() : undefined));
   const showOf = <Data>(ref: Ref, channel: Channel<Data | null>, view: (of: Workload) => Data) =>
     show(channel, () => {
       const workload = state.workload(ref);
@@ -52,7 +52,7 @@ export function viewTopics(
     });
   return {
     cluster: (_, channel) =>
-      keepFresh(state, channel, () => ({
+      sendOnChange(state, channel, () => ({
         ...about,
         namespace: cache.kinds.pods.namespace,
         namespaces: namespacesIn(state),
@@ -81,7 +81,7 @@ function listTopics(state: ClusterState, write: WriteStep): Handlers<Lists> {
   const { cache } = state;
   const { snapshots, services, nodes } = cache.kinds;
   const show = <Row>(channel: Channel<Listed<Row>>, rows: () => Row[]) =>
-    keepFresh(state, channel, () => (cache.hasSynced ? listed(rows()) : undefined));
+    sendOnChange(state, channel, () => (cache.hasSynced ? listed(rows()) : undefined));
   const factsOf = (object: KubernetesObject) =>
     factsIn(cache, namespaceOf(object), state.circumstances());
   return {

@@ -1,7 +1,7 @@
 // CPU, memory and disk of a workload's members over the last minutes, beside their limits.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { amountOf, sum, type Figure, type Usage } from '../cluster/usage-history.ts';
+import { amountOf, sum, type UsageMetric, type Usage } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { Chart, FiguresView } from '../protocol.ts';
 import { claimView, lastOf } from './claim-view.ts';
@@ -15,7 +15,7 @@ export function figuresView(
   usage: Usage & { readonly missing: string | undefined },
 ): FiguresView {
   const chart = <T extends KubernetesObject>(
-    figure: Figure,
+    figure: UsageMetric,
     objects: readonly T[],
     limitOf: (object: T) => number,
   ): Pick<Chart, 'series' | 'limit'> => {

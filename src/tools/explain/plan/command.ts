@@ -12,8 +12,8 @@ export interface Command {
   readonly followedBy?: readonly Command[];
 }
 
-/** A kubectl command without a target object: `kubectlWords('get', 'nodes')`. */
-export function kubectlWords(...args: readonly string[]): Command {
+/** A kubectl command without a target object: `plainKubectl('get', 'nodes')`. */
+export function plainKubectl(...args: readonly string[]): Command {
   return { program: 'kubectl', args };
 }
 
@@ -21,11 +21,11 @@ export function kubectlWords(...args: readonly string[]): Command {
  * Makes a name from a spec safe to use as an argument. A name with a leading dash is replaced with
  * `NAME`: no object can have it, and kubectl would parse it as an option.
  */
-export const nameWord = (name: string): string => (name.startsWith('-') ? 'NAME' : name);
+export const safeNameArgument = (name: string): string => (name.startsWith('-') ? 'NAME' : name);
 
 /** `kubectl VERB KIND/NAME -n NAMESPACE REST`. */
 export function kubectl(verb: string, object: KubernetesObject, ...rest: string[]): Command {
-  return kubectlWords(verb, ...wordsFor(object), ...rest);
+  return plainKubectl(verb, ...wordsFor(object), ...rest);
 }
 
 /**
@@ -64,7 +64,7 @@ export const MANIFEST = 'MANIFEST';
  * namespace, and kubectl would then use the context's.
  */
 export function applyCommand(object: KubernetesObject): Command {
-  return kubectlWords('apply', '-f', MANIFEST, '-n', namespaceOf(object));
+  return plainKubectl('apply', '-f', MANIFEST, '-n', namespaceOf(object));
 }
 
 /**

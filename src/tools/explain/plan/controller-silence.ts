@@ -2,14 +2,14 @@
 import { isObserved } from '../../../core/api/meta/object.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { kubectlWords } from './command.ts';
+import { plainKubectl } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** How long a running controller may take to react. */
 export const TIMEOUT_MS = 15_000;
 
 /** Returns a reason if the controller's reaction is overdue. */
-export function explainSilence(snapshot: Snapshot): Reason | undefined {
+export function explainSilentController(snapshot: Snapshot): Reason | undefined {
   const changedMs = lastChangeMs(snapshot);
   if (snapshot.nowMs - changedMs <= TIMEOUT_MS) return undefined;
   const controller = `${snapshot.set.kind} controller`;
@@ -19,7 +19,7 @@ export function explainSilence(snapshot: Snapshot): Reason | undefined {
       : `no ${controller} has observed the latest spec`,
     since: formatTime(changedMs),
     opens: 'check that the controller is running; its Lease shows when it was last active:',
-    commands: [kubectlWords('get', 'leases', '--all-namespaces')],
+    commands: [plainKubectl('get', 'leases', '--all-namespaces')],
   });
 }
 

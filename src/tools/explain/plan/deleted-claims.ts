@@ -22,7 +22,7 @@ export function warningsOfRelease(
 }
 
 /** Those of `warningsOfRelease` whose volumes are deleted with their PVCs. */
-export const lossesOfRelease: typeof warningsOfRelease = (claims, pods, volumes = []) =>
+export const terminatingClaimLosses: typeof warningsOfRelease = (claims, pods, volumes = []) =>
   warningsOfRelease(
     claims.filter((claim) => !isRetained(claim, volumes)),
     pods,

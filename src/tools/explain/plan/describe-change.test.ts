@@ -8,7 +8,7 @@ import { buildFacts, memberOf, observed } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';
 import { build, CRASHED, podNamed, secondsAgo } from './objects.fixture.ts';
 import { describeChange } from './describe-change.ts';
-import { describeTurns, describeWaits } from './describe-waits.ts';
+import { describeNextMember, describeWaits } from './describe-waits.ts';
 
 /** Each state after the one before it. */
 function story(states: readonly (KubernetesObject | undefined)[], parts: Partial<Facts> = {}) {
@@ -85,7 +85,7 @@ test('a node falls silent; other kinds are not described', () => {
 
 const set = observed(buildSet());
 const turns = (pods: readonly Pod[], of = set) =>
-  [...describeTurns(of, buildFacts({ pods })).values()].map(({ message }) => message);
+  [...describeNextMember(of, buildFacts({ pods })).values()].map(({ message }) => message);
 
 test('for a set it reports which member is next, and what that waits for', () => {
   expect(turns([memberOf(set, 0, { state: 'unready' })])).toEqual([

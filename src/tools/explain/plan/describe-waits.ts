@@ -30,7 +30,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
  * Describes which member is next and which member it waits for. Needs only the set's pods and
  * revisions.
  */
-export function describeTurns(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
+export function describeNextMember(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
   const told = new Map<string, ClusterEvent>();
   const isInvalid = faultsOf(set).length > 0 || reportedStall(set) !== undefined;
   // Multi-cluster sets are skipped, because their pods in other clusters would look missing.

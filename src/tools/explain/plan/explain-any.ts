@@ -21,7 +21,7 @@ import { explainIngress } from './kinds/explain-ingress.ts';
 import { explainJob } from './kinds/explain-job.ts';
 import { explainNodeObject } from './kinds/explain-node-object.ts';
 import { explainClaimObject, explainLonePod, explainMemberOf, setOfPod } from './explain-object.ts';
-import { explainOthers } from './explain-others.ts';
+import { explainOtherPods } from './explain-others.ts';
 import { explainService } from './kinds/explain-service.ts';
 import { explainSet } from './explain-set.ts';
 import type { Facts } from './facts.ts';
@@ -118,12 +118,12 @@ export function explainNamespace(facts: Facts): Explained[] {
       'Job',
       (job) => !cronJobs.has(controllerOf(job)?.uid ?? '') && !isSoundHelper(job, facts),
     ),
-    ...explainOthers(facts),
+    ...explainOtherPods(facts),
     ...all('PersistentVolumeClaim', (claim) => !used.has(nameOf(claim))),
     ...ways,
     ...all('HorizontalPodAutoscaler'),
   ];
-  return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(isUnwell)];
+  return [...all('StatefulSet'), ...all('OrdinalSet'), ...rest.filter(hasProblem)];
 }
 
 /**
@@ -138,7 +138,7 @@ function isSoundHelper(job: Job, { pods }: Facts): boolean {
   return parallelism === 0 || pods.some(runs);
 }
 
-export const isUnwell = ({ severity }: Explained): boolean => severity !== 'well';
+export const hasProblem = ({ severity }: Explained): boolean => severity !== 'well';
 
 const KIND_ORDER = Object.keys(EXPLAINED_KINDS);
 

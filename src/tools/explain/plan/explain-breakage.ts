@@ -20,7 +20,7 @@ export function explainBreakage(object: KubernetesObject, what: string): Reason[
 }
 
 /** Explains faults on a pod and its node. For an unscheduled pod, all nodes are checked. */
-export function explainBrokenPlace(pod: Pod, { nodes = [] }: Facts): Reason[] {
+export function explainInjectedFaults(pod: Pod, { nodes = [] }: Facts): Reason[] {
   const own = pod.spec?.nodeName ?? '';
   const ofNodes = nodes
     .filter((node) => own === '' || nameOf(node) === own)

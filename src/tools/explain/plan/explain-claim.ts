@@ -16,10 +16,10 @@ import {
   applyCommand,
   type Command,
   kubectl,
-  kubectlWords,
+  plainKubectl,
   patchCommand,
   unfinalizeCommand,
-  nameWord,
+  safeNameArgument,
 } from './command.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -60,7 +60,7 @@ function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | un
       message: `PVC ${nameOf(claim)} refers to the volume ${volume}, which is not bound to it${said}`,
       since,
       opens: 'check that this volume exists, is available and matches the PVC:',
-      commands: [kubectlWords('describe', 'pv', nameWord(volume))],
+      commands: [plainKubectl('describe', 'pv', safeNameArgument(volume))],
     });
   }
   const className = classOf(claim);
@@ -91,7 +91,7 @@ function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): 
       `${nameOf(claim)}, and the class has no provisioner`,
     since: claim.metadata.creationTimestamp,
     opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
-    commands: [kubectlWords('get', 'pv')],
+    commands: [plainKubectl('get', 'pv')],
   });
 }
 

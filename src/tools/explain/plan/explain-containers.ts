@@ -4,7 +4,7 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { explainCrash, LOOP, shortened, wasLostWithNode } from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
-import { kubectl, kubectlWords, logsCommand, nameWord, type Command } from './command.ts';
+import { kubectl, plainKubectl, logsCommand, safeNameArgument, type Command } from './command.ts';
 import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { pullAdvice } from './pull-advice.ts';
@@ -98,7 +98,14 @@ function missingConfig(pod: Pod, { kind, name }: { kind: string; name: string })
     message: `the ${type} ${name} does not exist`,
     opens: 'create it; the pod then starts automatically:',
     commands: [
-      kubectlWords('create', ...how, nameWord(name), '-n', namespace, '--from-literal=KEY=VALUE'),
+      plainKubectl(
+        'create',
+        ...how,
+        safeNameArgument(name),
+        '-n',
+        namespace,
+        '--from-literal=KEY=VALUE',
+      ),
     ],
   });
 }
@@ -130,7 +137,7 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
       message: `container ${name} cannot start: ${shortened(warning.message ?? '')}`,
       since: warning.firstTimestamp,
       ...(warning.message?.startsWith('Multi-Attach error')
-        ? { opens: ATTACHED_ELSEWHERE, commands: [kubectlWords('get', 'volumeattachments')] }
+        ? { opens: ATTACHED_ELSEWHERE, commands: [plainKubectl('get', 'volumeattachments')] }
         : {
             opens: 'the node keeps retrying; see the events of the pod:',
             commands: [kubectl('describe', pod)],

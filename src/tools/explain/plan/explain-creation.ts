@@ -20,9 +20,9 @@ import { claimEvaluator } from '../../../core/api/quota/claim-evaluator.ts';
 import { podEvaluator } from '../../../core/api/quota/pod-evaluator.ts';
 import type { QuotaEvaluator } from '../../../core/api/quota/quota-evaluator.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { explainSilence } from './controller-silence.ts';
+import { explainSilentController } from './controller-silence.ts';
 import { eventTime, newestEvent, type Facts } from './facts.ts';
-import { kubectl, kubectlWords, nameWord } from './command.ts';
+import { kubectl, plainKubectl, safeNameArgument } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
 
 /** What the controller would create now. */
@@ -61,7 +61,7 @@ export function explainCreation(snapshot: Snapshot, creation: Creation, facts: F
   if (event?.reason === 'FailedCreate') {
     return explainRefusal(set, event.message ?? '', event.firstTimestamp ?? eventTime(event));
   }
-  return (isObserved(set) ? explainSilence(snapshot) : undefined) ?? aboutToCome(set);
+  return (isObserved(set) ? explainSilentController(snapshot) : undefined) ?? aboutToCome(set);
 }
 
 /**
@@ -115,7 +115,7 @@ export function explainRefusal(
       message: `the ResourceQuota ${quota} would be exceeded: ${lack}`,
       since,
       opens: 'raise the quota, or use fewer resources in the namespace:',
-      commands: [kubectlWords('edit', `resourcequota/${quota}`, '-n', namespaceOf(set))],
+      commands: [plainKubectl('edit', `resourcequota/${quota}`, '-n', namespaceOf(set))],
     });
   }
   const webhook = /webhook "([^"]+)"/.exec(cause)?.[1];
@@ -132,7 +132,7 @@ export function explainRefusal(
         ? 'change the template so that the webhook accepts it, or ask the owner of the webhook:'
         : 'ask the owner of the webhook to get it running:',
       commands: [
-        kubectlWords('get', 'validatingwebhookconfigurations,mutatingwebhookconfigurations'),
+        plainKubectl('get', 'validatingwebhookconfigurations,mutatingwebhookconfigurations'),
       ],
     });
   }
@@ -143,7 +143,7 @@ export function explainRefusal(
       since,
       opens: 'create it; the controller retries automatically:',
       commands: [
-        kubectlWords('create', 'serviceaccount', nameWord(account), '-n', namespaceOf(set)),
+        plainKubectl('create', 'serviceaccount', safeNameArgument(account), '-n', namespaceOf(set)),
       ],
     });
   }

@@ -19,9 +19,9 @@ import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapsh
 import { GATES, type GateName } from '../../../statefulset/controller/plan/waits/gates.ts';
 import { setObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl, patchCommand, type Command } from './command.ts';
-import { tellLeaving, tellOwedLeave } from './explain-leaving.ts';
+import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
 import { makeReason, type Reason } from './reason.ts';
-import { paceOf, restartsInTurn } from './restarts.ts';
+import { updatePaceText, restartAdviser } from './restarts.ts';
 
 /** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */
 const OWN: readonly GateName[] = [
@@ -95,7 +95,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
         opens: `run \`ordinal why pvc/${name}\` for details`,
       };
     case 'LeaveNeedsPod':
-      return tellOwedLeave(snapshot, parsePodName(name).ordinal);
+      return explainPendingLeave(snapshot, parsePodName(name).ordinal);
     case 'RevisionUnproven':
       return {
         message: `it keeps its old template, also in a new pod, until the new one works in ${name}`,
@@ -135,7 +135,7 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'Partition':
       return {
         message: `partition ${partitionOf(set)} keeps it on the old template`,
-        opens: `lower the partition, and the set updates the pods ${paceOf(set)}:`,
+        opens: `lower the partition, and the set updates the pods ${updatePaceText(set)}:`,
         byItself: false,
         commands: [
           patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
@@ -144,7 +144,7 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
     case 'Paused':
       return {
         message: 'the set is paused, so the pod keeps the old template',
-        opens: `resume the rollout, which updates the pods ${paceOf(set)}:`,
+        opens: `resume the rollout, which updates the pods ${updatePaceText(set)}:`,
         byItself: false,
         commands: [patchCommand(set, { spec: { paused: false } })],
       };
@@ -152,7 +152,7 @@ function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       const waiting = snapshot.pods.filter((pod) => isAmong(pod, ordinals));
       const next = waiting.find((pod) => !isUp(pod)) ?? waiting.at(-1);
       const isOld = (pod: Pod) => revisionOf(pod) !== nameOf(snapshot.revisions.update);
-      const restart = next && restartsInTurn(snapshot, snapshot.pods.findLast(isOld))(next);
+      const restart = next && restartAdviser(snapshot, snapshot.pods.findLast(isOld))(next);
       return {
         message: 'it keeps the old template until you delete it (update strategy OnDelete)',
         opens: 'delete the pods one at a time',
@@ -209,7 +209,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
       };
     case 'MemberLeaves':
     case 'LeaveUnfinished':
-      return pod && tellLeaving(set, pod);
+      return pod && explainLeavingPod(set, pod);
     case 'LeaderHandsOver':
       return {
         message: 'it is handing over leadership, and then its pod is deleted',
@@ -224,7 +224,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
       const failure = pod && failureIn(pod);
       if (!failure)
         return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
-      const opens = `the hook is retried every 10 s. If the template is at fault, fix it, and the set updates the pods ${paceOf(set)}:`;
+      const opens = `the hook is retried every 10 s. If the template is at fault, fix it, and the set updates the pods ${updatePaceText(set)}:`;
       return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
     }
     case 'HookRefused':

@@ -35,7 +35,7 @@ import { podObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from './command.ts';
 import { listed, makeReason, type Reason, type Step } from './reason.ts';
 
-export const isOfLeaving = ({ gate }: Wait) =>
+export const isLeavingWait = ({ gate }: Wait) =>
   gate === 'MemberLeaves' || gate === 'LeaveUnfinished';
 
 const isWanted = (set: AnySet, pod: Pod) => desiredOrdinals(set).isMember(ordinalOf(pod));
@@ -57,7 +57,7 @@ function givingUp(set: AnySet, ordinal: number, remedy: string) {
 }
 
 /** Explains a removed member that still has to run `hooks.leave`, but has no running pod for it. */
-export function tellOwedLeave(snapshot: Snapshot, ordinal: number) {
+export function explainPendingLeave(snapshot: Snapshot, ordinal: number) {
   const owed = pendingLeaves(snapshot).find((one) => one.ordinal === ordinal);
   const trouble = (owed && leaveProblemOf(owed)) ?? 'its pod has yet to start';
   const isStuck =
@@ -97,7 +97,7 @@ export function explainOldData(pod: Pod, snapshot: Snapshot): Reason[] {
   return [reason];
 }
 
-export function tellLeaving(set: AnySet, pod: Pod) {
+export function explainLeavingPod(set: AnySet, pod: Pod) {
   const failure = leaveFailure(pod);
   const events = {
     opens: 'wait for the hook to succeed; the events show its progress:',
@@ -139,12 +139,12 @@ export function tellLeaving(set: AnySet, pod: Pod) {
 export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): string[] {
   const { set } = snapshot;
   const isExplained = (pod: Pod) =>
-    waits.some((wait) => isOfLeaving(wait) && wait.object === podObject(nameOf(pod)));
+    waits.some((wait) => isLeavingWait(wait) && wait.object === podObject(nameOf(pod)));
   const ofPods = leavingPods(snapshot)
     .filter((pod) => isWanted(set, pod) && !hasLeft(pod) && !isExplained(pod))
     .map((pod) => {
       const cancel = ` To keep it with its data, annotate its pod with ${CANCEL_LEAVE}=true.`;
-      return `${nameOf(pod)}: ${tellLeaving(set, pod).message}.${isLeaveCancelled(set, pod) ? '' : cancel}`;
+      return `${nameOf(pod)}: ${explainLeavingPod(set, pod).message}.${isLeaveCancelled(set, pod) ? '' : cancel}`;
     });
   const risk =
     retentionPolicy(set).whenScaled === 'Delete'
@@ -159,11 +159,11 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
 
 /** The steps to suggest when a forecast stops at a failing `leave` hook. */
 export function stuckAtLeaving({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
-  const objects = new Set(waits.filter(isOfLeaving).map(({ object }) => object));
+  const objects = new Set(waits.filter(isLeavingWait).map(({ object }) => object));
   return pods
     .filter((pod) => objects.has(podObject(nameOf(pod))))
     .map((pod) => {
-      const { message, opens, commands } = tellLeaving(set, pod);
+      const { message, opens, commands } = explainLeavingPod(set, pod);
       return { how: `${nameOf(pod)}: ${message}; ${opens}`, commands };
     });
 }

@@ -9,7 +9,7 @@ import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts
 import { fencedSecondsOf } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 import { explainOverlap } from './explain-budgets.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords, nameWord, patchCommand } from './command.ts';
+import { kubectl, plainKubectl, safeNameArgument, patchCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
 
@@ -52,7 +52,7 @@ export function explainLostNode(pod: Pod, facts: Facts): Reason | undefined {
         'permanently off, release the pod and its volumes:'
       : 'find out why the node is not ready:',
     commands: isSilent
-      ? [kubectlWords('taint', 'node', nameWord(name), OUT_OF_SERVICE)]
+      ? [plainKubectl('taint', 'node', safeNameArgument(name), OUT_OF_SERVICE)]
       : [kubectl('describe', node)],
   });
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
-import { explainOthers } from './explain-others.ts';
+import { explainOtherPods } from './explain-others.ts';
 import { buildFacts, memberOf } from './facts.fixture.ts';
 
 const set = buildSet();
@@ -19,7 +19,10 @@ function podOf(kind: string, name: string, phase: string, exitCode?: number): Po
 }
 
 const told = (pods: readonly Pod[]) =>
-  explainOthers(buildFacts({ pods, sets: [set] })).map(({ object, summary }) => [object, summary]);
+  explainOtherPods(buildFacts({ pods, sets: [set] })).map(({ object, summary }) => [
+    object,
+    summary,
+  ]);
 
 test('a Deployment that crashes is explained by one of its pods', () => {
   const pods = ['a', 'b', 'c'].map((name) => podOf('ReplicaSet', name, 'Running', 1));

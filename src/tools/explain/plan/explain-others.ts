@@ -8,7 +8,7 @@ import { workloadKeyOf, workloadKeysOf } from './owned-pods.ts';
 import type { Explained } from './reason.ts';
 
 /** Explains one pod per owner, because the others usually have the same reason. */
-export function explainOthers(facts: Facts): Explained[] {
+export function explainOtherPods(facts: Facts): Explained[] {
   const known = workloadKeysOf(facts);
   const groups = new Map<string, Pod[]>();
   for (const pod of facts.pods.filter((one) => !known.has(workloadKeyOf(one)))) {

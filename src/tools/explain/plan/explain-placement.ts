@@ -27,10 +27,10 @@ import { counted } from '../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from './explain-claim.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, kubectlWords, whyCommand } from './command.ts';
+import { kubectl, plainKubectl, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
 import { makeReason, type Reason } from './reason.ts';
-import { explainUnfit, isOnlyCordoned, LASTING, TOLERABLE } from './unfit-nodes.ts';
+import { explainUnfitNodes, isOnlyCordoned, PERMANENT_REASONS, TOLERABLE } from './unfit-nodes.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
@@ -159,7 +159,7 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
       message: decision.message.replace(/\.$/, ''),
       since,
       opens: 'make sure that at least one node is ready:',
-      commands: [kubectlWords('get', 'nodes')],
+      commands: [plainKubectl('get', 'nodes')],
     });
   }
   const scheduler = pod.spec?.schedulerName ?? SCHEDULER_NAME;
@@ -198,7 +198,7 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
       ? chooseNode(tolerant, { ...view, nodes: [one.node] })
       : undefined;
     const [deeper] = !decision || decision.node ? [] : decision.unfit;
-    if (deeper?.reasons.some((reason) => LASTING.includes(reason))) others.push(deeper);
+    if (deeper?.reasons.some((reason) => PERMANENT_REASONS.includes(reason))) others.push(deeper);
     else same.push(one);
   }
   return [...same, ...others];
@@ -209,7 +209,7 @@ function explainRefusal(
   unfit: readonly UnfitNode[],
   since: string | undefined,
 ): Reason {
-  const parts = explainUnfit(facts, unfit);
+  const parts = explainUnfitNodes(facts, unfit);
   const isCordoned = isOnlyCordoned(unfit);
   const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
   return makeReason('NoNodeFits', {

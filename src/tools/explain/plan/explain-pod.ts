@@ -8,7 +8,7 @@ import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.t
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { explainBrokenPlace } from './explain-breakage.ts';
+import { explainInjectedFaults } from './explain-breakage.ts';
 import { explainClaim } from './explain-claim.ts';
 import { explainContainers } from './explain-containers.ts';
 import { explainCrashLoops, explainEndOf, lastLinesOfEnd } from './explain-crash.ts';
@@ -45,7 +45,7 @@ export function explainPod(pod: Pod, facts: Facts): Reason[] {
   // A restore's blocker pod is not meant to start. The restore is explained instead.
   if (isBlocker(pod) && pod.spec?.nodeName) return [];
   if (isTerminal(pod) && !isTerminating(pod)) return [explainEnd(pod, facts)];
-  const broken = explainBrokenPlace(pod, facts);
+  const broken = explainInjectedFaults(pod, facts);
   if ((pod.spec?.nodeName ?? '') === '') return [...broken, ...explainPlacement(pod, facts)];
   const silent = explainSilentNode(pod, facts);
   if (broken.length > 0) return silent ? [...broken, silent] : broken;

@@ -2,7 +2,7 @@
 import {
   type UnfinishedRestore,
   unfinishedText,
-  waysOn,
+  finishOrUndoInstructions,
 } from '../../backup/plan/unfinished-restore.ts';
 import type { Explained } from './reason.ts';
 
@@ -10,7 +10,7 @@ export function explainRestore(restore: UnfinishedRestore): Explained {
   const reason = {
     reason: 'RestoreUnfinished',
     message: unfinishedText(restore),
-    opens: waysOn(restore),
+    opens: finishOrUndoInstructions(restore),
     byItself: false,
   };
   const { backup, namespace } = restore;

@@ -7,8 +7,8 @@ import type { Facts } from './facts.ts';
 import {
   applyCommand,
   kubectl,
-  kubectlWords,
-  nameWord,
+  plainKubectl,
+  safeNameArgument,
   patchCommand,
   rolloutCommand,
   type Command,
@@ -16,7 +16,7 @@ import {
 import { membersOf } from './engine-view.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { paceOf } from './restarts.ts';
+import { updatePaceText } from './restarts.ts';
 
 /**
  * Explains a missing governing Service. Many sets name a Service that they never use, so it is
@@ -47,10 +47,10 @@ function creationOf(service: string, set: AnySet): Command[] {
   const selector = Object.entries(labels)
     .map((pair) => pair.join('='))
     .join(',');
-  const [name, place] = [nameWord(service), ['-n', namespaceOf(set)]];
+  const [name, place] = [safeNameArgument(service), ['-n', namespaceOf(set)]];
   return [
-    kubectlWords('create', 'service', 'clusterip', name, '--clusterip=None', ...place),
-    kubectlWords('set', 'selector', `service/${name}`, nameWord(selector), ...place),
+    plainKubectl('create', 'service', 'clusterip', name, '--clusterip=None', ...place),
+    plainKubectl('set', 'selector', `service/${name}`, safeNameArgument(selector), ...place),
   ];
 }
 
@@ -70,7 +70,7 @@ function correctionOf(set: AnySet, serviceName: string, { pods }: Facts): Step {
     ? 'correct serviceName in the manifest. That field is immutable, so recreate the set without its pods'
     : 'correct serviceName';
   return {
-    how: `${how}. The pods get their names only when they restart, ${paceOf(set)}:`,
+    how: `${how}. The pods get their names only when they restart, ${updatePaceText(set)}:`,
     commands: [
       ...change,
       rolloutCommand('restart', set),

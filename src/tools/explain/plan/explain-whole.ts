@@ -8,10 +8,10 @@ import {
   UNKNOWN_FIELDS,
 } from '../../../statefulset/controller/plan/rollout/conditions.ts';
 import type { Plan, Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { explainSilence } from './controller-silence.ts';
+import { explainSilentController } from './controller-silence.ts';
 import { kubectl, unfinalizeCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
-import { paceOf } from './restarts.ts';
+import { updatePaceText } from './restarts.ts';
 
 export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
   const { set } = snapshot;
@@ -45,7 +45,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
   // If the sync fails because a pod is rejected, that is explained with the member instead.
   const isOfMember = stages.some(({ step }) => step === 'replicas') && isObserved(set);
   if (failedSync && !isOfMember) return [explainFailedSync(set, failedSync)];
-  const silence = isObserved(set) ? undefined : explainSilence(snapshot);
+  const silence = isObserved(set) ? undefined : explainSilentController(snapshot);
   if (silence) return [silence];
   const progress = findCondition(set.status?.conditions, 'Progressing');
   const undone = progress?.reason === 'UpdateUndone' ? [explainUndone(set, progress)] : [];
@@ -59,7 +59,7 @@ function explainUnknownFields(set: AnySet): Reason[] {
   return [
     makeReason(UNKNOWN_FIELDS, {
       message: `an override may have no effect: ${listed(unknown)}`,
-      opens: `correct it, unless your version of Kubernetes has that field; its members then restart ${paceOf(set)}:`,
+      opens: `correct it, unless your version of Kubernetes has that field; its members then restart ${updatePaceText(set)}:`,
       commands: [kubectl('edit', set)],
     }),
   ];
@@ -85,7 +85,7 @@ function explainUndone(set: AnySet, { lastTransitionTime, message = '' }: AnySet
   return makeReason('UpdateUndone', {
     message: `its last update ${what}; that template will not be tried again`,
     since: lastTransitionTime,
-    opens: `fix the template, and the set updates the pods ${paceOf(set)}:`,
+    opens: `fix the template, and the set updates the pods ${updatePaceText(set)}:`,
     commands: [kubectl('edit', set)],
   });
 }

@@ -23,10 +23,10 @@ import {
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import { effectOnSet, type EffectOnSet } from '../../owners/plan/recreation.ts';
-import { lossesOfRelease, warningsOfRelease } from './deleted-claims.ts';
+import { terminatingClaimLosses, warningsOfRelease } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
-import { isOfLeaving, notesOnLeaving, stuckAtLeaving } from './explain-leaving.ts';
+import { isLeavingWait, notesOnLeaving, stuckAtLeaving } from './explain-leaving.ts';
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
@@ -133,7 +133,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): S
       ...(removal ? [removal] : []),
       ...ofMembers,
     ],
-    losses: [...released(lossesOfRelease), ...(isLoss ? [removal] : [])],
+    losses: [...released(terminatingClaimLosses), ...(isLoss ? [removal] : [])],
   };
 }
 
@@ -259,7 +259,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
     mayRestart,
     migratedClaims: seen.migratedClaims,
     runsHooks: seen.runsHooks,
-    reachesEnd: left.length === 0 && seen.unplaced.size === 0 && !seen.waits.some(isOfLeaving),
+    reachesEnd: left.length === 0 && seen.unplaced.size === 0 && !seen.waits.some(isLeavingWait),
     stuck: [
       ...left.map(deletionOf),
       ...stuckAtLeaving(snapshot, seen.waits),

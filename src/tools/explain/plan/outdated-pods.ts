@@ -10,7 +10,7 @@ import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts'
 import { patchCommand, wordsFor } from './command.ts';
 import type { Facts } from './facts.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
-import { paceOf, restartsInTurn } from './restarts.ts';
+import { updatePaceText, restartAdviser } from './restarts.ts';
 
 type Members = Pick<Snapshot, 'set' | 'pods'>;
 
@@ -59,7 +59,7 @@ function explainFailedUpdates(snapshot: Snapshot): [number, Reason][] {
     how: 'or convert the set to an OrdinalSet, which replaces such pods itself, one at a time:',
     commands: [{ program: 'ordinal', args: ['adopt', ...wordsFor(set)] }],
   };
-  const restart = restartsInTurn(snapshot, first);
+  const restart = restartAdviser(snapshot, first);
   const ofPod = (pod: Pod): Reason => {
     const message =
       'it lacks the volume of a new claim template, and the set keeps failing to add that to the running pod (FailedUpdate)';
@@ -101,7 +101,7 @@ export function explainReverts(snapshot: Snapshot): [number, Reason][] {
     !isInUpdateRange(set, ordinalOf(pod)) && numberOf(revisionOf(pod)) > revisions.current.revision;
   const reason = makeReason('RevertsOnRestart', {
     message: `at its next restart, partition ${partition} takes it back to the older template of revision ${revisions.current.revision}, which the set still has as its currentRevision`,
-    opens: `unless you want that, lower the partition, and the set updates the pods ${paceOf(set)}:`,
+    opens: `unless you want that, lower the partition, and the set updates the pods ${updatePaceText(set)}:`,
     commands: [
       patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
     ],
@@ -118,7 +118,7 @@ function explainOldNames(snapshot: Snapshot, { services = [] }: Facts): [number,
     revisionOf(pod) === nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
   const old = membersWith(snapshot, (pod) => pod.spec?.subdomain !== wanted && isLeftAlone(pod));
   if (old.length === 0) return [];
-  const restart = restartsInTurn(snapshot, old[0]);
+  const restart = restartAdviser(snapshot, old[0]);
   const message = `it has no DNS name under the Service ${wanted} until it restarts, because it was created with another serviceName`;
   return old.map((pod) => [
     ordinalOf(pod),

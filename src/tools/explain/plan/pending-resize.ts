@@ -7,7 +7,7 @@ import { parseTime } from '../../../core/base/pure/time.ts';
 import { isGrowthHeld } from '../../../statefulset/controller/plan/volumes/held-growth.ts';
 import { kubectl } from './command.ts';
 import type { Facts } from './facts.ts';
-import { paceOf, restartsInTurn, type Restart } from './restarts.ts';
+import { updatePaceText, restartAdviser, type Restart } from './restarts.ts';
 
 /**
  * How long an online expansion may take. A kubelet that can expand a mounted file system does so at
@@ -45,12 +45,12 @@ export function pendingResize(
   const set = sets.find((one) => isControlledBy(user, one));
   // OS-410: an OrdinalSet restarts its members by itself if the expansion needs it.
   if (set?.kind === 'OrdinalSet' && nameOf(claim).endsWith(`-${nameOf(user)}`)) {
-    const opens = `wait; if the file system needs a restart, the set restarts its members ${paceOf(set)}`;
+    const opens = `wait; if the file system needs a restart, the set restarts its members ${updatePaceText(set)}`;
     return { opens, commands: [], byItself: true };
   }
   const members = set ? pods.filter((pod) => isControlledBy(pod, set)) : [];
   const { opens, commands } = set
-    ? restartsInTurn({ set, pods: members }, firstWaiting(members, facts))(user)
+    ? restartAdviser({ set, pods: members }, firstWaiting(members, facts))(user)
     : { opens: 'restart the pod:', commands: users.map((pod) => kubectl('delete', pod)) };
   const isOverdue = nowMs - (parseTime(pending.lastTransitionTime) ?? nowMs) > ONLINE_MS_MAX;
   return {

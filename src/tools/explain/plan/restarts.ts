@@ -17,7 +17,7 @@ export interface Restart {
  * Returns a function that gives the advice for a member that needs a restart. Only `first` is told
  * to restart now, so that one explanation suggests deleting at most one working pod.
  */
-export function restartsInTurn(
+export function restartAdviser(
   { set, pods }: { readonly set: AnySet; readonly pods: readonly Pod[] },
   first: Pod | undefined,
 ): (pod: Pod) => Restart {
@@ -46,7 +46,7 @@ export function restartsInTurn(
 }
 
 /** Describes how the set replaces its pods in an update, such as `one at a time`. */
-export function paceOf({ spec }: AnySet): string {
+export function updatePaceText({ spec }: AnySet): string {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   if (type === 'Recreate') return 'all at once';
   const most = rollingUpdate?.maxUnavailable ?? 1;

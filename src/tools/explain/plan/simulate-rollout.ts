@@ -82,7 +82,7 @@ interface Step {
   takesMs?: number;
 }
 
-export interface Surroundings {
+export interface SimulationInput {
   readonly timings: PodTimings;
   /** The names of the pods that will never become ready unless they are changed. */
   readonly broken: ReadonlySet<string>;
@@ -91,7 +91,10 @@ export interface Surroundings {
   readonly canGrow: (claim: PersistentVolumeClaim) => boolean;
 }
 
-export function simulateRollout(snapshot: Snapshot, surroundings: Surroundings): SimulatedRollout {
+export function simulateRollout(
+  snapshot: Snapshot,
+  surroundings: SimulationInput,
+): SimulatedRollout {
   const { broken } = surroundings;
   const world = new World(snapshot, surroundings);
   for (const pod of snapshot.pods) if (!broken.has(nameOf(pod))) world.expect(pod);
@@ -127,13 +130,13 @@ class World {
   #turn = 0;
   #minAvailable: number | undefined;
   readonly #placement: Placement;
-  readonly #canGrow: Surroundings['canGrow'];
+  readonly #canGrow: SimulationInput['canGrow'];
   readonly #unplaced = new Map<string, Reason>();
   #set: Snapshot['set'];
   #nowMs: number;
   #leastAvailable: number;
 
-  constructor(snapshot: Snapshot, { timings, placement, canGrow }: Surroundings) {
+  constructor(snapshot: Snapshot, { timings, placement, canGrow }: SimulationInput) {
     this.#canGrow = canGrow;
     this.#start = snapshot;
     this.#placement = placement;

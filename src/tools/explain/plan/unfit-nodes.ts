@@ -10,9 +10,9 @@ import {
 } from '../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
 import { UNREACHABLE } from '../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { forbiddingTaint } from '../../../core/workload/plan/taints.ts';
-import { type Command, kubectlWords } from './command.ts';
+import { type Command, plainKubectl } from './command.ts';
 
-export interface UnfitPart {
+export interface UnfitNodesReason {
   /** `2 lack cpu (4 wanted, at most 1500m free)`. */
   readonly text: string;
   readonly remedy: string;
@@ -24,7 +24,7 @@ const TAINTED = 'node(s) had untolerated taint(s)';
 const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
 
 export const TOLERABLE: readonly string[] = [CORDONED, TAINTED];
-export const LASTING: readonly string[] = [NOT_SELECTED, UNREACHABLE];
+export const PERMANENT_REASONS: readonly string[] = [NOT_SELECTED, UNREACHABLE];
 
 /**
  * Matches labels that state a fact about a node, such as its name or zone. Users must not be
@@ -40,7 +40,7 @@ export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
 }
 
 /** One part for each reason, the most frequent first. */
-export function explainUnfit(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitPart[] {
+export function explainUnfitNodes(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitNodesReason[] {
   const groups = new Map<string, NodeFacts[]>();
   for (const { node, reasons } of unfit) {
     for (const reason of reasons) groups.set(reason, [...(groups.get(reason) ?? []), node]);
@@ -50,7 +50,11 @@ export function explainUnfit(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitP
     .map(([reason, nodes]) => explainGroup(pod, reason, nodes));
 }
 
-function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]): UnfitPart {
+function explainGroup(
+  pod: PodFacts,
+  reason: string,
+  nodes: readonly NodeFacts[],
+): UnfitNodesReason {
   const count = nodes.length;
   const names = namesOf(nodes);
   const resource = /^Insufficient (.+)$/.exec(reason)?.[1];
@@ -61,7 +65,7 @@ function explainGroup(pod: PodFacts, reason: string, nodes: readonly NodeFacts[]
       return {
         text: `${names} ${isOne ? 'is' : 'are'} cordoned`,
         remedy: 'uncordon the node',
-        command: kubectlWords('uncordon', nodes[0]?.name ?? ''),
+        command: plainKubectl('uncordon', nodes[0]?.name ?? ''),
       };
     case TAINTED:
       return explainTaint(pod, nodes);
@@ -121,7 +125,7 @@ function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?:
   const has = first.node.metadata.labels ?? {};
   const words = labels.map(([key, value]) => `${key}=${value}`);
   const flag = labels.some(([key]) => key in has) ? ['--overwrite'] : [];
-  return { command: kubectlWords('label', 'node', ...flag, first.name, ...words) };
+  return { command: plainKubectl('label', 'node', ...flag, first.name, ...words) };
 }
 
 const termsOf = ({ pod }: PodFacts) =>
@@ -153,7 +157,7 @@ function explainShortage(
   { requests }: PodFacts,
   resource: string,
   nodes: readonly NodeFacts[],
-): UnfitPart {
+): UnfitNodesReason {
   const free = nodes.map(
     ({ allocatable, requested }) =>
       (allocatable.get(resource) ?? 0) - (requested.get(resource) ?? 0),
@@ -183,7 +187,7 @@ function amountText(resource: string, amount: number): string {
   );
 }
 
-function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart {
+function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitNodesReason {
   const taints = nodes.flatMap(({ node }) => forbiddingTaint(pod, node) ?? []);
   const texts = taints.map(
     ({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`,
@@ -196,13 +200,13 @@ function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitPart
     return {
       text,
       remedy: 'fix the condition that causes the taint',
-      command: kubectlWords('describe', 'node', nodes[0]?.name ?? ''),
+      command: plainKubectl('describe', 'node', nodes[0]?.name ?? ''),
     };
   }
   return {
     text,
     remedy: 'add a toleration to the template, or remove the taint',
-    command: kubectlWords('taint', 'node', nodes[0]?.name ?? '', `${first.key}:${first.effect}-`),
+    command: plainKubectl('taint', 'node', nodes[0]?.name ?? '', `${first.key}:${first.effect}-`),
   };
 }
 

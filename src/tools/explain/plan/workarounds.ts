@@ -8,7 +8,7 @@ import { changedFields, type FieldChange } from '../../../core/api/meta/changed-
 import { recreationSteps, resizeObstacle } from '../../owners/plan/recreation.ts';
 import { membersOf } from './engine-view.ts';
 import type { Facts } from './facts.ts';
-import { applyCommand, kubectl, kubectlWords, patchCommand } from './command.ts';
+import { applyCommand, kubectl, plainKubectl, patchCommand } from './command.ts';
 import type { Step } from './reason.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import {
@@ -87,9 +87,9 @@ export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
   const pod = [`pod/${nameOf(set)}-$i`, '-n', namespaceOf(set)];
   // The timeout is long, so that the loop does not delete the next pod merely because this one is
   // slow.
-  const waitFor = (what: string) => kubectlWords('wait', ...pod, `--for=${what}`, '--timeout=24h');
+  const waitFor = (what: string) => plainKubectl('wait', ...pod, `--for=${what}`, '--timeout=24h');
   const deletion = {
-    ...kubectlWords('delete', ...pod),
+    ...plainKubectl('delete', ...pod),
     ordinals: { first: ordinalOf(first), last: ordinalOf(last) },
     followedBy: [waitFor('create'), waitFor('condition=Ready')],
   };

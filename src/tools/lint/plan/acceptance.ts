@@ -52,7 +52,7 @@ export const isAudited = (rule: RuleName) =>
  * Whether the rule's findings recur, so that an `accept` entry is needed for every change of the
  * application and not just for one.
  */
-export const recurs = (rule: RuleName) =>
+export const isRecurringRule = (rule: RuleName) =>
   isAudited(rule) || /^(secret-needs-lookup|secret-regenerated|value-ignored)$/.test(rule);
 
 interface Run {

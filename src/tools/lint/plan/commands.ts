@@ -7,13 +7,13 @@ import { identityOf, isBuiltIn, labelOf } from './object-names.ts';
 import type { Workload } from './workload.ts';
 
 /** Runs in the namespace of the object. */
-export function kubectlNear(object: KubernetesObject, ...args: string[]): Command {
+export function kubectlInNamespaceOf(object: KubernetesObject, ...args: string[]): Command {
   const namespace = namespaceOf(object);
   return { program: 'kubectl', args: [...args, ...(namespace === '' ? [] : ['-n', namespace])] };
 }
 
 export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
-  kubectlNear(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
+  kubectlInNamespaceOf(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
 
 /** `others` are further annotations to set. */
 export function keepCommands(
@@ -27,7 +27,7 @@ export function keepCommands(
   // value would not change its field manager.
   const owned = Object.keys(deployer.keepingAnnotations).filter((key) => key in annotations);
   const removals = owned.map((key) =>
-    kubectlNear(object, 'annotate', fullLabelOf(object), `${key}-`),
+    kubectlInNamespaceOf(object, 'annotate', fullLabelOf(object), `${key}-`),
   );
   return [
     ...removals,
@@ -50,7 +50,7 @@ export function markCommand(
   marks: Readonly<Record<string, string>>,
 ): Command {
   const entries = Object.entries(marks).map((entry) => entry.join('='));
-  return kubectlNear(object, verb, fullLabelOf(object), ...entries, '--overwrite');
+  return kubectlInNamespaceOf(object, verb, fullLabelOf(object), ...entries, '--overwrite');
 }
 
 /** Deletes a workload and its pods, but never its PVCs. */
@@ -58,7 +58,7 @@ export const stopCommands = ({ object, members, deletesClaims }: Workload): Comm
   deletionWithPods(object, { pods: members, ownsClaims: deletesClaims });
 
 /** Stops two versions of a workload when it is not known which of them runs. */
-export function stopEither(old: Workload, next: Workload | undefined): Command[] {
+export function stopBothVersions(old: Workload, next: Workload | undefined): Command[] {
   if (!next) return stopCommands(old);
   const members = [...new Set([...old.members, ...next.members])];
   // Delete the pods by name, because pods that were orphaned for the upgrade are not deleted with

@@ -6,18 +6,18 @@ import { directoryOf, familyOf, imageVolumeOf } from '../../catalog/plan/familie
 import { objectNear, type Application } from './application.ts';
 import {
   dataPathsOf,
-  isAboutData,
+  isDataSetting,
   isBelow,
   placeOf,
   settingsText,
   textsOf,
   valueOfOption,
   withSubPaths,
-  type Running,
+  type ContainerInVersion,
 } from './data-paths.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 
-export interface Server extends Running {
+export interface Server extends ContainerInVersion {
   readonly database: Database;
 }
 
@@ -72,7 +72,10 @@ export function locateVolume(volume: string, { disks, pod }: Workload): Location
 }
 
 /** Where a path of a container is. */
-export function locate(path: string, { container, workload, application }: Running): Location {
+export function locate(
+  path: string,
+  { container, workload, application }: ContainerInVersion,
+): Location {
   const database = databaseOf(container);
   const declared = database && imageVolumeOf(container.image, database);
   // The runtime mounts the image's VOLUME on top of a mount of a parent directory. A mount at the
@@ -128,7 +131,7 @@ export function directoriesOffPvc(server: Server): Directory[] {
   return directoriesOf(server).filter(({ storage }) => storage !== 'pvc');
 }
 
-export const hasPvc = ({ container, workload }: Running) =>
+export const hasPvc = ({ container, workload }: ContainerInVersion) =>
   containersOn(workload, workload.disks).includes(container);
 
 /** The claim templates whose PVCs no container mounts. */
@@ -183,7 +186,7 @@ function certainPathOf(server: Server, settings: string): string | undefined {
   // The default directory is trusted only for official images, or if the catalog knows the option
   // that moves it. Other image families use variables that the catalog does not know.
   const isKnown = option !== undefined || familyOf(container.image, database) === 'official';
-  const isMoved = [...paths].some(([name, path]) => isAboutData(name) && path !== usual);
+  const isMoved = [...paths].some(([name, path]) => isDataSetting(name) && path !== usual);
   return isKnown && !isMoved && !mayBeRedirected(server, settings, usual) ? usual : undefined;
 }
 
@@ -214,7 +217,7 @@ function mayBeRedirected(server: Server, settings: string, usual = ''): boolean 
 function likelyDirectoryOf(server: Server): Directory | undefined {
   const { database, container, workload, application } = server;
   const settings = [...dataPathsOf(container, workload, application)].flatMap(([name, path]) =>
-    isAboutData(name) ? path : [],
+    isDataSetting(name) ? path : [],
   );
   // Without a setting, any volume on a PVC may be the one with the data.
   if (settings.length === 0 && hasPvc(server)) return undefined;

@@ -6,13 +6,13 @@ import { objectNear, type Application } from './application.ts';
 import type { Workload } from './workload.ts';
 
 /** A container in one version of the application. */
-export interface Running {
+export interface ContainerInVersion {
   readonly container: Container;
   readonly workload: Workload;
   readonly application: Application;
 }
 
-export interface Place {
+export interface VolumePath {
   readonly volume: string;
   /** The path relative to the root of the volume, such as `/pgdata`. */
   readonly path: string;
@@ -25,7 +25,7 @@ const ABOUT_OTHER_FILES =
 /** `--dir=/data`, `--dir /data`, `dir: "/data"` and `dir = /data`. */
 const SETTING = /(?<![\w.-])-{0,2}([a-z][\w.-]{0,80})["']?[ \t]*[=: \t][ \t]*["']?(\/[\w./-]+)/gi;
 
-export const isAboutData = (setting: string) => ABOUT_DATA.test(setting) || setting === 'dir';
+export const isDataSetting = (setting: string) => ABOUT_DATA.test(setting) || setting === 'dir';
 
 const segmentsOf = (path: string) => path.split('/').filter((part) => part !== '' && part !== '.');
 
@@ -34,7 +34,7 @@ export const isBelow = (path: string, folder: string) =>
   `${path}/`.startsWith(`${folder.replace(/\/$/, '')}/`);
 
 /** Undefined for a path in the container's own file system. */
-export function placeOf({ volumeMounts = [] }: Container, path: string): Place | undefined {
+export function placeOf({ volumeMounts = [] }: Container, path: string): VolumePath | undefined {
   const wanted = segmentsOf(path);
   const [innermost] = volumeMounts
     .map((mount) => ({ mount, at: segmentsOf(mount.mountPath) }))
@@ -68,7 +68,7 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
   const isOfficial = database && familyOf(container.image, database) === 'official';
   const directory = isOfficial && directoryOf(container.image, database);
   const variable = database?.files?.variable;
-  const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isAboutData);
+  const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isDataSetting);
   if (directory && !isMoved) paths.set(variable ?? DATA_DIRECTORY, directory);
   return paths;
 }
@@ -136,7 +136,7 @@ export function textsOf(container: Container, workload: Workload, application: A
 }
 
 /** The container's command line, its configuration files, and its variables as `NAME=VALUE`. */
-export function settingsText({ container, workload, application }: Running): string {
+export function settingsText({ container, workload, application }: ContainerInVersion): string {
   const variables = [...variablesOf(container, workload, application)];
   return [
     ...textsOf(container, workload, application),

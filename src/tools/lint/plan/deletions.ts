@@ -18,7 +18,7 @@ const SHORT_KINDS: Readonly<Record<string, string>> = {
   OrdinalSet: 'set',
 };
 
-export const nounOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
+export const shortKindOf = ({ kind }: KubernetesObject) => SHORT_KINDS[kind] ?? kind;
 
 /** The outcomes in which an object of a built-in kind is deleted or replaced. */
 export const destroyed = ({ effect }: Change, kind: string) =>
@@ -61,7 +61,7 @@ export function isConditional(outcome: Outcome, change: Change): boolean {
  */
 export function deletionText(outcome: Outcome, change: Change): string {
   const { object, cause, action } = outcome;
-  const [noun, deleter] = [nounOf(object), change.deployer.name];
+  const [noun, deleter] = [shortKindOf(object), change.deployer.name];
   if (cause?.is === 'dependent') {
     return `The upgrade ${isConditional(outcome, change) ? 'may delete' : 'deletes'} ${labelOf(cause.of)}, to which this ${noun} belongs, so Kubernetes deletes it`;
   }
@@ -84,7 +84,7 @@ export function deletionText(outcome: Outcome, change: Change): string {
 }
 
 function whyItLeaves(object: KubernetesObject, { after, renders }: Change): string {
-  const [identity, noun] = [identityOf(object), nounOf(object)];
+  const [identity, noun] = [identityOf(object), shortKindOf(object)];
   const isIn = (objects: readonly KubernetesObject[] = []) =>
     objects.some(
       (one) => one.metadata.name === object.metadata.name && identityOf(one) === identity,
@@ -121,9 +121,12 @@ export function keepingObstacle(
 }
 
 /** The steps that prevent a deletion. */
-export function prevention(outcome: Outcome, change: Change): Pick<Problem, 'steps' | 'solved'> {
+export function preventionSteps(
+  outcome: Outcome,
+  change: Change,
+): Pick<Problem, 'steps' | 'solved'> {
   const { object, cause } = originOf(outcome, change);
-  const name = object === outcome.object ? `the ${nounOf(object)}` : labelOf(object);
+  const name = object === outcome.object ? `the ${shortKindOf(object)}` : labelOf(object);
   if (cause?.is === 'script') {
     return { steps: [{ how: `Read the script of ${labelOf(cause.of)} before you upgrade.` }] };
   }

@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Change } from './change.ts';
 import { keepCommands, markCommand } from './commands.ts';
-import { keepingObstacle, nounOf } from './deletions.ts';
+import { keepingObstacle, shortKindOf } from './deletions.ts';
 import type { Refusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
@@ -32,7 +32,7 @@ export function refusedByDeployer(
 function foreign(object: KubernetesObject, change: Change): Problem {
   const { deployer, applied, effect, renders } = change;
   const { labels = {}, annotations = {} } = deployer.ownership ?? {};
-  const [identity, noun] = [identityOf(object), nounOf(object)];
+  const [identity, noun] = [identityOf(object), shortKindOf(object)];
   const message = (origin: string) =>
     `This ${noun} already exists${origin}, but does not belong to the release. ${deployer.name} refuses the upgrade.`;
   const isInCrds = renders.previousCrds?.some((one) => identityOf(one) === identity);

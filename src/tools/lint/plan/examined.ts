@@ -6,7 +6,7 @@ import type { Change } from './change.ts';
 import { runsScript } from './effect/hook-script.ts';
 import { identityOf, isBuiltIn } from './object-names.ts';
 
-export interface Examined {
+export interface ExaminedCounts {
   /** The number of workloads in either version. */
   readonly workloads: number;
   readonly pvcs: number;
@@ -25,11 +25,11 @@ export interface Examined {
 
 const isUnderstood = (object: KubernetesObject) => operatedStoreOf(object)?.operator !== undefined;
 
-export function examinedOf({
+export function examinedCountsOf({
   before,
   after,
   renders,
-}: Pick<Change, 'before' | 'after' | 'renders'>): Examined {
+}: Pick<Change, 'before' | 'after' | 'renders'>): ExaminedCounts {
   const workloads = new Map([...before.workloads, ...after.workloads]);
   const declared = new Set(
     [before, after].flatMap((one) => objectsOfKind(one, 'PersistentVolumeClaim')).map(identityOf),
@@ -59,8 +59,8 @@ export function examinedOf({
   };
 }
 
-export function totalOf(parts: readonly Examined[]): Examined {
-  const sum = (countOf: (part: Examined) => number) =>
+export function totalOf(parts: readonly ExaminedCounts[]): ExaminedCounts {
+  const sum = (countOf: (part: ExaminedCounts) => number) =>
     parts.reduce((total, part) => total + countOf(part), 0);
   return {
     workloads: sum(({ workloads }) => workloads),

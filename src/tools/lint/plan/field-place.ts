@@ -13,7 +13,7 @@ export interface WrittenField {
  * Returns the file and line at which the field is written. Undefined if none of the documents that
  * may define the object has the field.
  */
-export function fieldPlace(
+export function fieldLocation(
   { object, path }: WrittenField,
   files: readonly SourceFile[],
 ): Place | undefined {

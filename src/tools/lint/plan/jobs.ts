@@ -2,7 +2,7 @@
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { isHook, objectsOfKind, type Application } from './application.ts';
-import { deleteCommand, kubectlNear } from './commands.ts';
+import { deleteCommand, kubectlInNamespaceOf } from './commands.ts';
 import type { Command } from './finding.ts';
 import { podsOf, type Workload } from './workload.ts';
 
@@ -39,7 +39,13 @@ export function clearCommands(jobs: readonly Workload[]): Command[] {
     isHook(object)
       ? deleteCommand(object, '--cascade=foreground')
       : // A Job that is no hook stays, because the upgrade would run it again.
-        kubectlNear(object, 'delete', 'pod', `--selector=job-name=${nameOf(object)}`, FINISHED),
+        kubectlInNamespaceOf(
+          object,
+          'delete',
+          'pod',
+          `--selector=job-name=${nameOf(object)}`,
+          FINISHED,
+        ),
   );
   return [...new Map(commands.map((one) => [one.args.join(' '), one])).values()];
 }

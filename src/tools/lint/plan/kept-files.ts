@@ -2,17 +2,17 @@
 import { CATALOG, databaseOf, entryOf } from '../../catalog/plan/catalog.ts';
 import type { Change } from './change.ts';
 import { directoriesOf, locateVolume, serverIn } from './data-directories.ts';
-import { textsOf, variablesOf, type Running } from './data-paths.ts';
+import { textsOf, variablesOf, type ContainerInVersion } from './data-paths.ts';
 import { identityOf } from './object-names.ts';
 import { nextContainer, successionsOf } from './successors.ts';
 import { allContainers } from './workload.ts';
 
 export interface ContainerPair {
-  readonly old: Running;
-  readonly next: Running;
+  readonly old: ContainerInVersion;
+  readonly next: ContainerInVersion;
 }
 
-type Pods = Omit<Running, 'container'>;
+type Pods = Omit<ContainerInVersion, 'container'>;
 
 /** The names of the volumes with data: the PVCs, and the host paths and NFS shares of a server. */
 export function keptVolumesOf({ workload, application }: Pods): string[] {
@@ -29,7 +29,7 @@ export function keptVolumesOf({ workload, application }: Pods): string[] {
 }
 
 /** The container's mounts of the volumes with data. */
-export function keptMountsOf(running: Running) {
+export function keptMountsOf(running: ContainerInVersion) {
   const volumes = keptVolumesOf(running);
   return (running.container.volumeMounts ?? []).filter(({ name }) => volumes.includes(name));
 }
@@ -76,13 +76,16 @@ function inheritsFiles({ old, next }: ContainerPair): boolean {
 }
 
 /** The containers and init containers that mount one of the volumes with data. */
-export const containersWithFiles = ({ workload, application }: Running): Running[] =>
+export const containersWithFiles = ({
+  workload,
+  application,
+}: ContainerInVersion): ContainerInVersion[] =>
   allContainers(workload)
     .map((container) => ({ container, workload, application }))
     .filter((one) => keptMountsOf(one).length > 0);
 
 /** The command lines and scripts of these containers. */
-export const scriptsOnFiles = (running: Running): string =>
+export const scriptsOnFiles = (running: ContainerInVersion): string =>
   containersWithFiles(running)
     .flatMap(({ container, workload, application }) => textsOf(container, workload, application))
     .join('\n');
@@ -91,7 +94,7 @@ export const scriptsOnFiles = (running: Running): string =>
  * Identifies the database by its image, or else by a variable that only one database has, such as
  * PGDATA.
  */
-export function databaseIn({ container, workload, application }: Running) {
+export function databaseIn({ container, workload, application }: ContainerInVersion) {
   const variables = variablesOf(container, workload, application);
   return (
     databaseOf(container) ??

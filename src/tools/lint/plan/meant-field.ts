@@ -18,7 +18,7 @@ const DISTANCE_MAX = 3;
 const EVERYWHERE = /^(name|namespace|type|kind|apiVersion|status|metadata|spec)$/;
 
 /** The path of the known field, such as `spec.containers[].volumeMounts`. */
-export function meantField(model: string, path: ValuePath): string | undefined {
+export function suggestedField(model: string, path: ValuePath): string | undefined {
   const keys = path.filter((key) => typeof key === 'string');
   const name = keys.pop() ?? '';
   const ancestors: Level[] = [];

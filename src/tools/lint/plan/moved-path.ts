@@ -4,7 +4,7 @@ import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Application } from './application.ts';
 import {
   comparablePathsOf,
-  isAboutData,
+  isDataSetting,
   isBelow,
   placeOf,
   textsOf,
@@ -89,7 +89,7 @@ function movedSetting(name: string, old: View, next: View): MovedPath | undefine
     keep: `${name} at ${from}, with the present mountPath and subPath`,
     // The finding may be uncertain, because components often share their variables, and a different
     // image may not read this variable.
-    isCertain: isAboutData(name) || (from === to && old.image === next.image),
+    isCertain: isDataSetting(name) || (from === to && old.image === next.image),
   };
 }
 

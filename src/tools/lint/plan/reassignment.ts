@@ -2,7 +2,7 @@
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import { objectNear, type Application } from './application.ts';
 import type { Change } from './change.ts';
-import { stopCommands, stopEither } from './commands.ts';
+import { stopCommands, stopBothVersions } from './commands.ts';
 import type { Command, Problem, Step } from './finding.ts';
 import { clearCommands, jobsOn } from './jobs.ts';
 import { identityOf, listText } from './object-names.ts';
@@ -53,7 +53,7 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
   const stops = [...new Map(users.map((one) => [identityOf(one.object), one]))].flatMap(
     ([identity, one]) => {
       const [first, second] = [before, after].map(({ workloads }) => workloads.get(identity));
-      return first && second ? stopEither(first, second) : stopCommands(one);
+      return first && second ? stopBothVersions(first, second) : stopCommands(one);
     },
   );
   const jobs = [before, after].flatMap((application) =>

@@ -6,7 +6,7 @@ import { imageNameOf } from '../../catalog/plan/image.ts';
 import type { Change } from './change.ts';
 import { allContainers, containersOn, mountsOf, type Disk, type Workload } from './workload.ts';
 
-export interface Succession {
+export interface WorkloadSuccessor {
   readonly old: Workload;
   /** Undefined if the component is removed. */
   readonly next: Workload | undefined;
@@ -21,7 +21,7 @@ export interface Succession {
 const CANDIDATES_MAX = 20;
 const FOLLOWER = /slave|replica|secondary|read|standby/;
 
-export function successionsOf({ before, after }: Change): Succession[] {
+export function successionsOf({ before, after }: Change): WorkloadSuccessor[] {
   const stateful = [...before.workloads]
     .filter(([, { disks }]) => disks.length > 0)
     .map(([identity, old]) => ({ old, next: after.workloads.get(identity), isGuess: false }));
@@ -38,8 +38,8 @@ export function successionsOf({ before, after }: Change): Succession[] {
  * Pairs removed workloads with added ones. The traits are tried from strongest to weakest, so that
  * a weak likeness never takes a workload from a better match.
  */
-function pairUp(gone: readonly Workload[], added: readonly Workload[]): Succession[] {
-  const pairs = new Map<Workload, Succession>();
+function pairUp(gone: readonly Workload[], added: readonly Workload[]): WorkloadSuccessor[] {
+  const pairs = new Map<Workload, WorkloadSuccessor>();
   const free = new Set(added);
   for (const allowsGuess of [false, true]) {
     for (const traitsOf of TRAITS) {

@@ -4,7 +4,7 @@ import {
   keyOfChange,
   withSettings,
   type WantedChange,
-  type Wish,
+  type RecommendedChange,
 } from '../../catalog/plan/wanted-change.ts';
 import type { Finding, RuleName } from '../plan/finding.ts';
 import { word } from '../../../core/shell/printed-commands.ts';
@@ -12,7 +12,7 @@ import type { ChartSource, Tools } from './application-source.ts';
 import { findSettings } from './find-settings.ts';
 
 /** What the first step of each rule recommends. */
-const WISHES: Partial<Record<RuleName, Wish>> = {
+const WISHES: Partial<Record<RuleName, RecommendedChange>> = {
   'rolling-update-on-rwo': { change: 'recreate-strategy' },
   'data-not-on-pvc': { change: 'persistence' },
   'eviction-blocked': { change: 'one-eviction' },

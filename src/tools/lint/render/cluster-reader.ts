@@ -11,7 +11,7 @@ type Completion = (object: KubernetesObject) => KubernetesObject;
 const PATH =
   /^\/(?:api\/(v1)|apis\/([^/]+\/[^/]+))(?:\/namespaces\/([^/]+)(?=\/))?(?:\/([^/]+)(?:\/([^/]+))?)?$/;
 
-export function readerOf(
+export function modelClusterReader(
   source: ChartSource,
   installed: readonly KubernetesObject[],
   complete: Completion = (object) => object,

@@ -10,7 +10,7 @@ import type { LintResult } from './lint-sources.ts';
 import { OPTIONS_FILE, optionsFileIn } from './options-file-names.ts';
 import type { ApplicationFlags } from './resolve-sources.ts';
 import { readUserFile } from '../../../core/user-files/user-file.ts';
-import { fieldPlace, type WrittenField } from '../plan/field-place.ts';
+import { fieldLocation, type WrittenField } from '../plan/field-place.ts';
 
 type Finder = (object: KubernetesObject) => Place | undefined;
 
@@ -21,7 +21,7 @@ const FILE_MIB_MAX = 64;
  * Returns the location of each finding in report order, in which accepted findings come last. The
  * paths are relative to the root of the git repository, as code scanning services expect.
  */
-export function placesOf(result: LintResult, flags: ApplicationFlags): Place[] {
+export function findingLocationsOf(result: LintResult, flags: ApplicationFlags): Place[] {
   const find = flags.chart === undefined ? inManifests(flags) : inChart(result, flags);
   const findField = fieldFinder(flags);
   const root = repositoryRoot(resolve('.')) ?? '.';
@@ -45,7 +45,7 @@ export function fieldFinder({ filename, kustomize, chart, recursive }: Applicati
     files ??= paths
       .flatMap((path) => (path === undefined ? [] : filesIn(path, isDeep)))
       .map((path) => ({ path, text: readSource(path) }));
-    return fieldPlace(field, files);
+    return fieldLocation(field, files);
   };
 }
 

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { chartWorkshop } from './charts.fixture.ts';
-import { placesOf } from './finding-places.ts';
+import { findingLocationsOf } from './finding-places.ts';
 import { lintSources } from './lint-sources.ts';
 import { resolveSources, type ApplicationFlags } from './resolve-sources.ts';
 
@@ -77,7 +77,7 @@ test('a finding points at its object in the template, or in the manifests', asyn
   const claim = (name: string) =>
     `apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata:\n  name: ${name}\n`;
   const linesOf = async (flags: ApplicationFlags) =>
-    placesOf(await lint(flags, tools), flags).map(
+    findingLocationsOf(await lint(flags, tools), flags).map(
       ({ file, line }) => `${file.split('/').slice(-2).join('/')}:${line}`,
     );
   const template = ['{{ .Release.Name }}-data', '{{ .Release.Name }}-logs']

@@ -8,7 +8,7 @@ import type { Renders } from '../plan/renders.ts';
 import { adviseValues } from './advise-values.ts';
 import type { ChartSource, ToolsWithFolder } from './application-source.ts';
 import { readChartFiles } from './chart-files.ts';
-import { readerOf } from './cluster-reader.ts';
+import { modelClusterReader } from './cluster-reader.ts';
 import { crdsInUse, crdsOf, renderRelease, type RenderedRelease } from './render-release.ts';
 import { renderSource } from './render-source.ts';
 import type { Sources } from './resolve-sources.ts';
@@ -56,7 +56,7 @@ type Chart = ReturnType<typeof chartOf>;
  * `crds/` before it renders.
  */
 const installation = ({ source, definitions }: Chart) => ({
-  read: readerOf(source, definitions),
+  read: modelClusterReader(source, definitions),
   definitions,
 });
 
@@ -84,7 +84,7 @@ export async function renderCharts(
     current: installed.objects,
     crds: previousCrds,
   });
-  const read = readerOf(next.source, present, rules.asStored);
+  const read = modelClusterReader(next.source, present, rules.asStored);
   const definitions = [...installed.objects, ...previousCrds, ...next.definitions];
   // Waits a second, so that a name that is built from `now` differs in the upgrade, as it would in
   // a real cluster.

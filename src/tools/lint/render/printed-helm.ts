@@ -12,7 +12,7 @@ import { csvField } from './run-helm.ts';
 import { hasSecretSetting } from './secret-texts.ts';
 import { isUrl } from './values-files.ts';
 
-export type WritingFlags = ApplicationFlags &
+export type PrintedCommandFlags = ApplicationFlags &
   Pick<ClusterOptions, 'kubeconfig' | 'context'> & {
     /** The application comes from a repository, which is read with the next three options. */
     readonly app?: string | undefined;
@@ -37,7 +37,10 @@ export interface UpgradeDetails {
  * Returns the command that performs the examined upgrade. Undefined if no printable command would
  * do exactly that.
  */
-export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): string | undefined {
+export function upgradeCommand(
+  flags: PrintedCommandFlags,
+  details: UpgradeDetails,
+): string | undefined {
   const { chart, release = 'check', namespace } = flags;
   if (chart === undefined) return applyCommand(flags);
   const hasOwnValues = previousValuesOf(flags) !== undefined;
@@ -45,23 +48,26 @@ export function upgradeCommand(flags: WritingFlags, details: UpgradeDetails): st
   // Hidden values cannot be printed, so the command must reuse them from the release. That works
   // only if the release already has them.
   if (isHiding && (hasOwnValues || flags.reusesValues)) return undefined;
-  const values = valueWords({ ...flags, values: flags.values?.map(csvField) }, flags);
+  const values = valueArguments({ ...flags, values: flags.values?.map(csvField) }, flags);
   const words = [
     release,
     ...chartWords({ ...flags, chart }, details),
-    ...optionWords({ '-n': namespace }),
+    ...optionArguments({ '-n': namespace }),
     ...(isHiding || flags.reusesValues ? ['--reset-then-reuse-values'] : []),
     // Without `--reset-values`, Helm would reuse the release's values if the given values file is
     // empty.
     ...(hasOwnValues ? ['--reset-values'] : []),
     ...values,
-    ...optionWords({ '--values': details.valuesFiles }),
-    ...clusterWords(flags, '--kube-context'),
+    ...optionArguments({ '--values': details.valuesFiles }),
+    ...clusterArguments(flags, '--kube-context'),
   ];
   return ['helm', 'upgrade', ...words].map(word).join(' ');
 }
 
-function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDetails): string[] {
+function chartWords(
+  flags: PrintedCommandFlags & { chart: string },
+  details: UpgradeDetails,
+): string[] {
   const { chart, version } = flags;
   if (isLocalChart(flags))
     return [chart, ...(lacksDependencies(chart) ? ['--dependency-update'] : [])];
@@ -72,23 +78,26 @@ function chartWords(flags: WritingFlags & { chart: string }, details: UpgradeDet
   const exact = isPinned ? version : (details.chartVersion ?? version);
   return [
     withoutLogin(name),
-    ...optionWords({ '--version': exact, '--repo': repo }),
+    ...optionArguments({ '--version': exact, '--repo': repo }),
     ...(details.usesPlainHttp ? ['--plain-http'] : []),
   ];
 }
 
-export const isOfRepository = (flags: WritingFlags): boolean =>
-  flags.app !== undefined && flags.chart === undefined && manifestWords(flags).length === 0;
+export const isOfRepository = (flags: PrintedCommandFlags): boolean =>
+  flags.app !== undefined && flags.chart === undefined && manifestArguments(flags).length === 0;
 
-function applyCommand(flags: WritingFlags): string | undefined {
+function applyCommand(flags: PrintedCommandFlags): string | undefined {
   if (isOfRepository(flags)) return undefined;
   if (flags.filename?.some((path) => !isRepeatable(path))) return undefined;
-  const place = [...optionWords({ '-n': flags.namespace }), ...clusterWords(flags, '--context')];
-  return ['kubectl', 'apply', ...manifestWords(flags), ...place].map(word).join(' ');
+  const place = [
+    ...optionArguments({ '-n': flags.namespace }),
+    ...clusterArguments(flags, '--context'),
+  ];
+  return ['kubectl', 'apply', ...manifestArguments(flags), ...place].map(word).join(' ');
 }
 
 /** `revision` is that of the installed release. */
-export function rollbackCommand(flags: WritingFlags, revision?: number): string | undefined {
+export function rollbackCommand(flags: PrintedCommandFlags, revision?: number): string | undefined {
   const { chart, release = 'check', namespace, previous, kustomize } = flags;
   if (chart === undefined) {
     if (previous === undefined) return undefined;
@@ -102,21 +111,29 @@ export function rollbackCommand(flags: WritingFlags, revision?: number): string 
     // Always name a revision. Otherwise Helm rolls back to the second-to-last one, which may be the
     // failed upgrade.
     String(revision ?? UNKNOWN_REVISION),
-    ...optionWords({ '-n': namespace }),
-    ...clusterWords(flags, '--kube-context'),
+    ...optionArguments({ '-n': namespace }),
+    ...clusterArguments(flags, '--kube-context'),
   ];
   return ['helm', 'rollback', ...words].map(word).join(' ');
 }
 
-export function manifestWords({ filename, recursive, kustomize }: WritingFlags): string[] {
-  return [...optionWords({ '-f': filename, '-k': kustomize }), ...(recursive ? ['-R'] : [])];
+export function manifestArguments({
+  filename,
+  recursive,
+  kustomize,
+}: PrintedCommandFlags): string[] {
+  return [...optionArguments({ '-f': filename, '-k': kustomize }), ...(recursive ? ['-R'] : [])];
 }
 
 /** Omits passwords, and pipes, which cannot be read again. `prefix` starts each option. */
-export function valueWords(given: ValueFlags, flags: WritingFlags, prefix = '--'): string[] {
+export function valueArguments(
+  given: ValueFlags,
+  flags: PrintedCommandFlags,
+  prefix = '--',
+): string[] {
   const { values, set, setString, setFile } = given;
   const isShown = (setting: string) => !isHidden(setting, given, flags);
-  return optionWords({
+  return optionArguments({
     [`${prefix}values`]: values?.filter(isRepeatable),
     [`${prefix}set`]: set?.filter(isShown),
     [`${prefix}set-string`]: setString?.filter(isShown),
@@ -124,13 +141,17 @@ export function valueWords(given: ValueFlags, flags: WritingFlags, prefix = '--'
   });
 }
 
-function isHidden(setting: string, { set = [], setString = [] }: ValueFlags, flags: WritingFlags) {
+function isHidden(
+  setting: string,
+  { set = [], setString = [] }: ValueFlags,
+  flags: PrintedCommandFlags,
+) {
   // The name and the value of an environment variable may be given in two options.
   const isVariable = /\]\.(name|value)=/.test(setting) && hasSecretSetting([...set, ...setString]);
   return hasSecretSetting([setting]) || isVariable || flags.isSecret?.(setting) === true;
 }
 
-export function hasUnprintedValues(given: ValueFlags, flags: WritingFlags): boolean {
+export function hasUnprintedValues(given: ValueFlags, flags: PrintedCommandFlags): boolean {
   const { values = [], set = [], setString = [], setFile = [] } = given;
   return (
     [...set, ...setString].some((setting) => isHidden(setting, given, flags)) ||
@@ -148,10 +169,12 @@ function isRepeatable(path: string): boolean {
   return isUrl(path) || statSync(path, { throwIfNoEntry: false })?.isFIFO() !== true;
 }
 
-export const clusterWords = ({ kubeconfig, context }: WritingFlags, contextFlag: string) =>
-  optionWords({ '--kubeconfig': kubeconfig, [contextFlag]: context });
+export const clusterArguments = (
+  { kubeconfig, context }: PrintedCommandFlags,
+  contextFlag: string,
+) => optionArguments({ '--kubeconfig': kubeconfig, [contextFlag]: context });
 
-export function optionWords(options: Record<string, string | readonly string[] | undefined>) {
+export function optionArguments(options: Record<string, string | readonly string[] | undefined>) {
   return Object.entries(options).flatMap(([flag, values = []]) =>
     [values].flat().flatMap((value) => [flag, withoutLogin(value)]),
   );

@@ -19,7 +19,7 @@ import {
 import { servedKindsOf } from './cluster-apis.ts';
 import { identityOf, isLocalChart, locateChart } from './locate-chart.ts';
 import { OPTIONS_FILE, OPTIONS_FILES } from './options-file-names.ts';
-import { settleSetFile, settleValues } from './values-files.ts';
+import { resolveSetFile, resolveValuesFile } from './values-files.ts';
 
 export interface ValueFlags {
   readonly values?: readonly string[] | undefined;
@@ -128,10 +128,10 @@ async function resolveCharts(chart: string, flags: ApplicationFlags, tools: Tool
   // This call rejects a malformed Kubernetes version before anything is downloaded.
   servedKindsOf(flags);
   const settled = ({ values = [], set = [], setString = [], setFile = [] }: ValueFlags) => ({
-    values: values.map((path) => settleValues(path, tools.folder)),
+    values: values.map((path) => resolveValuesFile(path, tools.folder)),
     set,
     setString,
-    setFile: setFile.map((setting) => settleSetFile(setting, tools.folder)),
+    setFile: setFile.map((setting) => resolveSetFile(setting, tools.folder)),
   });
   const own = previousValuesOf(flags);
   const [values, previousValues] = [settled(flags), own && settled(own)];

@@ -21,7 +21,7 @@ export function valuesFile(path: string): UserFile {
 export const isUrl = (path: string) => path.includes('://');
 
 /** Checks the values, and returns an absolute path of a regular file with them. */
-export function settleValues(path: string, folder: string): string {
+export function resolveValuesFile(path: string, folder: string): string {
   if (isUrl(path)) return path;
   if (path !== '-' && !existsSync(path)) throw inputError(`the values file ${path} does not exist`);
   // /dev/stdin and /dev/fd/N may be regular files, but in helm's process those paths would refer to
@@ -34,9 +34,9 @@ export function settleValues(path: string, folder: string): string {
 }
 
 /**
- * Like `settleValues`, for the files in `--set-file a=FILE,b=FILE`. Their content is not validated.
+ * Like `resolveValuesFile`, for the files in `--set-file a=FILE,b=FILE`. Their content is not validated.
  */
-export function settleSetFile(setting: string, folder: string): string {
+export function resolveSetFile(setting: string, folder: string): string {
   const pairs = setting.split(/(?<!\\),/).map((pair) => {
     const [, key, path] = /^((?:\\.|[^=\\])+)=(.+)$/s.exec(pair) ?? [];
     if (path === undefined) throw inputError(`--set-file ${pair} is not of the form KEY=FILE`);

@@ -4,7 +4,7 @@ import { claim, deployment, hook, object, set, workload } from '../manifests.fix
 import type { Acceptance } from '../plan/finding.ts';
 import type { Renders } from '../plan/renders.ts';
 import { lintText } from '../report/text.ts';
-import { upgradeCommand, type WritingFlags } from './printed-helm.ts';
+import { upgradeCommand, type PrintedCommandFlags } from './printed-helm.ts';
 import { writeFindings } from './write-findings.ts';
 
 const FLAGS = { chart: './chart', release: 'db' };
@@ -49,7 +49,7 @@ test('unchanged warnings are folded into the line that says what was examined', 
   ]);
 });
 
-test.each<[WritingFlags, string | undefined]>([
+test.each<[PrintedCommandFlags, string | undefined]>([
   [{ chart: './new', repo: 'https://example.com', previousVersion: '1.0.0' }, './new'],
   [{ chart: 'db', repo: 'https://example.com' }, 'db --version 2.0.0 --repo https://example.com'],
   [

@@ -1,6 +1,6 @@
 // Makes a report of findings, with commands for the user's shell, application and cluster.
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
-import { RECENT_HELM, rollsBackOverKept } from '../plan/effect/helm-versions.ts';
+import { RECENT_HELM, canRollBackKeptObjects } from '../plan/effect/helm-versions.ts';
 import type { Command, Finding, Step } from '../plan/finding.ts';
 import { labelOf, listText } from '../plan/object-names.ts';
 import { withoutSecrets } from '../plan/without-secrets.ts';
@@ -8,21 +8,21 @@ import type { LintReport, WrittenFinding, WrittenStep } from '../report/report.t
 import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
 import type { LintResult } from './lint-sources.ts';
 import {
-  clusterWords,
+  clusterArguments,
   hasUnprintedValues,
   isOfRepository,
-  manifestWords,
-  optionWords,
+  manifestArguments,
+  optionArguments,
   rollbackCommand,
   upgradeCommand,
-  valueWords,
-  type WritingFlags,
+  valueArguments,
+  type PrintedCommandFlags,
 } from './printed-helm.ts';
 import { settingsInSecrets } from './report-secrets.ts';
 import { allSettings, previousValuesOf } from './resolve-sources.ts';
 import { fieldFinder } from './finding-places.ts';
 
-export function writeFindings(result: LintResult, given: WritingFlags): LintReport {
+export function writeFindings(result: LintResult, given: PrintedCommandFlags): LintReport {
   const { change, examined } = result;
   const findings = withoutSecrets(result.findings, change);
   const secret = new Set(
@@ -52,7 +52,7 @@ export function writeFindings(result: LintResult, given: WritingFlags): LintRepo
 const RELEASE_NOTE =
   'The names in the commands are those of a release named check. For yours, pass --release and -n.';
 
-function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> {
+function remedyOf(result: LintResult, flags: PrintedCommandFlags): Partial<LintReport> {
   const errors = result.findings.filter(({ severity }) => severity === 'error');
   // The commands of an accepted error are not printed, so they resolve nothing.
   const solved = errors.filter((one) => one.solved && one.accepted === undefined);
@@ -76,7 +76,7 @@ function remedyOf(result: LintResult, flags: WritingFlags): Partial<LintReport> 
   };
 }
 
-function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingFlags) {
+function wayBack(solved: readonly Finding[], result: LintResult, flags: PrintedCommandFlags) {
   const undo = solved.toReversed().flatMap((one) => one.solved?.undo ?? []);
   const command = rollbackCommand(flags, result.revision);
   // Several findings may need the same pods stopped.
@@ -105,7 +105,7 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
       `That deletes ${listText(doomed)}, with what the new version has written there.`,
     result.revision === undefined &&
       'Replace REVISION with the one that was deployed before the upgrade (see `helm history`). Without it, Helm may go to the failed upgrade.',
-    rollsBackOverKept(renders.helmVersion ?? RECENT_HELM)
+    canRollBackKeptObjects(renders.helmVersion ?? RECENT_HELM)
       ? 'Helm before 4.2 may stop at a kept PVC; then repeat the command.'
       : 'This version of Helm stops at an object that was kept ("no … with the name … found"). Then repeat the command, and delete the workloads that only the new version has.',
   ];
@@ -115,12 +115,12 @@ function wayBack(solved: readonly Finding[], result: LintResult, flags: WritingF
   ];
 }
 
-const writeStep = ({ how, commands = [] }: Step, flags: WritingFlags): WrittenStep => ({
+const writeStep = ({ how, commands = [] }: Step, flags: PrintedCommandFlags): WrittenStep => ({
   how,
   commands: commands.map((command) => commandText(command, flags)),
 });
 
-function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
+function writeFinding(finding: Finding, flags: PrintedCommandFlags): WrittenFinding {
   const { rule, severity, object, message, scenarios, from, isUnchanged } = finding;
   const steps = [
     ...finding.steps.map((step) => writeStep(step, flags)),
@@ -136,8 +136,8 @@ function writeFinding(finding: Finding, flags: WritingFlags): WrittenFinding {
   return { rule, severity, object: labelOf(object), ...place, message, fix, steps, ...origin };
 }
 
-function commandText({ program, args, outputFile }: Command, flags: WritingFlags): string {
-  const words = [...args, ...clusterWords(flags, '--context')];
+function commandText({ program, args, outputFile }: Command, flags: PrintedCommandFlags): string {
+  const words = [...args, ...clusterArguments(flags, '--context')];
   if (program === 'ordinal') return ordinalCommand(...words);
   const text = [program, ...words].map(word).join(' ');
   if (outputFile === undefined) return text;
@@ -146,15 +146,19 @@ function commandText({ program, args, outputFile }: Command, flags: WritingFlags
   return process.platform === 'win32' ? saving : `(umask 077 && ${saving})`;
 }
 
-function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+function checkStep(scenarios: readonly string[], flags: PrintedCommandFlags): WrittenStep {
   if (isOfRepository(flags)) return repositoryCheckStep(scenarios, flags);
   const upgrades = scenarios.includes('upgrade');
   const ofPrevious = upgrades ? previousValuesOf(flags) : undefined;
   const words = [
-    ...manifestWords(flags),
-    ...optionWords({ '--chart': flags.chart, '--version': flags.version, '--repo': flags.repo }),
-    ...valueWords(flags, flags),
-    ...optionWords({
+    ...manifestArguments(flags),
+    ...optionArguments({
+      '--chart': flags.chart,
+      '--version': flags.version,
+      '--repo': flags.repo,
+    }),
+    ...valueArguments(flags, flags),
+    ...optionArguments({
       '--kube-version': flags.kubeVersion,
       '--api-versions': flags.apiVersions,
       '--release': flags.release,
@@ -162,8 +166,8 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
       '--previous': upgrades ? flags.previous : undefined,
       '--previous-version': upgrades ? flags.previousVersion : undefined,
     }),
-    ...valueWords(ofPrevious ?? {}, flags, '--previous-'),
-    ...optionWords({ '--only': scenarios.join() }),
+    ...valueArguments(ofPrevious ?? {}, flags, '--previous-'),
+    ...optionArguments({ '--only': scenarios.join() }),
   ];
   const isHiding = [flags, ofPrevious ?? {}].some((given) => hasUnprintedValues(given, flags));
   const lacking = [
@@ -181,12 +185,15 @@ function checkStep(scenarios: readonly string[], flags: WritingFlags): WrittenSt
  * The `ordinal check` command for an application of a repository. It needs no values or previous
  * version, because those are read from the repository.
  */
-function repositoryCheckStep(scenarios: readonly string[], flags: WritingFlags): WrittenStep {
+function repositoryCheckStep(
+  scenarios: readonly string[],
+  flags: PrintedCommandFlags,
+): WrittenStep {
   const words = [
-    ...optionWords({ '--app': flags.app, '--since': flags.since }),
+    ...optionArguments({ '--app': flags.app, '--since': flags.since }),
     ...(flags.offline ? ['--offline'] : []),
     ...(flags.allowExec ? ['--allow-exec'] : []),
-    ...optionWords({ '--only': scenarios.join() }),
+    ...optionArguments({ '--only': scenarios.join() }),
   ];
   const how = 'See what happens on a throw-away cluster:';
   return { how, commands: [ordinalCommand('check', ...words)] };

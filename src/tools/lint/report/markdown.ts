@@ -8,7 +8,7 @@ import {
   shownFindings,
   stepText,
   summaryOf,
-  foldedUnexamined,
+  groupedUnexamined,
   unexaminedText,
   type LintReport,
   type View,
@@ -18,7 +18,7 @@ import {
 
 export function lintMarkdown(report: LintReport, view: View): string {
   const { accepted, resolved, upgrade, rollback, note } = report;
-  const unexamined = foldedUnexamined(report);
+  const unexamined = groupedUnexamined(report);
   const paragraphs = [
     '## ordinal lint',
     ...(note === undefined ? [] : [escaped(note)]),

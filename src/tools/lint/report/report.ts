@@ -1,6 +1,6 @@
 // Findings as people and programs get them, with commands to paste into a shell.
 import { append } from '../../../core/base/pure/lists.ts';
-import type { Examined } from '../plan/examined.ts';
+import type { ExaminedCounts } from '../plan/examined.ts';
 import type { RuleName } from '../plan/finding.ts';
 import { listText } from '../plan/object-names.ts';
 import type { DeployerName } from '../plan/repository/rendered-application.ts';
@@ -78,7 +78,7 @@ export interface LintReport {
   readonly rollback?: readonly WrittenStep[];
   /** What the commands assume. */
   readonly note?: string;
-  readonly examined: Examined;
+  readonly examined: ExaminedCounts;
   /**
    * For a repository: the affected applications, or else all. For manifests: the declared
    * applications that were not read.
@@ -126,7 +126,7 @@ export function unexaminedText({ reason = '', accepted }: WrittenApplication): s
 const ALIKE_MAX = 3;
 
 /** For people: many applications with the same reason are one entry. */
-export function foldedUnexamined(report: LintReport): WrittenApplication[] {
+export function groupedUnexamined(report: LintReport): WrittenApplication[] {
   const groups = new Map<string, WrittenApplication[]>();
   for (const one of unexaminedOf(report)) append(groups, one.deployer + unexaminedText(one), one);
   return [...groups.values()].flatMap((group) => {
@@ -247,7 +247,7 @@ export function summaryOf(report: LintReport, view: View): string {
   return `Found ${found}${rest}, and ${scope}${length === 0 ? '.' : `, with ${examinedText(examined)}`}`;
 }
 
-function examinedText({ workloads, pvcs, customResources, notExamined }: Examined): string {
+function examinedText({ workloads, pvcs, customResources, notExamined }: ExaminedCounts): string {
   const ifAny = (count: number, noun: string) => (count > 0 ? [counted(count, noun)] : []);
   const done = [
     counted(workloads, 'workload'),

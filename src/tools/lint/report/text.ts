@@ -9,7 +9,7 @@ import {
   shownFindings,
   stepText,
   summaryOf,
-  foldedUnexamined,
+  groupedUnexamined,
   unexaminedText,
   type LintReport,
   type View,
@@ -46,7 +46,7 @@ export function lintText(report: LintReport, view: View = {}): string {
   const paragraphs = [
     ...shownFindings(report, view).map(findingLines),
     ...accepted.map(({ object, rule, reason }) => [`accepted: ${object} [${rule}]`, `  ${reason}`]),
-    ...foldedUnexamined(report).map((one) => [
+    ...groupedUnexamined(report).map((one) => [
       `not examined: ${one.name} [${one.deployer}]`,
       ...unexaminedText(one)
         .split('\n')

@@ -22,7 +22,7 @@ interface Blocker {
  * Finds the error that explains why an application is missing from one revision. `node` is the
  * application in the revision that has it, and `deployment` is the other revision.
  */
-export function blockerOf(
+export function missingApplicationCause(
   node: Node,
   deployment: Deployment,
   changedFiles: readonly string[],

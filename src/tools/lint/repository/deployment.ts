@@ -75,7 +75,7 @@ export function addNode(application: Application, position: Position, deployment
   );
   const render = async () => (node.result ??= await rendered());
   const destination = application.destination ?? parent?.destination ?? '';
-  const isBranch = mayBeBranch(application, deployment.revision);
+  const isBranch = mayDeclareApplications(application, deployment.revision);
   const node: Node = { application, key, root, parent, twin, destination, isBranch, render };
   root.nodes.set(key, node);
   const { tree } = deployment.revision;
@@ -111,7 +111,7 @@ export const declarationsIn = (file: string, revision: Revision) =>
       return { ...one, metadata: { ...one.metadata, namespace } };
     });
 
-export const mayBeBranch = (application: Application, revision: Revision) =>
+export const mayDeclareApplications = (application: Application, revision: Revision) =>
   !application.isRelease &&
   (application.mayDeclare === true ||
     application.inputs.some((file) => sourcesIn(file, revision).some((one) => one.isBranch)) ||

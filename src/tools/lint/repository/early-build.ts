@@ -3,7 +3,7 @@
 // a build is reused only for the same files.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Application, Scope } from './application.ts';
-import { declarationsIn, mayBeBranch } from './deployment.ts';
+import { declarationsIn, mayDeclareApplications } from './deployment.ts';
 import { depthOf, type FileTree } from './git/file-tree.ts';
 import { startBuild } from './render/run-kustomize.ts';
 import { revisionsOf, type Clone, type Revision } from './revision.ts';
@@ -34,7 +34,7 @@ export async function startEarlyBuild(tree: FileTree, clone: Clone, workspace: W
   };
   for (const declaration of topDeclarations(revision)) {
     const parent = (await guessApplications(declaration, scope)).find(
-      (one) => one.inputs.length >= FILES_MIN && mayBeBranch(one, revision),
+      (one) => one.inputs.length >= FILES_MIN && mayDeclareApplications(one, revision),
     );
     if (parent?.kustomization) return await startBuild(parent.kustomization, revision);
   }

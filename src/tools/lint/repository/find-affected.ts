@@ -21,7 +21,7 @@ import {
   type Deployments,
   type Pair,
 } from './pair-applications.ts';
-import { startsOf } from './related-applications.ts';
+import { dashPrefixesOf } from './related-applications.ts';
 import { chartInputs } from './render/assemble-chart.ts';
 import { sourcesIn } from './sources/declarations.ts';
 
@@ -190,7 +190,7 @@ function changedObjects(pair: Pair): string[] {
   return [...before.keys(), ...after.keys()]
     .filter((key) => before.get(key) !== after.get(key))
     .flatMap((key: string) =>
-      key.startsWith('Secret/') ? startsOf(posix.basename(key)) : posix.basename(key),
+      key.startsWith('Secret/') ? dashPrefixesOf(posix.basename(key)) : posix.basename(key),
     );
 }
 

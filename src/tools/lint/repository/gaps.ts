@@ -11,7 +11,7 @@ import { lockedVersion } from './render/chart-lock.ts';
 import type { Revision } from './revision.ts';
 
 /** Why the application is not fully examined. `revision` is the current one. */
-export const gapOf = (pair: Pair, revision: Revision) =>
+export const whyNotExamined = (pair: Pair, revision: Revision) =>
   [sourceGap, repositoryGap, branchGap, digestGap, lockGap]
     .map((find) => find(pair, revision))
     .find(Boolean);
@@ -20,7 +20,10 @@ export const gapOf = (pair: Pair, revision: Revision) =>
  * Reports a change to a git submodule among the application's inputs. Submodules are not read, so
  * the render lacks their files.
  */
-export function submoduleGap(pair: Pair, { previous, current }: Deployments): string | undefined {
+export function submoduleChangeText(
+  pair: Pair,
+  { previous, current }: Deployments,
+): string | undefined {
   if (!previous) return undefined;
   const [before, after] = [previous.revision.tree, current.revision.tree];
   const unread = sidesOf(pair)

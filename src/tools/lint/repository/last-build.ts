@@ -1,7 +1,7 @@
 // If an application cannot be built in the base revision, the cluster still runs an earlier commit
 // of it. A change that repairs it is therefore compared with that commit. All other applications
 // are still compared with the base.
-import { repairedIn } from '../plan/repository/pairs.ts';
+import { repairedApplicationIds } from '../plan/repository/pairs.ts';
 import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
 import { findAffected } from './find-affected.ts';
 import { findDeployment } from './find-roots.ts';
@@ -15,7 +15,7 @@ import { pathsOf, referredPaths } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
 import { revisionsOf, type Clone } from './revision.ts';
 
-export interface Past {
+export interface GitHistory {
   /** The base. */
   readonly commit: string;
   readonly git: Git;
@@ -47,7 +47,7 @@ interface Repair {
  */
 const ATTEMPTS_MAX = 10;
 
-export async function withLastBuilds(first: Comparison, past: Past): Promise<Revisions> {
+export async function withLastBuilds(first: Comparison, past: GitHistory): Promise<Revisions> {
   let { revisions } = first;
   let repairs = repairsIn(first);
   let history = repairs.length > 0 ? await historyOf(past.commit, past.git) : [];
@@ -64,7 +64,7 @@ export async function withLastBuilds(first: Comparison, past: Past): Promise<Rev
     const built = new Set(repairs.filter((one) => !open.includes(one)).map(({ id }) => id));
     revisions = replaced(revisions, earlier.revisions, { ids: built, commit });
     // Once a parent can be built, it may reveal a child that is broken too.
-    const left = new Set(repairedIn(revisions));
+    const left = new Set(repairedApplicationIds(revisions));
     const children = stillBroken.filter(
       ({ id }) => left.has(id) && !repairs.some((one) => one.id === id),
     );
@@ -75,7 +75,7 @@ export async function withLastBuilds(first: Comparison, past: Past): Promise<Rev
 }
 
 function repairsIn({ revisions, pairs, deployments }: Comparison): Repair[] {
-  const ids = new Set(repairedIn(revisions));
+  const ids = new Set(repairedApplicationIds(revisions));
   const pathsIn = (pair: Pair) =>
     SIDES.flatMap((side) => {
       const [node, revision] = [pair[side], deployments[side]?.revision];
@@ -99,7 +99,7 @@ const isBelow = (node: Node, pairs: readonly Pair[]) =>
 async function compareWith(
   commit: string,
   repairs: readonly Repair[],
-  { first, git, clone, commit: base }: Past & { readonly first: Comparison },
+  { first, git, clone, commit: base }: GitHistory & { readonly first: Comparison },
 ): Promise<Comparison> {
   const { tree, workspace } = first.deployments.current.revision;
   const below = [...new Set(repairs.flatMap(({ pathsBelow }) => pathsBelow))];

@@ -5,7 +5,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { buildError } from '../render/application-source.ts';
 import { cached, listAt, once, orElse, textAt } from './fields.ts';
 import { pathFrom, type FileTree } from './git/file-tree.ts';
-import { shared, type Workspace } from './workspace.ts';
+import { computeOnce, type Workspace } from './workspace.ts';
 
 export interface ManifestIndex {
   /** Empty for the templates of charts. */
@@ -69,7 +69,7 @@ function isTemplate(file: string, tree: FileTree): boolean {
 export function manifestIndex(tree: FileTree, workspace: Workspace): ManifestIndex {
   /** Files with the same content share the result, also between revisions. */
   const byContent = <T>(what: string, compute: (file: string) => T) => {
-    const results = shared(workspace, what, () => new Map<string, T>());
+    const results = computeOnce(workspace, what, () => new Map<string, T>());
     return (file: string) => cached(results, tree.idOf(file), () => compute(file));
   };
   const readText = byContent('texts', (file) => orElse(() => tree.text(file), ''));

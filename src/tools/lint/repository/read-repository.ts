@@ -15,7 +15,7 @@ import { isWithin } from './git/file-tree.ts';
 import { findBase, repositoryRoot } from './git/find-base.ts';
 import { changedPaths, commitTree, workingTree } from './git/read-trees.ts';
 import { askGit, type Git } from './git/run-git.ts';
-import { withLastBuilds, type Past } from './last-build.ts';
+import { withLastBuilds, type GitHistory } from './last-build.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
 import { pathsOf } from './places.ts';
 import { renderRevisions } from './render-revisions.ts';
@@ -34,7 +34,7 @@ export interface Repository {
   /** The base's name in messages. Undefined if there is no commit yet. */
   readonly baseName: string | undefined;
   /** Absent if nothing differs from the base. */
-  readonly past?: Past | undefined;
+  readonly past?: GitHistory | undefined;
 }
 
 export async function readRepository(

@@ -25,7 +25,7 @@ export async function usersOfSecrets(
 ): Promise<Node[]> {
   const secrets = new Set(changed.flatMap(changedSecrets));
   if (secrets.size === 0) return [];
-  const starts = new Set([...secrets].flatMap(startsOf));
+  const starts = new Set([...secrets].flatMap(dashPrefixesOf));
   const isUser = async ({ application }: Node) => {
     const { declaration, inputs, settings, isRelease } = application;
     const mayBeChart = isRelease === true || application.deployer === 'argocd';
@@ -44,7 +44,7 @@ export async function usersOfSecrets(
  * The dash-separated prefixes of a name. A chart names its Secrets after the release, so the Secret
  * `db-auth` may belong to the release `db-auth` or `db`.
  */
-export const startsOf = (name: string) =>
+export const dashPrefixesOf = (name: string) =>
   name.split('-').map((_, index, parts) => parts.slice(0, index + 1).join('-'));
 
 export function providersOfStorage(changed: readonly Versions[], deployment: Deployment): Node[] {

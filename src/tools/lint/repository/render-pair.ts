@@ -7,7 +7,7 @@ import { BuildError } from '../render/application-source.ts';
 import { renderCharts } from '../render/lint-sources.ts';
 import { isRelease, type Output, type Release } from './application.ts';
 import { asFailure } from './deployment.ts';
-import { gapOf } from './gaps.ts';
+import { whyNotExamined } from './gaps.ts';
 import { hasFailed } from './node.ts';
 import { SIDES, sidesOf, type Pair } from './pair-applications.ts';
 import type { Revision } from './revision.ts';
@@ -51,7 +51,7 @@ export async function renderPair(pair: Pair, revision: Revision, { isJudged = tr
   const upgrade = isUpgrade
     ? await renderUpgrade(old, next, revision).catch(() => undefined)
     : undefined;
-  const gap = gapOf(pair, revision);
+  const gap = whyNotExamined(pair, revision);
   if (upgrade) return { ...upgrade, current: { ...upgrade.current, gap } };
   const [before, after] = await Promise.all([alone(previous, revision), alone(current, revision)]);
   const hasSecret = isJudged && after?.objects.some(({ kind }) => kind === 'Secret');

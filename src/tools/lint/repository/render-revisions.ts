@@ -1,10 +1,10 @@
 // Renders the chosen applications, and gives them the form that the rules take.
 import { posix } from 'node:path';
 import type { RenderedApplication, Revisions } from '../plan/repository/rendered-application.ts';
-import { blockerOf } from './blockers.ts';
+import { missingApplicationCause } from './blockers.ts';
 import { inParallel } from './deployment.ts';
 import { mappingsAt, orElse, textAt } from './fields.ts';
-import { submoduleGap } from './gaps.ts';
+import { submoduleChangeText } from './gaps.ts';
 import { isWithin, pathFrom } from './git/file-tree.ts';
 import { ancestorsOf, nodesOf, type Node } from './node.ts';
 import { SIDES, sidesOf, type Deployments, type Pair } from './pair-applications.ts';
@@ -136,7 +136,7 @@ function addUnread(
 ): void {
   const { deployments, changedFiles, pairOf } = surroundings;
   for (const [pair, result] of results) {
-    const gap = submoduleGap(pair, deployments);
+    const gap = submoduleChangeText(pair, deployments);
     for (const side of SIDES) {
       const [rendered, deployment, other] = [
         result[side],
@@ -145,7 +145,10 @@ function addUnread(
       ];
       if (rendered && gap !== undefined) result[side] = { ...rendered, gap: rendered.gap ?? gap };
       const blocker =
-        !pair[side] && other && deployment && blockerOf(other, deployment, changedFiles);
+        !pair[side] &&
+        other &&
+        deployment &&
+        missingApplicationCause(other, deployment, changedFiles);
       if (!blocker) continue;
       result[side] = failed(blocker.error, deployment.revision);
       // The entry for the unreadable file is dropped, because its applications are reported
@@ -168,7 +171,7 @@ function leftBehind({ previous, current }: Pair, { tree, index }: Revision): str
   ].find((file) => index.kindsIn(file).length > 0 && !to.some((one) => isWithin(file, one)));
 }
 
-interface Surroundings {
+interface ChangedDeployments {
   readonly deployments: Deployments;
   readonly changedFiles: readonly string[];
 }
@@ -179,7 +182,7 @@ const isDeclared = ({ application }: Node) => application.declaration !== undefi
 function isUnused(
   pair: Pair,
   renders: Partial<Record<keyof Deployments, Rendered | undefined>>,
-  { deployments, changedFiles }: Surroundings,
+  { deployments, changedFiles }: ChangedDeployments,
 ): boolean {
   const nodes = sidesOf(pair);
   // A kustomization that declares applications is the entry point of a cluster.

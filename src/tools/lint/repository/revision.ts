@@ -5,10 +5,10 @@ import { commitTree } from './git/read-trees.ts';
 import { isPinned, remoteTree, repositoryName } from './git/remote-tree.ts';
 import { commitOf } from './git/run-git.ts';
 import { manifestIndex, type ManifestIndex } from './manifest-index.ts';
-import { shared, type Workspace } from './workspace.ts';
+import { computeOnce, type Workspace } from './workspace.ts';
 
 /** A folder or a file in some git repository. */
-export interface GitPlace {
+export interface GitLocation {
   /** Absent for the user's repository. */
   readonly url?: string | undefined;
   /** A branch, a tag or a commit. */
@@ -33,8 +33,8 @@ export interface Revision extends RenderMode {
    * Whether the place is in `tree`. Any branch of this repository counts, because the change is
    * assumed to be merged into it.
    */
-  isHere(place: GitPlace): boolean;
-  treeOf(place: GitPlace): Promise<FileTree>;
+  isHere(place: GitLocation): boolean;
+  treeOf(place: GitLocation): Promise<FileTree>;
 }
 
 export interface Clone {
@@ -59,11 +59,11 @@ export function revisionsOf(
       .filter(({ path }) => exists(path));
     return new Set([...remotes, ...proven.flatMap(({ url }) => url ?? [])].map(repositoryName));
   });
-  const isOwn = ({ url, path }: GitPlace) =>
+  const isOwn = ({ url, path }: GitLocation) =>
     url === undefined || exists(path) || ownNames().has(repositoryName(url));
-  const isHere = (place: GitPlace) =>
+  const isHere = (place: GitLocation) =>
     isOwn(place) && !isPinned(place.revision ?? '') && !tags.includes(place.revision ?? '');
-  const otherTree = async (place: GitPlace) => {
+  const otherTree = async (place: GitLocation) => {
     const { url = remotes[0] ?? '', revision = 'HEAD' } = place;
     const git = { ...workspace, cwd: workspace.root };
     const isClone = remotes.map(repositoryName).includes(repositoryName(url));
@@ -81,20 +81,20 @@ export function revisionsOf(
     treeOf: async (place) =>
       isHere(place)
         ? tree
-        : await shared(workspace, `tree ${place.url} ${place.revision} ${isOwn(place)}`, () =>
+        : await computeOnce(workspace, `tree ${place.url} ${place.revision} ${isOwn(place)}`, () =>
             otherTree(place),
           ),
   }));
 }
 
 /** The name of the branch, or an empty string for the usual names of the default branch. */
-export const branchOf = ({ revision = '' }: GitPlace) =>
+export const branchOf = ({ revision = '' }: GitLocation) =>
   revision.replace(/^refs\/heads\//, '').replace(/^(HEAD|main|master)$/, '');
 
 /** A path in a manifest of Argo CD or Flux, which starts at the root even with a slash. */
 export const rootedPath = (path = '.') => pathFrom('.', path.replace(/^\/+/, '') || '.');
 
-function namedPlaces(index: ManifestIndex): GitPlace[] {
+function namedPlaces(index: ManifestIndex): GitLocation[] {
   const specs = (kind: string) => index.objectsOfKind(kind).map(([, one]) => at(one, 'spec'));
   const ofArgo = specs('Application')
     .flatMap((spec) => [at(spec, 'source'), ...listAt(spec, 'sources')])

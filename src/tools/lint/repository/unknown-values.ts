@@ -9,12 +9,12 @@ import {
 } from '../../../core/api/meta/object.ts';
 import type { UnknownValue, ValuesSource } from '../plan/repository/rendered-application.ts';
 import { at, digestOf, jsonText, mappingAt, mapTexts, textAt } from './fields.ts';
-import { shared, type Workspace } from './workspace.ts';
+import { computeOnce, type Workspace } from './workspace.ts';
 
 const PLACEHOLDER = /unknown-[\da-f]{8}/g;
 
 const namesOf = (workspace: Workspace) =>
-  shared(workspace, 'unknown', () => new Map<string, string>());
+  computeOnce(workspace, 'unknown', () => new Map<string, string>());
 
 /** The placeholder is valid in names and labels, and is the same for the same `identity`. */
 export function placeholderFor(name: string, identity: string, workspace: Workspace): string {

@@ -25,7 +25,7 @@ export interface Workspace extends ToolsWithFolder, Permissions, Capabilities {
 
 export type Files = ReadonlyMap<string, Buffer | string>;
 
-export const shared = <T>({ results }: Workspace, key: string, compute: () => T) =>
+export const computeOnce = <T>({ results }: Workspace, key: string, compute: () => T) =>
   cached(results, key, compute) as T;
 
 export const digestOfFiles = (files: Files) =>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { lintObjects } from '../lint-objects.ts';
 import { claim, deployment, mountAt, object, set } from '../manifests.fixture.ts';
-import { fieldPlace } from '../plan/field-place.ts';
+import { fieldLocation } from '../plan/field-place.ts';
 
 const found = (one: KubernetesObject, renders = {}) =>
   lintObjects({ current: [one], ...renders })
@@ -73,5 +73,5 @@ test.each([
   [['spec', 'absent'], undefined],
 ])('%j is at line %s', (path, line) => {
   const files = [{ path: 'pod.yaml', text: TEXT }];
-  expect(fieldPlace({ object: object('v1 Pod', 'db'), path }, files)?.line).toBe(line);
+  expect(fieldLocation({ object: object('v1 Pod', 'db'), path }, files)?.line).toBe(line);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { OverriddenFields } from '../../../core/api/ordinal/move-record.ts';
-import { countsFor, holdNameOf } from './budgets.ts';
+import { countsFor, drainBudgetNameOf } from './budgets.ts';
 import { budget, pod, setWith } from './views.fixture.ts';
 
 const set = setWith({});
@@ -30,7 +30,7 @@ test('a member without a pod counts as unavailable', () => {
 test("the set's quorum and the users' budgets all count, but not the move's own budget", () => {
   const budgets = [
     budget({ minAvailable: '100%' }),
-    budget({ maxUnavailable: 0 }, holdNameOf(set)),
+    budget({ maxUnavailable: 0 }, drainBudgetNameOf(set)),
   ];
   expect(countsWith(budgets, { minAvailable: 1 }).map(({ needed }) => needed)).toEqual([1, 3]);
 });

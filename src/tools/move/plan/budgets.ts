@@ -15,16 +15,17 @@ import {
 } from '../../../core/api/ordinal/move-record.ts';
 
 /** The name of the PodDisruptionBudget with which a move blocks drains in both clusters. */
-export const holdNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
+export const drainBudgetNameOf = (set: AnySet) => `${nameOf(set)}-ordinal-move`;
 
-export const works = (pod: Pod | undefined) => !!pod && isRunningReady(pod) && !isTerminating(pod);
+export const isPodWorking = (pod: Pod | undefined) =>
+  !!pod && isRunningReady(pod) && !isTerminating(pod);
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
 /** The user's own PDBs that select a pod with these labels. */
 export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
   const isOfPeople = (budget: PodDisruptionBudget) =>
-    nameOf(budget) !== holdNameOf(set) && controllerOf(budget)?.kind !== set.kind;
+    nameOf(budget) !== drainBudgetNameOf(set) && controllerOf(budget)?.kind !== set.kind;
   return all.filter((budget) => isOfPeople(budget) && selects(budget, labels));
 }
 
@@ -37,7 +38,7 @@ export interface Count {
   readonly most: number;
 }
 
-export interface Counted {
+export interface BudgetCountInput {
   readonly set: AnySet;
   readonly record: Pick<MoveRecord, 'own'>;
   /** The pods of both clusters. */
@@ -46,7 +47,10 @@ export interface Counted {
 }
 
 /** The quorum and the budgets that count a member with these labels. */
-export function countsFor({ set, record, pods, budgets }: Counted, labels: Labels): Count[] {
+export function countsFor(
+  { set, record, pods, budgets }: BudgetCountInput,
+  labels: Labels,
+): Count[] {
   const members = membersOf(record);
   const names = new Set(
     members.filter((one) => !isOfflineMember(record, one)).map((one) => podNameOf(set, one)),
@@ -61,10 +65,10 @@ export function countsFor({ set, record, pods, budgets }: Counted, labels: Label
       : chosen.length;
     const needed = requiredReadyCount(budget, most);
     const rule = `PodDisruptionBudget ${nameOf(budget)}`;
-    return { rule, needed, most, ready: chosen.filter(works).length };
+    return { rule, needed, most, ready: chosen.filter(isPodWorking).length };
   });
   const { minAvailable } = record.own;
-  const ready = pods.filter((pod) => isMember(pod) && works(pod)).length;
+  const ready = pods.filter((pod) => isMember(pod) && isPodWorking(pod)).length;
   const own = { ready, most: names.size };
   if (minAvailable !== undefined) {
     return [

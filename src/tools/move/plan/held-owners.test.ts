@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { heldOwnersOf, ownersAfterMove } from './held-owners.ts';
+import { overriddenFieldManagersOf, ownersAfterMove } from './held-owners.ts';
 import { setWith } from './views.fixture.ts';
 
 const owning = (manager: string, ...fields: string[]) => ({
@@ -13,7 +13,7 @@ test('the fields that a move has changed return to their managers', () => {
   const before = managedBy(owning('helm', 'template', 'replicas'), owning('hpa', 'replicas'));
   const source = managedBy(owning('helm', 'template'), owning('ordinal', 'replicas', 'ordinals'));
   const target = managedBy(owning('ordinal', 'template', 'replicas'));
-  expect(ownersAfterMove(target, source, heldOwnersOf(before))).toEqual(
+  expect(ownersAfterMove(target, source, overriddenFieldManagersOf(before))).toEqual(
     before.metadata.managedFields,
   );
 });

@@ -20,7 +20,7 @@ const specFields = (entry: ManagedFieldsEntry | undefined, { isHeld }: { isHeld:
   );
 
 /** The managers of the held fields, with only those fields. */
-export function heldOwnersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
+export function overriddenFieldManagersOf({ metadata }: AnySet): ManagedFieldsEntry[] {
   return (metadata.managedFields ?? []).flatMap((entry) => {
     const held = specFields(entry, { isHeld: true });
     return held.length === 0 ? [] : { ...entry, fieldsV1: { 'f:spec': Object.fromEntries(held) } };

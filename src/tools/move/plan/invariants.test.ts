@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { assertKeepsData } from './invariants.ts';
-import { shapeOf } from './shape.ts';
+import { specForRunning } from './shape.ts';
 import type { Step, View } from './view.ts';
 import { pod, setWith, sideOf } from './views.fixture.ts';
 
-const running = (ordinals: number[]) => shapeOf('StatefulSet', { replicas: 3 }, ordinals);
+const running = (ordinals: number[]) => specForRunning('StatefulSet', { replicas: 3 }, ordinals);
 
 /** Member 2 is between the clusters: neither set asks for it. */
 function check(step: Step, { home = [], away = [] }: { home?: Pod[]; away?: Pod[] } = {}) {

@@ -12,7 +12,7 @@ import {
   isUnexamined,
   type LossReason,
 } from '../../../core/volume-guard/plan/reason.ts';
-import { holdNameOf } from './budgets.ts';
+import { drainBudgetNameOf } from './budgets.ts';
 import {
   COPY_OF,
   OVERRIDDEN_FIELDS,
@@ -22,7 +22,7 @@ import {
   placeholderReferenceTo,
   annotationOf,
 } from '../../../core/api/ordinal/move-record.ts';
-import { shapeOf } from './shape.ts';
+import { specForRunning } from './shape.ts';
 
 type ClaimShape = Pick<PersistentVolumeClaim, 'spec'>;
 
@@ -44,7 +44,7 @@ function withClass<T extends ClaimShape>(claim: T, { known, chosen }: Classes): 
  * Builds the set for the target cluster, without members. `portable` is the original set without
  * its cluster-specific fields.
  */
-export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnySet {
+export function emptyTargetSet(set: AnySet, portable: AnySet, classes: Classes): AnySet {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
   const { volumeClaimTemplates, overrides } = set.spec ?? {};
@@ -56,7 +56,7 @@ export function emptyTwin(set: AnySet, portable: AnySet, classes: Classes): AnyS
     ...(overrides && {
       overrides: overrides.map((one) => ({ ...one, ...inClasses(one.volumeClaimTemplates) })),
     }),
-    ...shapeOf(set.kind, heldFieldsOf(set), []),
+    ...specForRunning(set.kind, heldFieldsOf(set), []),
   };
   const annotations = {
     ...portable.metadata.annotations,
@@ -126,12 +126,16 @@ export function claimFor(
 }
 
 /** A PDB that prevents the eviction of any ready member. */
-export function drainHold(set: AnySet): PodDisruptionBudget {
+export function drainBlockingBudget(set: AnySet): PodDisruptionBudget {
   const owner = { apiVersion: set.apiVersion, kind: set.kind, name: nameOf(set), uid: uidOf(set) };
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
-    metadata: { namespace: namespaceOf(set), name: holdNameOf(set), ownerReferences: [owner] },
+    metadata: {
+      namespace: namespaceOf(set),
+      name: drainBudgetNameOf(set),
+      ownerReferences: [owner],
+    },
     spec: {
       minAvailable: 2 ** 31 - 1,
       selector: set.spec?.selector ?? {},

@@ -9,7 +9,7 @@ import {
   type Side,
 } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
-import { shapeOf } from './shape.ts';
+import { specForRunning } from './shape.ts';
 import { hashesOf } from './updates.ts';
 
 /** Three members; both clusters are as the record asks. */
@@ -27,7 +27,7 @@ function viewOf(
   };
   const side = (name: Side): SideView => {
     const running = runningOnSide(record, name);
-    const set = setWith(shapeOf('StatefulSet', record.own, running, name === 'home'));
+    const set = setWith(specForRunning('StatefulSet', record.own, running, name === 'home'));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
     const left = [
       ...(record.stopped?.ordinals ?? []),

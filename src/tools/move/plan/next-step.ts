@@ -10,7 +10,7 @@ import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { budgetsFor, countsFor, holdNameOf, works } from './budgets.ts';
+import { budgetsFor, countsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import {
   askedOf,
@@ -24,8 +24,8 @@ import {
 import { runningOnSide, type Side } from '../../../core/api/ordinal/move-record.ts';
 import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
-import { hasShape, shapeOf } from './shape.ts';
-import { followUpdates, isOutOfStep, isRollingOut } from './updates.ts';
+import { hasOverriddenFields, specForRunning } from './shape.ts';
+import { followUpdates, mayHaveOutdatedSpec, isRollingOut } from './updates.ts';
 import type { Transfer, Progress, SideView, Step, View } from './view.ts';
 import { secondPods, warnOfDeletedClaims } from './warnings.ts';
 
@@ -45,7 +45,7 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   const { stopped } = record;
   const from =
     stopped && membersOnSide(record, 'home').includes(stopped.ordinals[0]!) ? 'home' : 'away';
-  if (stopped && (goal !== otherSide(from) || isOutOfStep(view, goal))) {
+  if (stopped && (goal !== otherSide(from) || mayHaveOutdatedSpec(view, goal))) {
     return { type: 'restart', record: { ...record, stopped: undefined } };
   }
   const shaping =
@@ -113,10 +113,15 @@ function followRecord(view: View): Step | undefined {
   const changes = SIDES.flatMap((side) => {
     const { set } = view[side];
     const running = runningOnSide(record, side);
-    const shape = shapeOf(set.kind, record.own, running, side === 'home' && holdsAllNames(view));
+    const shape = specForRunning(
+      set.kind,
+      record.own,
+      running,
+      side === 'home' && holdsAllNames(view),
+    );
     const asked = new Set(askedOf(set));
     const more = running.filter((ordinal) => !asked.has(ordinal));
-    return hasShape(set, shape) ? [] : [{ side, shape, more }];
+    return hasOverriddenFields(set, shape) ? [] : [{ side, shape, more }];
   });
   const change = changes.find(({ more }) => more.length === 0) ?? changes[0];
   if (!change) return strayPod(view);
@@ -133,7 +138,7 @@ function followRecord(view: View): Step | undefined {
     return {
       type: 'shape',
       side: otherSide(side),
-      shape: shapeOf(other.set.kind, record.own, own),
+      shape: specForRunning(other.set.kind, record.own, own),
     };
   }
   if (twin) return untilGone(view, otherSide(side), twin);
@@ -220,7 +225,8 @@ function holdDrains(view: View): Step | undefined {
   const { set, budgets } = view.home;
   const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
   if (!hasBudget && view.record.own.minAvailable === undefined) return undefined;
-  const isHeld = (side: Side) => view[side].budgets.some((one) => nameOf(one) === holdNameOf(set));
+  const isHeld = (side: Side) =>
+    view[side].budgets.some((one) => nameOf(one) === drainBudgetNameOf(set));
   const side = SIDES.find((one) => !isHeld(one));
   return side && { type: 'hold-drains', side };
 }
@@ -233,7 +239,7 @@ function keepClaims(view: View, { from: side }: Transfer, progress: Progress): S
 function untilAvailable(view: View, side: Side): Step | undefined {
   const { set } = view[side];
   const running = runningOnSide(view.record, side);
-  const late = running.find((ordinal) => !works(podOf(view[side], ordinal)));
+  const late = running.find((ordinal) => !isPodWorking(podOf(view[side], ordinal)));
   if (late !== undefined) return wait(`pod ${podNameOf(set, late)} is ready`);
   if (isRollingOut(view[side])) return wait(`the rollout of ${nameOf(set)} has finished`);
   // Uses the set's status, so that availability is judged by its own cluster's clock.
@@ -259,7 +265,7 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
   const { record } = view;
   const { from, ordinals } = transfer;
   const pods = ordinals.flatMap((ordinal) => podOf(view[from], ordinal) ?? []);
-  const pod = !record.isAtOnce && works(pods[0]) ? pods[0] : undefined;
+  const pod = !record.isAtOnce && isPodWorking(pods[0]) ? pods[0] : undefined;
   // A member that is unhealthy in the target cluster moves back without waiting, because the other
   // members may be waiting for it.
   const isOrderly = !record.isAtOnce && (pod !== undefined || from === 'home');
@@ -285,7 +291,7 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
   if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', transfer };
   if (pod && hook && progress.handedOver !== uidOf(pod)) {
     const canTakeOver = (ordinal: number) =>
-      ordinal !== ordinals[0] && SIDES.some((side) => works(podOf(view[side], ordinal)));
+      ordinal !== ordinals[0] && SIDES.some((side) => isPodWorking(podOf(view[side], ordinal)));
     if (!membersOf(record).some(canTakeOver))
       return wait(`a member can take over from ${nameOf(pod)}`);
     return { type: 'hand-over', side: from, pod, hook };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { claimFor, emptyTwin } from './new-objects.ts';
+import { claimFor, emptyTargetSet } from './new-objects.ts';
 import type { SideView } from './view.ts';
 import { obstaclesOf, remarksOn, type Survey, type MoveSettings } from './obstacles.ts';
 import { COPY_OF } from '../../../core/api/ordinal/move-record.ts';
@@ -99,7 +99,7 @@ test.each([
     const set = setWith({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] });
     const classes = { known: ['fast'], chosen };
     const to = {
-      set: emptyTwin(set, set, classes),
+      set: emptyTargetSet(set, set, classes),
       ordinal: 1,
       room: '5Gi',
       original: set,

@@ -3,7 +3,7 @@ import type { Json } from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { askedOf, heldFieldsOf } from '../../../core/api/ordinal/move-record.ts';
-import { hasShape, patchTo, shapeOf } from './shape.ts';
+import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './shape.ts';
 import { setWith } from './views.fixture.ts';
 
 const own = {
@@ -19,18 +19,18 @@ test.each(['StatefulSet', 'OrdinalSet'])(
   'the spec that a move gives to a %s runs exactly the wanted ordinals',
   (kind) => {
     for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
-      expect(askedOf(setWith(shapeOf(kind, own, running)))).toEqual(running);
+      expect(askedOf(setWith(specForRunning(kind, own, running)))).toEqual(running);
     }
   },
 );
 
 test('an OrdinalSet keeps its replicas, so that no member leaves, and updates nothing', () => {
-  expect(shapeOf('OrdinalSet', own, [5])).toMatchObject({ replicas: 3, paused: true });
+  expect(specForRunning('OrdinalSet', own, [5])).toMatchObject({ replicas: 3, paused: true });
 });
 
 test("the user's fields come back exactly as they were", () => {
-  const shape = shapeOf('OrdinalSet', own, [5]);
-  const during = patched(setWith(own), patchTo(setWith(own), shape));
-  expect(hasShape(during, shape)).toBe(true);
-  expect(heldFieldsOf(patched(during, patchTo(during, own)))).toEqual(own);
+  const shape = specForRunning('OrdinalSet', own, [5]);
+  const during = patched(setWith(own), overriddenFieldsPatch(setWith(own), shape));
+  expect(hasOverriddenFields(during, shape)).toBe(true);
+  expect(heldFieldsOf(patched(during, overriddenFieldsPatch(during, own)))).toEqual(own);
 });

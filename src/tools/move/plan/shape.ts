@@ -23,7 +23,7 @@ const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
  * the names (`areNamesHeld`), so that nothing is created. Otherwise it starts after its last
  * member, so that no member runs twice.
  */
-export function shapeOf(
+export function specForRunning(
   kind: string,
   own: OverriddenFields,
   running: readonly number[],
@@ -48,11 +48,11 @@ const plain = ({ ordinals, ...rest }: OverriddenFields) => {
   return { ...rest, ordinals: { start, removed, offline } };
 };
 
-export const hasShape = (set: AnySet, shape: OverriddenFields) =>
+export const hasOverriddenFields = (set: AnySet, shape: OverriddenFields) =>
   semanticEqual(plain(heldFieldsOf(set)), plain(shape));
 
 /** A merge patch of the spec after which the set has these held fields, and no others. */
-export const patchTo = (set: AnySet, shape: OverriddenFields) =>
+export const overriddenFieldsPatch = (set: AnySet, shape: OverriddenFields) =>
   patchOfFields(set, shape, OVERRIDDEN_FIELDS);
 
 /** A merge patch of the spec after which the named fields are as in `wanted`. */

@@ -68,7 +68,7 @@ function changesOf({ home, away, record }: View): Changes {
  * True if the stopped members must restart where they were, because the set at their destination
  * may have an outdated spec.
  */
-export function isOutOfStep(view: View, goal: Side): boolean {
+export function mayHaveOutdatedSpec(view: View, goal: Side): boolean {
   const { ahead } = changesOf(view);
   if (goal === 'away' && view.home.set.kind === 'OrdinalSet') return false;
   return ahead[goal === 'away' ? 'home' : 'away'].some((field) => POD_FIELDS.includes(field));

@@ -86,7 +86,7 @@ export const deletesClaimsOnScaleDown = (set: AnySet | undefined) =>
  * Whether deleting this custom resource also deletes its PVCs. Undefined if the catalog does not
  * know its operator.
  */
-export function takesClaimsAlong(object: KubernetesObject): boolean | undefined {
+export function deletesClaimsWithIt(object: KubernetesObject): boolean | undefined {
   const { operator } = operatedStoreOf(object) ?? {};
   return operator && deletesClaims(operator, object);
 }
@@ -100,7 +100,7 @@ function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
   const holders = new Set([
     claim,
     ...(set && retentionOf(set)?.whenDeleted === 'Delete' ? [set] : []),
-    ...(isOperatorRepository(claim) ? [] : databases.filter(takesClaimsAlong)),
+    ...(isOperatorRepository(claim) ? [] : databases.filter(deletesClaimsWithIt)),
   ]);
   const labels: string[] = [];
   for (const holder of holders) {
@@ -109,7 +109,7 @@ function holdersOf({ claim, set, operators }: HeldClaim, find: FindObject) {
       const owner = find(reference, namespaceOf(claim));
       // An operator that keeps its PVCs detaches them from the intermediate owners.
       const isSpared =
-        owner && holder !== claim && holder !== set && takesClaimsAlong(owner) === false;
+        owner && holder !== claim && holder !== set && deletesClaimsWithIt(owner) === false;
       if (!owner) labels.push(`${reference.kind.toLowerCase()}/${reference.name}`);
       else if (!isSpared) holders.add(owner);
     }

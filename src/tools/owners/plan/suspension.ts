@@ -99,7 +99,7 @@ const descend = (value: unknown, key: string) => (isJsonObject(value) ? value[ke
 const wrap = (inner: Json, key: string): Json => ({ [key]: inner });
 
 /** The merge patches that pause an operator's object, and that return it to what it is now. */
-export function pauseOf(object: KubernetesObject) {
+export function pausePatchesOf(object: KubernetesObject) {
   const found = SWITCHES[`${object.apiVersion.split('/')[0]}/${object.kind}`];
   if (!found) return undefined;
   const { path, value } = found;

@@ -3,11 +3,11 @@
 // also write its status, and anybody can name a Deployment after the tool. So the tool's namespace
 // is identified by permissions that only an administrator can grant.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { lacksAny, objectsOf, type Inventory } from '../inventory.ts';
+import { isAnyUnread, objectsOf, type Inventory } from '../inventory.ts';
 import { CLUSTER_RBAC, clusterAccountsIn, permissionsOf } from './permissions.ts';
-import type { Doubt } from './source.ts';
+import type { DoubtfulBackup } from './source.ts';
 
-export interface CentralTool {
+export interface ClusterWideTool {
   readonly name: string;
   /** The tool's controller updates the objects of this resource. */
   readonly resource: string;
@@ -18,19 +18,19 @@ export interface CentralTool {
   readonly usualNamespaces: readonly string[];
 }
 
-const unusualNamespaces = ({ resource, usualNamespaces }: CentralTool, inventory: Inventory) =>
+const unusualNamespaces = ({ resource, usualNamespaces }: ClusterWideTool, inventory: Inventory) =>
   [...new Set(objectsOf(inventory, resource).map(namespaceOf))].filter(
     (namespace) => !usualNamespaces.includes(namespace),
   );
 
-export const resourcesToLocate = (tool: CentralTool, inventory: Inventory) =>
+export const resourcesToLocateTool = (tool: ClusterWideTool, inventory: Inventory) =>
   unusualNamespaces(tool, inventory).length > 0 ? CLUSTER_RBAC : [];
 
 /**
  * Returns a function that explains why an object outside the tool's own namespace does not count as
  * a backup.
  */
-export function placeChecker(tool: CentralTool, inventory: Inventory) {
+export function toolNamespaceChecker(tool: ClusterWideTool, inventory: Inventory) {
   const needed = [
     ['update', tool.resource],
     ['update', 'persistentvolumeclaims'],
@@ -41,8 +41,8 @@ export function placeChecker(tool: CentralTool, inventory: Inventory) {
     .filter((account) => permissionsOf(account, inventory)(needed))
     .map(({ namespace }) => namespace);
   const own = able.length > 0 ? able : tool.usualNamespaces;
-  const isUnread = lacksAny(inventory, CLUSTER_RBAC);
-  return (object: KubernetesObject): Doubt | undefined => {
+  const isUnread = isAnyUnread(inventory, CLUSTER_RBAC);
+  return (object: KubernetesObject): DoubtfulBackup | undefined => {
     const namespace = namespaceOf(object);
     if (own.includes(namespace)) return undefined;
     const claim = `An object in namespace ${namespace} reports a backup by ${tool.name}, but`;

@@ -9,11 +9,16 @@ import {
 import { isDetached, OPERATED_KINDS } from '../../../catalog/plan/operated-volumes.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { conditionOf, objectsOf, timeOf } from '../inventory.ts';
-import { linkTo } from '../operators.ts';
+import { operatorResourceOf } from '../operators.ts';
 import { isUnchangedSince } from './edits.ts';
 import { DAY_MS, intervalOf } from './interval.ts';
-import { traceOfSnapshot } from './snapshots.ts';
-import { Traces, type BackupSource, type Doubt, type Trace } from './source.ts';
+import { evidenceOfSnapshot } from './snapshots.ts';
+import {
+  EvidenceByClaim,
+  type BackupSource,
+  type DoubtfulBackup,
+  type BackupEvidence,
+} from './source.ts';
 
 const KIND = OPERATED_KINDS.cloudNativePg;
 const [BACKUPS, SCHEDULES] = ['backups.postgresql.cnpg.io', 'scheduledbackups.postgresql.cnpg.io'];
@@ -42,7 +47,7 @@ export const cloudNativePg: BackupSource = {
     objectsOf(inventory, KIND.resource).length > 0 ? [SCHEDULES] : [],
   index(inventory) {
     const clusters = new Map(objectsOf(inventory, KIND.resource).map((one) => [keyOf(one), one]));
-    const [bases, schedules] = [new Traces<BaseBackup>(), new Traces<string>()];
+    const [bases, schedules] = [new EvidenceByClaim<BaseBackup>(), new EvidenceByClaim<string>()];
     for (const backup of objectsOf(inventory, BACKUPS)) {
       bases.add(namespaceOf(backup), fieldOf(backup, 'spec.cluster.name'), baseOf(backup));
     }
@@ -60,29 +65,31 @@ export const cloudNativePg: BackupSource = {
     }
     return (volume) => {
       if (isDetached(volume.claim)) return [{ doubt: DETACHED }];
-      const [namespace, name] = [namespaceOf(volume.claim), linkTo(KIND, volume)?.name];
+      const [namespace, name] = [namespaceOf(volume.claim), operatorResourceOf(KIND, volume)?.name];
       const cluster = clusters.get(`${namespace}/${name}`);
       const failure = cluster && archivingFailure(cluster);
       const isArchiving = conditionOf(cluster, 'ContinuousArchiving')?.status === 'True';
       const dataSinceMs = timeOf(cluster?.metadata.creationTimestamp);
       const scheduled = intervalOf(...schedules.of(namespace, name));
-      return bases.of(namespace, name).map(({ atMs, isSnapshot, isCold, isEdited }): Trace => {
-        if (failure && !isCold) return failure;
-        // The archiving condition is also true for a Cluster that only takes snapshots and has no
-        // WAL archive.
-        const isContinuous = isArchiving && !isSnapshot;
-        const intervalMs = scheduled ?? (isContinuous ? WEEK_MS : undefined);
-        const copy = {
-          atMs,
-          dataSinceMs,
-          intervalMs,
-          isContinuous,
-          unconfirmed: isEdited ? EDITED : undefined,
-        };
-        return isSnapshot
-          ? traceOfSnapshot(copy, 'CloudNativePG took volume snapshots', volume.persistent)
-          : copy;
-      });
+      return bases
+        .of(namespace, name)
+        .map(({ atMs, isSnapshot, isCold, isEdited }): BackupEvidence => {
+          if (failure && !isCold) return failure;
+          // The archiving condition is also true for a Cluster that only takes snapshots and has no
+          // WAL archive.
+          const isContinuous = isArchiving && !isSnapshot;
+          const intervalMs = scheduled ?? (isContinuous ? WEEK_MS : undefined);
+          const copy = {
+            atMs,
+            dataSinceMs,
+            intervalMs,
+            isContinuous,
+            unconfirmed: isEdited ? EDITED : undefined,
+          };
+          return isSnapshot
+            ? evidenceOfSnapshot(copy, 'CloudNativePG took volume snapshots', volume.persistent)
+            : copy;
+        });
     };
   },
 };
@@ -97,7 +104,7 @@ function baseOf(backup: KubernetesObject): BaseBackup[] {
   return [{ atMs, isSnapshot, isCold: isSnapshot && field('online') === false, isEdited }];
 }
 
-function archivingFailure(cluster: KubernetesObject): Doubt | undefined {
+function archivingFailure(cluster: KubernetesObject): DoubtfulBackup | undefined {
   const needs =
     'A base backup cannot be restored without its WAL, and later changes are in no backup.';
   if (cluster.metadata.annotations?.['cnpg.io/skipWalArchiving'] === 'enabled') {

@@ -14,18 +14,18 @@ import { DUMP_PROGRAMS } from '../../../catalog/plan/contents.ts';
 import type { Server } from '../../../lint/plan/data-directories.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
-import { lacksAny, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
+import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
 import { permittedAgeMs } from '../max-age.ts';
 import { POSSIBLE_USERS, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
-import type { BackupSource, Copy, Doubt, Trace } from './source.ts';
+import type { BackupSource, Copy, DoubtfulBackup, BackupEvidence } from './source.ts';
 import { namedServers, type ServerName } from './named-servers.ts';
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
 
 const COPIES_FILES = /(?<![a-z])(backups?|restic|kopia|borg(matic)?)(?![a-z])/;
 
-export function lastRunOf(cronJob: CronJob): Copy | Doubt {
+export function lastRunOf(cronJob: CronJob): Copy | DoubtfulBackup {
   const atMs = timeOf(cronJob.status?.lastSuccessfulTime);
   if (atMs === undefined) return { doubt: `${labelOf(cronJob)} has never succeeded.` };
   return { atMs, cronJob, intervalMs: intervalOf(cronJob.spec?.schedule) };
@@ -50,7 +50,7 @@ export const otherCronJobs: BackupSource = {
       append(byDatabase, databaseOn(volume)?.name ?? '', volume);
     }
     const servers = serversIn(inventory, [...byDatabase.values()].flat());
-    const dumped = new Map<Volume, Trace[]>();
+    const dumped = new Map<Volume, BackupEvidence[]>();
     for (const task of tasks) {
       const candidates = task.dumps.flatMap((name) => byDatabase.get(name) ?? []);
       for (const volume of dumpedBy(task, candidates, servers))
@@ -63,7 +63,7 @@ export const otherCronJobs: BackupSource = {
         mounting.length === volume.workloads.length &&
         volume.pods.every(({ spec }) => (spec?.restartPolicy ?? 'Always') !== 'Always') &&
         volume.operators.length === 0 &&
-        !lacksAny(inventory, POSSIBLE_USERS);
+        !isAnyUnread(inventory, POSSIBLE_USERS);
       if (isOnlyForTasks && mounting.some((task) => writesTo(task, volume)))
         return [{ isTarget: true }];
       // A CronJob that mounts an application's volume in order to write a dump to it is not copying
@@ -178,7 +178,7 @@ function writesTo({ cronJob }: Task, { claim }: Volume): boolean {
   );
 }
 
-function hint({ cronJob }: Task, action: string): Trace {
+function hint({ cronJob }: Task, action: string): BackupEvidence {
   const seems = `${labelOf(cronJob)} seems to ${action}`;
   if (cronJob.spec?.suspend) return { doubt: `${seems}, but is suspended.` };
   const run = lastRunOf(cronJob);

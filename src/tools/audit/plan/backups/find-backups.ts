@@ -2,7 +2,7 @@
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { changesFilesInPlace } from '../../../catalog/plan/contents.ts';
 import { databaseOn } from '../content.ts';
-import { lacksAny, type Inventory } from '../inventory.ts';
+import { isAnyUnread, type Inventory } from '../inventory.ts';
 import { permittedAgeMs } from '../max-age.ts';
 import { dataSinceMsOf, type Volume } from '../volume.ts';
 import { cloudNativePg } from './cloudnative-pg.ts';
@@ -17,10 +17,10 @@ import { zalando } from './operators/zalando.ts';
 import { ordinalSchedules } from './ordinal/schedules.ts';
 import { ownHostFinder } from './own-storage.ts';
 import { volumeSnapshots } from './snapshots.ts';
-import type { Copy, Doubt } from './source.ts';
+import type { Copy, DoubtfulBackup } from './source.ts';
 import { velero } from './velero/velero.ts';
 import { volsync } from './volsync.ts';
-import { hasCompanion } from '../companions.ts';
+import { hasFilesOnOtherClaim } from '../companions.ts';
 
 export const BACKUP_SOURCES = [
   ordinalSchedules,
@@ -54,10 +54,10 @@ export interface Backups {
   /** Sentences that explain why an apparent backup does not count. */
   readonly doubts: readonly string[];
   /** Present if one of the doubtful copies may be a backup. */
-  readonly proof: Doubt['proof'];
+  readonly proof: DoubtfulBackup['proof'];
   /** Repair advice for the backups that are known to be unusable. */
   readonly repairs: readonly string[];
-  readonly untried: Doubt['untried'];
+  readonly untried: DoubtfulBackup['untried'];
   readonly isSplit: boolean;
   /** The volume holds only backups. */
   readonly isTarget: boolean;
@@ -73,14 +73,14 @@ export interface Search {
  * Lists which backup tools were searched, unreadable or not installed. A tool whose objects are
  * read on demand is listed only if they were read, because it covers only its own volumes.
  */
-export function searchOf(inventory: Inventory): Search {
+export function searchedToolsOf(inventory: Inventory): Search {
   const isServed = (resource: string) => inventory.objects.has(resource);
   const states = BACKUP_SOURCES.map((source) => {
     const { name, resources } = source;
     if (resources.length === 0) {
       return { name, state: source.furtherResources?.(inventory).some(isServed) && 'searched' };
     }
-    if (lacksAny(inventory, resources)) return { name, state: 'unreadable' };
+    if (isAnyUnread(inventory, resources)) return { name, state: 'unreadable' };
     return { name, state: resources.some(isServed) ? 'searched' : 'notInstalled' };
   });
   const names = (wanted: keyof Search) =>
@@ -109,7 +109,7 @@ export function backupFinder(
   }));
   const doubtOf = copyChecker(inventory, nowMs);
   return (volume) => {
-    const [copies, doubts]: [CountedCopy[], Doubt[]] = [[], []];
+    const [copies, doubts]: [CountedCopy[], DoubtfulBackup[]] = [[], []];
     let isTarget = false;
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {
@@ -142,7 +142,7 @@ export function backupFinder(
 const TOO_OLD = 'It is also older than';
 
 /** Removes duplicates. A copy is reported as too old only if there is no recent one of its kind. */
-function sentencesOf(doubts: readonly Doubt[]): string[] {
+function sentencesOf(doubts: readonly DoubtfulBackup[]): string[] {
   const all = new Set(doubts.map(({ doubt }) => doubt));
   return [...all].filter(
     (one) => !one.includes(TOO_OLD) || !all.has(one.split(` ${TOO_OLD}`)[0] ?? ''),
@@ -152,7 +152,7 @@ function sentencesOf(doubts: readonly Doubt[]): string[] {
 /** Returns why a copy does not count. */
 function copyChecker(inventory: Inventory, nowMs: number) {
   const ownHostOf = ownHostFinder(inventory);
-  return (copy: CountedCopy, volume: Volume): Doubt | undefined => {
+  return (copy: CountedCopy, volume: Volume): DoubtfulBackup | undefined => {
     const { by, atMs, startMs = atMs, addresses = [] } = copy;
     if (atMs > nowMs + CLOCK_SKEW_MS) {
       return { doubt: `A backup by ${by} is dated in the future, so a clock is wrong.` };
@@ -180,7 +180,7 @@ function inconsistency(copy: CountedCopy, volume: Volume): string | undefined {
   const { by, isOfLiveFiles, isSeparateSnapshot } = copy;
   const isAtRisk = isOfLiveFiles
     ? volume.pods.length > 0
-    : isSeparateSnapshot && hasCompanion(volume);
+    : isSeparateSnapshot && hasFilesOnOtherClaim(volume);
   const database = isAtRisk ? databaseOn(volume) : undefined;
   if (!database || !changesFilesInPlace(database)) return undefined;
   return isOfLiveFiles

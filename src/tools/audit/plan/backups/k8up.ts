@@ -6,7 +6,7 @@ import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { intervalOf } from './interval.ts';
 import { TO_RESOLVE_ADDRESSES } from './own-storage.ts';
-import { copyAt, Traces, type BackupSource } from './source.ts';
+import { copyEvidenceAt, EvidenceByClaim, type BackupSource } from './source.ts';
 
 const [SNAPSHOTS, SCHEDULES] = ['snapshots.k8up.io', 'schedules.k8up.io'];
 const IN_FOLDER =
@@ -18,7 +18,7 @@ export const k8up: BackupSource = {
   furtherResources: (inventory) =>
     objectsOf(inventory, SNAPSHOTS).length > 0 ? [SCHEDULES, ...TO_RESOLVE_ADDRESSES] : [],
   index(inventory) {
-    const [traces, schedules] = [new Traces(), new Map<string, string[]>()];
+    const [traces, schedules] = [new EvidenceByClaim(), new Map<string, string[]>()];
     for (const one of objectsOf(inventory, SCHEDULES)) {
       // `@daily-random` is daily, at a time that K8up chooses.
       const schedule = String(fieldOf(one, 'spec.backup.schedule')).replace(/-random$/, '');
@@ -26,7 +26,7 @@ export const k8up: BackupSource = {
     }
     for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
       const repository = String(fieldOf(snapshot, 'spec.repository'));
-      const found = copyAt(timeOf(fieldOf(snapshot, 'spec.date')), {
+      const found = copyEvidenceAt(timeOf(fieldOf(snapshot, 'spec.date')), {
         intervalMs: intervalOf(...(schedules.get(namespaceOf(snapshot)) ?? [])),
         addresses: [repository],
         isOfLiveFiles: true,

@@ -3,9 +3,9 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf, type Inventory } from '../inventory.ts';
-import { placeChecker, resourcesToLocate } from './central-tool.ts';
+import { toolNamespaceChecker, resourcesToLocateTool } from './central-tool.ts';
 import { intervalOf } from './interval.ts';
-import { Traces, type BackupSource, type Doubt } from './source.ts';
+import { EvidenceByClaim, type BackupSource, type DoubtfulBackup } from './source.ts';
 
 const VOLUMES = 'volumes.longhorn.io';
 const [JOBS, TARGETS] = ['recurringjobs.longhorn.io', 'backuptargets.longhorn.io'];
@@ -17,12 +17,12 @@ export const longhorn: BackupSource = {
   resources: [VOLUMES],
   isCentral: true,
   furtherResources: (inventory) => [
-    ...resourcesToLocate(TOOL, inventory),
+    ...resourcesToLocateTool(TOOL, inventory),
     ...(objectsOf(inventory, VOLUMES).length > 0 ? [JOBS, TARGETS] : []),
   ],
   index(inventory) {
-    const doubtOfPlace = placeChecker(TOOL, inventory);
-    const [byHandle, byVolumeName] = [new Traces(), new Traces()];
+    const doubtOfPlace = toolNamespaceChecker(TOOL, inventory);
+    const [byHandle, byVolumeName] = [new EvidenceByClaim(), new EvidenceByClaim()];
     for (const volume of objectsOf(inventory, VOLUMES)) {
       const atMs = timeOf(fieldOf(volume, 'status.lastBackupAt'));
       if (atMs === undefined) continue;
@@ -52,7 +52,7 @@ export const longhorn: BackupSource = {
 const beside = (volume: KubernetesObject, resource: string, inventory: Inventory) =>
   objectsOf(inventory, resource).filter((one) => namespaceOf(one) === namespaceOf(volume));
 
-function doubtOfTarget(volume: KubernetesObject, inventory: Inventory): Doubt | undefined {
+function doubtOfTarget(volume: KubernetesObject, inventory: Inventory): DoubtfulBackup | undefined {
   const name = fieldOf(volume, 'spec.backupTargetName') || 'default';
   const target = beside(volume, TARGETS, inventory).find((one) => nameOf(one) === name);
   if (!target || fieldOf(target, 'status.available') !== false) return undefined;

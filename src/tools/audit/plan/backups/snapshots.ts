@@ -3,7 +3,13 @@ import type { PersistentVolume } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { fieldOf } from '../../../lint/plan/effect/fields.ts';
 import { listOf, objectsOf, timeOf } from '../inventory.ts';
-import { copyAt, Traces, type BackupSource, type Copy, type Trace } from './source.ts';
+import {
+  copyEvidenceAt,
+  EvidenceByClaim,
+  type BackupSource,
+  type Copy,
+  type BackupEvidence,
+} from './source.ts';
 
 const SNAPSHOTS = 'volumesnapshots.snapshot.storage.k8s.io';
 
@@ -27,11 +33,11 @@ export function snapshotPlaceOf(volume: PersistentVolume | undefined) {
 }
 
 /** `took` is the start of a sentence, such as `CloudNativePG took volume snapshots`. */
-export function traceOfSnapshot(
+export function evidenceOfSnapshot(
   copy: Copy,
   took: string,
   volume: PersistentVolume | undefined,
-): Trace {
+): BackupEvidence {
   const place = snapshotPlaceOf(volume);
   if (place === 'apart') return copy;
   if (place === 'beside') return { doubt: `${took}, which stay in the storage system.` };
@@ -49,7 +55,7 @@ export const volumeSnapshots: BackupSource = {
       ? [SNAPSHOTS]
       : [],
   index(inventory) {
-    const traces = new Traces();
+    const traces = new EvidenceByClaim();
     for (const snapshot of objectsOf(inventory, SNAPSHOTS)) {
       // CloudNativePG's snapshots are skipped here, because only its Backup object shows whether
       // they can be restored.
@@ -59,7 +65,7 @@ export const volumeSnapshots: BackupSource = {
       traces.add(
         namespaceOf(snapshot),
         name,
-        copyAt(timeOf(fieldOf(snapshot, 'status.creationTime')), {
+        copyEvidenceAt(timeOf(fieldOf(snapshot, 'status.creationTime')), {
           isSeparateSnapshot: !fieldOf(snapshot, 'status.volumeGroupSnapshotName'),
         }),
       );
@@ -68,7 +74,7 @@ export const volumeSnapshots: BackupSource = {
       traces
         .of(namespaceOf(claim), nameOf(claim))
         .map((one) =>
-          'atMs' in one ? traceOfSnapshot(one, 'It has VolumeSnapshots', persistent) : one,
+          'atMs' in one ? evidenceOfSnapshot(one, 'It has VolumeSnapshots', persistent) : one,
         );
   },
 };

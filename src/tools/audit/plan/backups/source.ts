@@ -40,7 +40,7 @@ export interface Copy {
 }
 
 /** Something that looks like a backup, and does not count. */
-export interface Doubt {
+export interface DoubtfulBackup {
   /** Why it does not count, as a whole sentence. */
   readonly doubt: string;
   /**
@@ -59,7 +59,7 @@ export interface Doubt {
 }
 
 /** `isTarget`: the volume has nothing but the tool's backups. */
-export type Trace = Copy | Doubt | { readonly isTarget: true };
+export type BackupEvidence = Copy | DoubtfulBackup | { readonly isTarget: true };
 
 export interface BackupSource {
   readonly name: string;
@@ -76,13 +76,15 @@ export interface BackupSource {
   index(
     inventory: Inventory,
     context: { readonly nowMs: number; readonly volumes: readonly Volume[] },
-  ): (volume: Volume) => readonly Trace[];
+  ): (volume: Volume) => readonly BackupEvidence[];
 }
 
-export const copyAt = (atMs: number | undefined, more: Omit<Copy, 'atMs'> = {}): Trace[] =>
-  atMs === undefined ? [] : [{ atMs, ...more }];
+export const copyEvidenceAt = (
+  atMs: number | undefined,
+  more: Omit<Copy, 'atMs'> = {},
+): BackupEvidence[] => (atMs === undefined ? [] : [{ atMs, ...more }]);
 
-export class Traces<T = Trace> {
+export class EvidenceByClaim<T = BackupEvidence> {
   readonly #byKey = new Map<string, T[]>();
 
   add(namespace: unknown, name: unknown, traces: readonly T[]): void {

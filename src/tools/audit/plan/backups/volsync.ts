@@ -5,7 +5,7 @@ import { labelOf } from '../../../lint/plan/object-names.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { isUnchangedSince } from './edits.ts';
 import { intervalOf } from './interval.ts';
-import { Traces, type BackupSource, type Trace } from './source.ts';
+import { EvidenceByClaim, type BackupSource, type BackupEvidence } from './source.ts';
 
 const SOURCES = 'replicationsources.volsync.backube';
 /** The movers that mirror a PVC to another PVC or to a bucket. */
@@ -18,7 +18,7 @@ export const volsync: BackupSource = {
   name: 'VolSync',
   resources: [SOURCES],
   index(inventory) {
-    const [traces, repositories] = [new Traces(), new Traces()];
+    const [traces, repositories] = [new EvidenceByClaim(), new EvidenceByClaim()];
     for (const source of objectsOf(inventory, SOURCES)) {
       for (const name of moverClaimsOf(source)) {
         repositories.add(namespaceOf(source), name, [{ isTarget: true }]);
@@ -43,12 +43,12 @@ const moverClaimsOf = (source: KubernetesObject) =>
     (one) => fieldOf(one, 'volumeSource.persistentVolumeClaim.claimName') ?? [],
   );
 
-const failureOf = (source: KubernetesObject): Trace[] =>
+const failureOf = (source: KubernetesObject): BackupEvidence[] =>
   fieldOf(source, 'status.latestMoverStatus.result') === 'Failed'
     ? [{ doubt: `The last run of ${labelOf(source)} has failed.` }]
     : [];
 
-function traceOf(source: KubernetesObject): Trace {
+function traceOf(source: KubernetesObject): BackupEvidence {
   const doubt = (text: string) => ({ doubt: `${labelOf(source)} ${text}.` });
   if (MIRRORS.some((mover) => fieldOf(source, `spec.${mover}`))) {
     return doubt('mirrors it, and so also repeats each deletion');

@@ -3,10 +3,10 @@ import type { CronJob } from '../../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../../core/api/meta/duration.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import { kubectlNear } from '../../../lint/plan/commands.ts';
+import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
-import { isExpendable, keepersOf, serverKeyOf } from '../content.ts';
+import { isExpendable, managingResourcesOf, serverKeyOf } from '../content.ts';
 import type { AuditedVolume, AuditFinding, AuditRule, Facts } from '../finding.ts';
 import { USUAL_AGE_MS } from '../max-age.ts';
 import { isBound, isTemporary } from '../volume.ts';
@@ -93,7 +93,7 @@ function findingOf(volume: AuditedVolume, { search, nowMs, maxAgeMs }: Facts): A
 }
 
 /** One warning for the open findings about caches, metrics and replicated logs. */
-export function withExpendableFolded(findings: readonly AuditFinding[]): AuditFinding[] {
+export function mergeExpendableFindings(findings: readonly AuditFinding[]): AuditFinding[] {
   const isFolded = (one: AuditFinding) => one.isOfExpendable && one.accepted === undefined;
   const [first, ...rest] = findings.filter(isFolded);
   if (!first) return [...findings];
@@ -111,7 +111,7 @@ export function withExpendableFolded(findings: readonly AuditFinding[]): AuditFi
 }
 
 /** One finding about backups for each database, however many members and PVCs it has. */
-export function withDatabasesFolded(
+export function mergeDatabaseFindings(
   findings: readonly AuditFinding[],
   { volumes }: Facts,
 ): AuditFinding[] {
@@ -150,11 +150,13 @@ function trialSteps(cronJob: CronJob, nowMs: number): Step[] {
   return [
     {
       how: 'Run the schedule once now:',
-      commands: [kubectlNear(cronJob, 'create', 'job', job, `--from=${labelOf(cronJob)}`)],
+      commands: [kubectlInNamespaceOf(cronJob, 'create', 'job', job, `--from=${labelOf(cronJob)}`)],
     },
     {
       how: 'If that Job fails, read its log:',
-      commands: [kubectlNear(cronJob, 'logs', `job/${job}`, '--all-containers', '--ignore-errors')],
+      commands: [
+        kubectlInNamespaceOf(cronJob, 'logs', `job/${job}`, '--all-containers', '--ignore-errors'),
+      ],
     },
   ];
 }
@@ -169,7 +171,7 @@ function adviceFor(volume: AuditedVolume): readonly string[] {
       "Use the database's own backup, a group snapshot, or a hook that pauses its writes during the snapshots.",
     ];
   }
-  const ofOperator = keepersOf(volume).find(({ of }) => of.advice)?.of.advice;
+  const ofOperator = managingResourcesOf(volume).find(({ of }) => of.advice)?.of.advice;
   if (proof === undefined) return [ofOperator ?? scheduleAdvice(volume)];
   return [
     'Restore that backup once, to see that it has the data. If it does, accept this finding with `severity: warning`.',

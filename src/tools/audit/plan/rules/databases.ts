@@ -1,6 +1,6 @@
 // Finds databases that may look persistent, but keep their data outside any PVC: on a node, on NFS
 // or in memory.
-import type { WayToPersist } from '../../../catalog/plan/database.ts';
+import type { PersistenceOption } from '../../../catalog/plan/database.ts';
 import { familyOf } from '../../../catalog/plan/families.ts';
 import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
 import { hasPvc } from '../../../lint/plan/data-directories.ts';
@@ -48,7 +48,7 @@ export const persistenceOff: AuditRule = ({ stores }) =>
     };
   });
 
-function storesNothing(store: Store, ways: readonly WayToPersist[]): boolean {
+function storesNothing(store: Store, ways: readonly PersistenceOption[]): boolean {
   const { container, workload, application, database } = store;
   const own = textsOf(container, workload, application);
   const texts = [...own, ...variablesOf(container, workload, application).values()];

@@ -11,7 +11,7 @@ import { deletesClaimsOnScaleDown } from '../../../owners/plan/deleters.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditRule } from '../finding.ts';
-import { lacksAny } from '../inventory.ts';
+import { isAnyUnread } from '../inventory.ts';
 import { isBound, isTemporary, type Volume } from '../volume.ts';
 
 const policyOf = ({ persistent }: Volume) => persistent?.spec?.persistentVolumeReclaimPolicy;
@@ -29,7 +29,7 @@ const fateText = (volume: Volume) =>
 export const terminatingClaims: AuditRule = ({ volumes, inventory }) =>
   volumes
     .filter((one) => isTerminating(one.claim) && isBound(one) && !isTemporary(one))
-    .filter(({ pods }) => pods.length > 0 || lacksAny(inventory, ['pods']))
+    .filter(({ pods }) => pods.length > 0 || isAnyUnread(inventory, ['pods']))
     .map((volume) => {
       const { claim, pods } = volume;
       const stays = isRetained(volume.persistent);

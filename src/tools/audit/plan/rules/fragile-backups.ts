@@ -2,7 +2,7 @@
 // the data.
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import { kubectlNear } from '../../../lint/plan/commands.ts';
+import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import { labelOf, listText } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import type { Copy } from '../backups/source.ts';
@@ -20,7 +20,7 @@ export const suspendedBackups: AuditRule = (facts) =>
     const [cronJob] = schedules;
     if (!cronJob || !schedules.every((one) => one?.spec?.suspend)) return [];
     if (!needsBackup(volume) || isUnused(volume, facts.inventory)) return [];
-    const resume = kubectlNear(cronJob, 'patch', labelOf(cronJob), '-p', RESUME);
+    const resume = kubectlInNamespaceOf(cronJob, 'patch', labelOf(cronJob), '-p', RESUME);
     return {
       rule: 'backup-suspended',
       severity: 'warning',

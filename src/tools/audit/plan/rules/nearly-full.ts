@@ -7,7 +7,7 @@ import {
   percentagesOf,
   sharesFileSystem,
 } from '../../../../core/api/storage/volume-usage.ts';
-import { kubectlNear } from '../../../lint/plan/commands.ts';
+import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import type { AuditRule } from '../finding.ts';
 import { listOf, type Inventory } from '../inventory.ts';
@@ -57,6 +57,6 @@ function remedy(volume: Volume, inventory: Inventory): Step {
   const inManifest = volume.set ? '' : ', and write the same size into its manifest';
   return {
     how: `Delete files, or expand it${inManifest}:`,
-    commands: [kubectlNear(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch)],
+    commands: [kubectlInNamespaceOf(claim, 'patch', `pvc/${nameOf(claim)}`, '-p', patch)],
   };
 }

@@ -11,7 +11,7 @@ const SWITCHED_OFF = Object.fromEntries(
   RULE_NAMES.filter((rule) => !TRAITS[rule].isStanding).map((rule) => [rule, () => []]),
 );
 
-export const standingRules: AuditRule = ({ manifests, stores }) => {
+export const staticLintRules: AuditRule = ({ manifests, stores }) => {
   const change = changeOf({ current: manifests }, () => undefined);
   const uncovered = new Set(
     stores

@@ -1,5 +1,8 @@
 // Reports restores that keep an application down, or have left its data incomplete.
-import { unfinishedText, waysOn } from '../../../backup/plan/unfinished-restore.ts';
+import {
+  unfinishedText,
+  finishOrUndoInstructions,
+} from '../../../backup/plan/unfinished-restore.ts';
 import type { AuditRule } from '../finding.ts';
 
 export const restoresUnfinished: AuditRule = ({ inventory }) =>
@@ -9,5 +12,5 @@ export const restoresUnfinished: AuditRule = ({ inventory }) =>
     object: restore.claims[0] ?? restore.pods[0]!,
     related: restore.claims,
     message: `${unfinishedText(restore).replace(/^t/, 'T')}.`,
-    steps: waysOn(restore),
+    steps: finishOrUndoInstructions(restore),
   }));

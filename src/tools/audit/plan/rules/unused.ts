@@ -3,15 +3,15 @@ import type { PersistentVolume } from '../../../../core/api/generated/types.ts';
 import { formatBinary } from '../../../../core/api/meta/byte-size.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { bytesOf, capacityOf } from '../../../../core/api/storage/volume-usage.ts';
-import { kubectlNear } from '../../../lint/plan/commands.ts';
+import { kubectlInNamespaceOf } from '../../../lint/plan/commands.ts';
 import type { Step } from '../../../lint/plan/finding.ts';
 import { labelOf } from '../../../lint/plan/object-names.ts';
 import { isRetained } from '../../../owners/plan/storage.ts';
 import { reclaimCommand } from '../commands.ts';
 import type { AuditedVolume, AuditRule } from '../finding.ts';
-import { lacksAny, type Inventory } from '../inventory.ts';
+import { isAnyUnread, type Inventory } from '../inventory.ts';
 import { isCustom } from '../operators.ts';
-import { isBound, isTemporary, isUsed, POSSIBLE_USERS, releasedIn } from '../volume.ts';
+import { isBound, isTemporary, isUsed, POSSIBLE_USERS, releasedVolumesIn } from '../volume.ts';
 
 export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   isBound(volume) &&
@@ -19,7 +19,7 @@ export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   !volume.backups.isTarget &&
   !isUsed(volume) &&
   !isTemporary(volume) &&
-  !lacksAny(inventory, POSSIBLE_USERS);
+  !isAnyUnread(inventory, POSSIBLE_USERS);
 
 export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
   volumes
@@ -57,12 +57,12 @@ function stepForUnused({ claim }: AuditedVolume): Step {
   }
   return {
     how: 'Only if nobody needs its data, delete it:',
-    commands: [kubectlNear(claim, 'delete', `pvc/${nameOf(claim)}`)],
+    commands: [kubectlInNamespaceOf(claim, 'delete', `pvc/${nameOf(claim)}`)],
   };
 }
 
 export const releasedVolumes: AuditRule = ({ inventory }) =>
-  releasedIn(inventory).map((object) => {
+  releasedVolumesIn(inventory).map((object) => {
     const { namespace = '', name = '' } = object.spec?.claimRef ?? {};
     const size = formatBinary(bytesOf(object.spec?.capacity));
     const message = `This volume of ${size} still has the data of the deleted PVC ${namespace}/${name}.`;

@@ -42,7 +42,7 @@ import {
   BEFORE_BLOCKER,
   HELD_BY,
   blockerPod,
-  isInEffect,
+  isBlockerActive,
   occupiesNode,
 } from '../plan/blocker-pod.ts';
 import { withClaims } from '../plan/blocker-pod.ts';
@@ -85,7 +85,7 @@ export interface WantedBlocker {
  * Resolves when no further pod of the workload can be scheduled. Throws OrdinalError
  * `ORD_HELPER_POD` if the cluster does not accept the blocker.
  */
-export async function raiseBlocker(
+export async function createBlocker(
   client: Client,
   wanted: WantedBlocker,
   work: OperationContext,
@@ -106,7 +106,7 @@ export async function raiseBlocker(
     const blocker = all.find((pod) => nameOf(pod) === name);
     if (!blocker)
       throw new OrdinalError('ORD_RESTORE', `pod ${name} was deleted during the restore`);
-    if (isInEffect(blocker)) return blocker;
+    if (isBlockerActive(blocker)) return blocker;
     await exemptRunning(all);
     firstLookMs ??= steadyMs(systemClock);
     const { status, message } = findCondition(blocker.status?.conditions, 'PodScheduled') ?? {};

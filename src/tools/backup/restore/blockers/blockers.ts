@@ -14,11 +14,16 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { allOrFirstError } from '../../all-or-first-error.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
-import { claimsOfBlocker, isInEffect, isStillNeeded, withClaims } from '../plan/blocker-pod.ts';
+import {
+  claimsOfBlocker,
+  isBlockerActive,
+  isStillNeeded,
+  withClaims,
+} from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
 import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
-import { blockerNameOf, isHeldByOther, patchPod, raiseBlocker } from './blocker.ts';
+import { blockerNameOf, isHeldByOther, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
 import { stopUsers } from './stop-users.ts';
 import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
@@ -86,7 +91,7 @@ export class Blockers {
       const workload = { ...same[0]!, claims: same.flatMap((one) => one.claims) };
       try {
         raised.push(
-          await raiseBlocker(this.#client, { workload, holder, backup, annotations }, this.#work),
+          await createBlocker(this.#client, { workload, holder, backup, annotations }, this.#work),
         );
       } catch (error) {
         if (!(error instanceof OrdinalError) || error.code !== 'ORD_HELPER_POD') throw error;
@@ -138,7 +143,7 @@ export class Blockers {
 
   factsOf(claim: string, view: NamespaceView): ClaimFacts & { readonly isBlocked: boolean } {
     const isStillThere = (blocker: Pod) =>
-      view.pods.some((pod) => uidOf(pod) === uidOf(blocker) && isInEffect(pod));
+      view.pods.some((pod) => uidOf(pod) === uidOf(blocker) && isBlockerActive(pod));
     const isBlocked = this.#raised.get(claim)?.every(isStillThere) ?? false;
     if (!isBlocked) this.#unused.delete(claim);
     const pods = view.pods.filter((pod) => !this.#ended.has(uidOf(pod)));

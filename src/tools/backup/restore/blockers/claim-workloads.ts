@@ -15,8 +15,8 @@ import { withAcceptedSpecs } from '../../../../core/workload/accepted-set.ts';
 import { POD_NAME_LABEL } from '../../../../core/volume-copy/plan/member.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { namedClaims, templateOf } from '../../objects/claim-users.ts';
-import { isSet, memberClaimParts, variantsOf } from '../../objects/set-objects.ts';
-import { isOfBackup, isOfUser } from '../../objects/stored-objects.ts';
+import { isSet, memberClaimParts, overrideVariantsOf } from '../../objects/set-objects.ts';
+import { isTemporaryObject, isUserCreated } from '../../objects/stored-objects.ts';
 
 export interface ClaimWorkload {
   /** A workload, or a pod that belongs to none. */
@@ -53,7 +53,7 @@ export async function listWorkloads(
   const lists = await Promise.all(
     KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
   );
-  const workloads = lists.flatMap((list) => list?.items ?? []).filter(isOfUser);
+  const workloads = lists.flatMap((list) => list?.items ?? []).filter(isUserCreated);
   return await withAcceptedSpecs(workloads, client);
 }
 
@@ -76,7 +76,7 @@ export function claimWorkloads(
   const known = describe(live, true);
   const isOfKnown = (pod: Pod) => known.some((workload) => isPodOf(workload, pod));
   const others = pods.filter(
-    (pod) => !isTerminal(pod) && !isTerminating(pod) && !isOfBackup(pod) && !isOfKnown(pod),
+    (pod) => !isTerminal(pod) && !isTerminating(pod) && !isTemporaryObject(pod) && !isOfKnown(pod),
   );
   return [...known, ...describe(others, true), ...describe(stored, false)];
 }
@@ -89,7 +89,7 @@ export function isPodOf({ object, selector }: ClaimWorkload, pod: Pod): boolean 
 
 function workloadOf(object: KubernetesObject, wanted: readonly string[]) {
   const templates = isSet(object)
-    ? variantsOf(object).map(({ spec }) => spec?.template ?? {})
+    ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
     : templateOf(object).map(([, template]) => template);
   const named = wanted.filter((claim) => templates.some((one) => namedClaims(one).has(claim)));
   const ordinals = new Map(

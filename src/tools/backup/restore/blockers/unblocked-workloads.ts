@@ -26,7 +26,7 @@ export async function ownersOf(
   return [...owners, ...live.map(({ object }) => asOwner(object))];
 }
 
-export interface Unblocked {
+export interface UnblockedWorkloads {
   /** The workloads that cannot be blocked, each with the reason. */
   readonly workloads: ReadonlyMap<ClaimWorkload, string>;
   readonly suspend: boolean;
@@ -43,7 +43,7 @@ const SUSPENSIONS_MAX = 5;
  */
 export async function stopUnblocked(
   client: Client,
-  { workloads, suspend, isDryRun }: Unblocked,
+  { workloads, suspend, isDryRun }: UnblockedWorkloads,
   work: OperationContext,
 ) {
   const [[first, reason] = []] = [...workloads].toSorted(([a], [b]) => +b.isLive - +a.isLive);

@@ -10,7 +10,7 @@ import { listAll } from '../../../../core/client/list-all.ts';
 import { BACKUP_MANAGER } from '../../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../../core/volume-guard/plan/reason.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { isOfBackup } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { occupiesNode, unusedClaimsIn } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 
@@ -29,7 +29,9 @@ export async function viewNamespace(client: Client, namespace: string): Promise<
 export const usersOf = (claims: readonly string[], pods: readonly Pod[]) =>
   pods.filter(
     (pod) =>
-      occupiesNode(pod) && !isOfBackup(pod) && claimNames(pod).some((one) => claims.includes(one)),
+      occupiesNode(pod) &&
+      !isTemporaryObject(pod) &&
+      claimNames(pod).some((one) => claims.includes(one)),
   );
 
 export function claimFacts(name: string, { claims, pods }: NamespaceView): ClaimFacts {
@@ -37,7 +39,7 @@ export function claimFacts(name: string, { claims, pods }: NamespaceView): Claim
   // A terminated pod also counts as a user of the PVC, unless it ended before the PVC was created.
   const since = live?.metadata.creationTimestamp ?? '';
   const hasRun = (pod: Pod) =>
-    !!pod.spec?.nodeName && (occupiesNode(pod) || endOf(pod) > since) && !isOfBackup(pod);
+    !!pod.spec?.nodeName && (occupiesNode(pod) || endOf(pod) > since) && !isTemporaryObject(pod);
   const user = pods.find((pod) => claimNames(pod).includes(name) && hasRun(pod));
   return {
     live,

@@ -31,7 +31,7 @@ const disturbed = (claim: PersistentVolumeClaim, what: string) =>
 const DELETED = 'it was deleted during the restore';
 
 /** Throws OrdinalError `ORD_RESTORE` unless these very PVCs exist, and only helpers use them. */
-export async function checkUndisturbed(
+export async function assertOnlyHelpersUse(
   client: Client,
   { claims, blockers }: { claims: readonly PersistentVolumeClaim[]; blockers: Blockers },
 ): Promise<void> {
@@ -62,7 +62,7 @@ export async function patchClaim(client: Client, claim: PersistentVolumeClaim, m
  * The final check, of the PVCs that a restore has written or kept. A restore in place passes its
  * backup, whose data they must still have. Throws `ORD_RESTORE`.
  */
-export async function checkStillThere(
+export async function assertClaimsStillExist(
   client: Client,
   claims: readonly PersistentVolumeClaim[],
   replacedFrom?: string,
@@ -81,7 +81,7 @@ export async function checkStillThere(
 }
 
 /** This very PVC as it is now. Undefined if it was deleted. */
-export async function readAgain(client: Client, claim: PersistentVolumeClaim) {
+export async function rereadClaim(client: Client, claim: PersistentVolumeClaim) {
   const name = namespacedName(claim);
   const live = await client.resource(persistentVolumeClaims).get(name).catch(ignoring(isNotFound));
   return live && uidOf(live) === uidOf(claim) ? live : undefined;

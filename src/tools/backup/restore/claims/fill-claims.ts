@@ -52,16 +52,16 @@ import type { ReadBackup } from '../../format/read-backup.ts';
 import { claimUsers, mountsOf, type ClaimUser } from '../../objects/claim-users.ts';
 import { claimState } from '../plan/claim-state.ts';
 import { existingClaimsError, viewNamespace } from './claim-facts.ts';
-import { checkUndisturbed, patchClaim, readAgain } from './claim-identity.ts';
+import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import {
   markCopy,
   admitVolume,
-  handWrittenError,
-  createBound,
-  markKept,
-  disposeOf,
-  lastLookOf,
+  handWrittenVolumeError,
+  createClaimFromBackup,
+  markDataKept,
+  deleteUnexaminedClaim,
+  cleanupContextOf,
 } from './new-volumes.ts';
 import { bindingOf } from './restore-class.ts';
 
@@ -179,10 +179,10 @@ async function fillTogether(
         const stored = filling.missing[index]!;
         if (restore.filled.has(stored)) continue;
         const isRefused = restore.failed.get(stored) instanceof NotEmpty;
-        await disposeOf(
+        await deleteUnexaminedClaim(
           cluster,
           { claim, examiner: requestFor(filling, restore), isRefused },
-          lastLookOf(work),
+          cleanupContextOf(work),
         );
       }
     }
@@ -203,7 +203,7 @@ async function clearNames(
   for (const facts of filling.missing.map((claim) => blockers.factsOf(nameOf(claim), view))) {
     if (!facts.live || claimState(facts, backup.name) !== 'unused') continue;
     const disposal = { claim: facts.live, examiner: requestFor(filling, restore) };
-    if (await disposeOf(cluster, disposal, work)) continue;
+    if (await deleteUnexaminedClaim(cluster, disposal, work)) continue;
     throw new OrdinalError(
       'ORD_RESTORE',
       `an earlier restore has left PVC ${keyOf(facts.live)}, which cannot be removed safely`,
@@ -275,7 +275,7 @@ async function createClaim(
       seen ??
       (await examineClaim(cluster, { claim: other, examiner: requestFor(filling, restore) }, work));
     if (look.is === 'data') {
-      await markKept(client, other);
+      await markDataKept(client, other);
       const action = 'run the command again to keep those files, or add --in-place to replace them';
       throw new OrdinalError('ORD_VOLUME_NOT_EMPTY', notEmptyText(other, look), { action });
     }
@@ -295,7 +295,7 @@ async function createClaim(
         throw existingClaimsError([facts.live]);
       await remove(facts.live);
     }
-    return await createBound(client, claim, { ...binding, marks });
+    return await createClaimFromBackup(client, claim, { ...binding, marks });
   };
   const waiting = { signal: work.signal, timeoutMs: timeoutOf(work), isEager: true };
   return await pollUntilDefined(displace, {
@@ -318,14 +318,14 @@ async function fill(
   );
   for (const [index, claim] of filling.missing.entries()) {
     const own = created[index]!;
-    const checkUnused = () => checkUndisturbed(client, { claims: [own], blockers });
+    const checkUnused = () => assertOnlyHelpersUse(client, { claims: [own], blockers });
     try {
       // The helper mounts PVCs by name, so this checks that the PVC is still the one that was
       // created.
       await checkUnused();
-      const [bound, path] = [(await readAgain(client, own)) ?? own, mountPathOf(index)];
+      const [bound, path] = [(await rereadClaim(client, own)) ?? own, mountPathOf(index)];
       if (volumeUse === 'none' && !isProvisioned(bound))
-        throw handWrittenError(bound, bound.spec?.volumeName);
+        throw handWrittenVolumeError(bound, bound.spec?.volumeName);
       const mayKeep = volumeUse === 'own-data' && !!own.spec?.volumeName;
       const reason = await admitVolume(client, { claim: bound, shell: helper, path, mayKeep });
       if (!reason) continue;

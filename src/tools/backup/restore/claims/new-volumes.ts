@@ -43,7 +43,7 @@ import {
   UNFINISHED_COPY,
   NAMED_VOLUME,
 } from '../plan/own-volume.ts';
-import { readAgain, patchClaim } from './claim-identity.ts';
+import { rereadClaim, patchClaim } from './claim-identity.ts';
 import { bindingOf, type Binding } from './restore-class.ts';
 
 /**
@@ -56,7 +56,7 @@ const LAST_LOOK_MS_MAX = 30_000;
  * Creates a PVC from the backup with the given spec and additional annotations. Returns undefined
  * if its name is taken.
  */
-export async function createBound(
+export async function createClaimFromBackup(
   client: Client,
   claim: PersistentVolumeClaim,
   { spec, own, marks }: Binding & { readonly marks: Record<string, string> },
@@ -141,7 +141,7 @@ export async function admitVolume(
   if (volume?.metadata.annotations?.[UNFINISHED_COPY])
     throw new NotEmpty(claim, look, '. An interrupted restore has written to that volume');
   if (!mayKeep || !look.isReadable) throw new NotEmpty(claim, look, adviceFor(claim));
-  await markKept(client, claim);
+  await markDataKept(client, claim);
   return undefined;
 }
 
@@ -150,7 +150,7 @@ const adviceFor = (claim: PersistentVolumeClaim) =>
     ? ". If the files are this application's, apply its manifests, and replace them with --in-place"
     : ". If the files are this application's, reserve their volume in that way, and a restore keeps them";
 
-export function handWrittenError(
+export function handWrittenVolumeError(
   claim: PersistentVolumeClaim,
   volume: string | undefined,
 ): OrdinalError {
@@ -166,12 +166,12 @@ export function handWrittenError(
   );
 }
 
-export async function markKept(client: Client, claim: PersistentVolumeClaim): Promise<void> {
+export async function markDataKept(client: Client, claim: PersistentVolumeClaim): Promise<void> {
   const annotations = { [KEPT_UID]: uidOf(claim), [UNEXAMINED]: null, [RESTORED_FROM]: null };
   await patchClaim(client, claim, { annotations });
 }
 
-export const keptText = (claim: PersistentVolumeClaim) =>
+export const keptDataText = (claim: PersistentVolumeClaim) =>
   `PVC ${keyOf(claim)} is bound to its own PersistentVolume ${claim.spec?.volumeName}, which still has data. That data was kept, and the backup's was not written; to replace it, use --in-place`;
 
 interface Disposal {
@@ -182,27 +182,27 @@ interface Disposal {
 }
 
 /** Deletes a PVC that is still unexamined. Returns false, after a warning, if it has to stay. */
-export async function disposeOf(
+export async function deleteUnexaminedClaim(
   cluster: OpenCluster,
   disposal: Disposal,
   work: OperationContext,
 ): Promise<boolean> {
   const { client } = cluster;
-  const claim = await readAgain(client, disposal.claim);
+  const claim = await rereadClaim(client, disposal.claim);
   if (!claim || isTerminating(claim) || !isUnexamined(claim)) return true;
   try {
     const reason = disposal.isRefused
       ? undefined
       : await reasonToDelete(cluster, { ...disposal, claim }, work);
     if (reason) await deleteClaim(client, claim, { reason });
-    else work.warn(await returnVolume(client, (await readAgain(client, claim)) ?? claim));
+    else work.warn(await returnVolume(client, (await rereadClaim(client, claim)) ?? claim));
   } catch (error) {
     // The PVC was bound meanwhile.
-    if (isConflict(error)) return await disposeOf(cluster, disposal, work);
+    if (isConflict(error)) return await deleteUnexaminedClaim(cluster, disposal, work);
     work.signal.throwIfAborted();
     work.warn(claimLeftBoundText(claim, errorMessage(error)));
   }
-  const left = await readAgain(client, claim);
+  const left = await rereadClaim(client, claim);
   return !left || isTerminating(left);
 }
 
@@ -223,7 +223,7 @@ async function reasonToDelete(
  * The context for examining a volume during cleanup. It has a short timeout and no abort signal,
  * because cleanup also runs after an interruption.
  */
-export const lastLookOf = ({ warn, image, timeoutMs = Infinity }: OperationContext) =>
+export const cleanupContextOf = ({ warn, image, timeoutMs = Infinity }: OperationContext) =>
   operationContextOf({ warn, image, timeoutMs: Math.min(timeoutMs, LAST_LOOK_MS_MAX) });
 
 /**
@@ -239,7 +239,7 @@ export async function bindOwnVolumes(
   for (const claim of claims.filter(namedVolumeOf)) {
     const binding = await bindingOf(client, claim, operationContextOf({}));
     if (!binding.spec.volumeName || (binding.own && hasUnfinishedCopy(binding.own))) continue;
-    if (!(await createBound(client, claim, { ...binding, marks: {} }))) continue;
+    if (!(await createClaimFromBackup(client, claim, { ...binding, marks: {} }))) continue;
     work.warn(
       `PVC ${keyOf(claim)} is bound to its own PersistentVolume ${binding.spec.volumeName} again`,
     );

@@ -22,7 +22,7 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { listVolumes } from '../../../../core/volume-guard/guard.ts';
 import { reserveCommand } from '../../../../core/volume-guard/plan/look.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { ownVolumeOf, namedVolumeOf } from '../plan/own-volume.ts';
 import { defaultAmong, NO_PROVISIONER } from '../plan/cluster-storage.ts';
@@ -107,9 +107,9 @@ function isOffered({ metadata, spec, status }: PersistentVolume, claim: Persiste
 /** Sets and their operators' objects get the default class in place of one that does not exist. */
 export async function withExistingClasses(
   client: Client,
-  all: readonly Wanted[],
+  all: readonly ObjectToRestore[],
   { warn }: OperationContext,
-): Promise<Wanted[]> {
+): Promise<ObjectToRestore[]> {
   const objects = all.map(({ object }) => object);
   const sets = objects.filter(isSet);
   const hasTemplates = (object: KubernetesObject) =>
@@ -117,7 +117,7 @@ export async function withExistingClasses(
   const restored = objects
     .filter((one) => groupKindOf(one) === 'storage.k8s.io/StorageClass')
     .map(nameOf);
-  const result: Wanted[] = [];
+  const result: ObjectToRestore[] = [];
   for (const wanted of all) {
     let { object, earlier } = wanted;
     const names = !wanted.skipped && hasTemplates(object) ? classesIn(object) : [];

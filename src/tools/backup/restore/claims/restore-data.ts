@@ -18,10 +18,10 @@ import { byNamespace, claimUsers } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { ClaimsRestore, VolumeUse } from './fill-claims.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
-import { keptText } from './new-volumes.ts';
+import { keptDataText } from './new-volumes.ts';
 import { restoreClaims } from './restore-claims.ts';
 import type { RestoreQueue } from '../objects/restore-queue.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 const NOT_WRITTEN_AGAIN =
   'no data was written to these PVCs, which were restored from this backup before and may have ' +
@@ -30,7 +30,7 @@ const TO_REPLACE = 'To replace the data of the original, use --in-place.';
 
 interface DataRestore extends BlockerOptions {
   readonly backup: ReadBackup;
-  readonly all: readonly Wanted[];
+  readonly all: readonly ObjectToRestore[];
   readonly ignorePlacement: boolean;
   readonly volumeUse: VolumeUse;
   /**
@@ -86,7 +86,7 @@ export async function restoreData(
     .map(keyOf)
     .filter((key) => !written.has(key));
   if (earlier.length > 0) work.warn(`${NOT_WRITTEN_AGAIN}: ${earlier.join(', ')}. ${TO_REPLACE}`);
-  for (const claim of outcome.restored.filter(hasKeptData)) work.warn(keptText(claim));
+  for (const claim of outcome.restored.filter(hasKeptData)) work.warn(keptDataText(claim));
   return outcome;
 }
 

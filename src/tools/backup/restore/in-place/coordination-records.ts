@@ -15,7 +15,7 @@ import { configMaps } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { listAll } from '../../../../core/client/list-all.ts';
 import { groupKindOf } from '../../objects/stored-objects.ts';
-import { objectMaker } from '../objects/create-objects.ts';
+import { objectCreator } from '../objects/create-objects.ts';
 
 const OF_MANIFESTS = ['kubectl.kubernetes.io/last-applied-configuration', HELM_RELEASE_NAME];
 
@@ -59,6 +59,6 @@ export async function resetRecords(
     const name = namespacedName(record);
     await client.resource(configMaps).delete(name).catch(ignoring(isNotFound));
   }
-  await objectMaker(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));
+  await objectCreator(client).make(stored.filter((one) => isCoordinationRecord(one, sets)));
   return old.map(nameOf);
 }

@@ -22,7 +22,7 @@ import { keepVolume } from '../../../../core/volume-guard/guard.ts';
 import { usersOf, viewNamespace } from '../claims/claim-facts.ts';
 import type { RestoredVolume } from './restored-members.ts';
 
-export class DoomedVolumes {
+export class TerminatingClaimVolumes {
   readonly #client: Client;
   readonly #volumes: readonly RestoredVolume[];
   readonly #work: OperationContext;

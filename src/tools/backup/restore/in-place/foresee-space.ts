@@ -8,7 +8,7 @@ import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import { Refill } from './refill-volumes.ts';
+import { VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember, RestoredVolume } from './restored-members.ts';
 import { forbidsSecondMount } from '../../../../core/volume-copy/second-mount.ts';
 
@@ -19,7 +19,7 @@ const sizeOf = ({ spec, status }: PersistentVolumeClaim) =>
  * Returns a warning if the backed-up data is larger than the PVC. That can happen because some
  * storage classes do not enforce sizes.
  */
-export function excessOf(
+export function oversizeWarningOf(
   backup: ReadBackup,
   claim: PersistentVolumeClaim,
   key = keyOf(claim),
@@ -35,7 +35,7 @@ export function excessOf(
  * sparse files and the overhead of file systems, so a helper pod measures each volume that is in
  * doubt.
  */
-export async function foreseeSpace(
+export async function checkFreeSpace(
   cluster: OpenCluster,
   { backup, members }: { backup: ReadBackup; members: readonly RestoredMember[] },
   work: OperationContext,
@@ -45,7 +45,7 @@ export async function foreseeSpace(
     !loss &&
     (sizeOf(live) < sizeOf(stored) ||
       live.spec?.storageClassName !== stored.spec?.storageClassName ||
-      !!excessOf(backup, live));
+      !!oversizeWarningOf(backup, live));
   for (const member of members) {
     const volumes = member.volumes.filter(isInDoubt);
     if (volumes.length === 0) continue;
@@ -57,7 +57,7 @@ export async function foreseeSpace(
       continue;
     }
     work.warn(`a temporary helper pod checks whether the data fits into PVC ${names}`);
-    const refill = new Refill({ cluster, backup, target: { ...member, volumes } }, work);
+    const refill = new VolumeRefill({ cluster, backup, target: { ...member, volumes } }, work);
     try {
       await refill.prepare();
       if (refill.mounted.some(forbidsSecondMount))

@@ -19,9 +19,9 @@ import type { OperationContext } from '../../../../core/volume-copy/operation-co
 import { moveObstacle } from '../../create/backup-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
-import { isRecord } from '../../objects/helm-release.ts';
+import { isHelmRecord } from '../../objects/helm-release.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
-import { CLAIM_SUBJECT, withOtherKind, type SetName } from '../../objects/set-name.ts';
+import { CLAIM_SUBJECT, withOtherSetKind, type SetName } from '../../objects/set-name.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
@@ -51,7 +51,7 @@ type Refuse = (reason: string, action: string) => OrdinalError;
  * since, or the reverse.
  */
 export function storedSubject({ objects }: ReadBackup, subject: SetName): SetName {
-  const other = withOtherKind(subject);
+  const other = withOtherSetKind(subject);
   return other && subjectObjects(objects, other).length > 0 ? other : subject;
 }
 
@@ -160,7 +160,7 @@ function refuseChanged(
   );
 }
 
-interface Surroundings extends InPlacePlan {
+interface PlanCheckContext extends InPlacePlan {
   readonly view: NamespaceView;
   readonly refuse: Refuse;
 }
@@ -175,7 +175,7 @@ const restoredNames = ({ members }: InPlacePlan) =>
  * replicate its newer data back to the restored members.
  */
 function refuseNewerData(
-  plan: Surroundings,
+  plan: PlanCheckContext,
   { info }: ReadBackup,
   { warn }: OperationContext,
 ): void {
@@ -222,7 +222,7 @@ function refuseNewerData(
  * that belong to the named application and that will be recreated.
  */
 function refuseOtherPods(
-  plan: Surroundings & { readonly isWholeNamespace: boolean },
+  plan: PlanCheckContext & { readonly isWholeNamespace: boolean },
   stored: readonly KubernetesObject[],
 ): void {
   const { workloads, view, refuse, isWholeNamespace } = plan;
@@ -261,7 +261,7 @@ async function warnOfSecrets(
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = namespacedName(secret);
     const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
-    if (live && !isRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
+    if (live && !isHelmRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
       changed.add(name.name);
   }
   if (changed.size === 0) return;

@@ -15,17 +15,17 @@ import { scopeName, scopeOf } from '../../format/backup-format.ts';
 import { backupObjects } from '../../create/backup-objects.ts';
 import { type RestoreRecord, restoreArguments } from '../../plan/restore-record.ts';
 import { replacedDataOf } from '../../plan/unfinished-restore.ts';
-import type { BackupPlace } from '../../storage/backup-place.ts';
+import type { BackupLocation } from '../../storage/backup-place.ts';
 import { identityOf, originOf } from '../../format/cluster-id.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
 import { coordinationRecords } from './coordination-records.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import type { BackupSource } from '../open-backup.ts';
-import { isFolder, isRemote, openPlace } from '../../storage/open-place.ts';
+import { isFolder, isRemote, openLocation } from '../../storage/open-place.ts';
 import type { BackupOutput } from '../../create/part-writer.ts';
 import { isRestic } from '../../plan/restic-names.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
-import type { Refill } from './refill-volumes.ts';
+import type { VolumeRefill } from './refill-volumes.ts';
 import { subjectObjects } from '../../objects/named-objects.ts';
 import { storedSubject } from './in-place-plan.ts';
 import { isSetName, setKeyOf, type SetName } from '../../objects/set-name.ts';
@@ -54,7 +54,7 @@ export interface ReplacedData {
 export interface PreviousData {
   readonly record: RestoreRecord;
   /** Stores the present data as a backup. Absent with `discardPrevious`. */
-  readonly save?: (refills: readonly Refill[]) => Promise<string>;
+  readonly save?: (refills: readonly VolumeRefill[]) => Promise<string>;
   /** Finds the data that this run has stored, or else that of the run that it continues. */
   find(): Promise<ReplacedData | undefined>;
 }
@@ -92,7 +92,7 @@ export async function previousData(
   }
   // `find` runs after the attempt, which may have succeeded although its signal was aborted.
   const { signal } = operationContextOf(options);
-  const { place } = await openPlace(target, options.environment ?? {}, { ...work, signal });
+  const { place } = await openLocation(target, options.environment ?? {}, { ...work, signal });
   let saved: string | undefined;
   return {
     record,
@@ -176,7 +176,7 @@ function targetOf({ from, previousTo }: Replaced['options'], backup: string): st
 
 async function storedFor(
   { client }: OpenCluster,
-  { place, subject }: { place: BackupPlace; subject: SetName },
+  { place, subject }: { place: BackupLocation; subject: SetName },
 ) {
   const names = (await place.list()).filter(
     (name) => scopeOf(name) === scopeName(setKeyOf(subject)),
@@ -197,7 +197,7 @@ async function collectPrevious(
     missing,
     refills,
     output,
-  }: Replaced & { refills: readonly Refill[]; output: BackupOutput },
+  }: Replaced & { refills: readonly VolumeRefill[]; output: BackupOutput },
 ) {
   const own = isSetName(subject) ? { ...subject, kind: sets[0]!.kind } : subject;
   const claims = refills.flatMap((refill) => refill.mounted);

@@ -47,7 +47,7 @@ interface RefillOptions {
   readonly job?: { readonly name: string; readonly owner: OwnerReference };
 }
 
-export class Refill {
+export class VolumeRefill {
   readonly #options: RefillOptions;
   readonly #work: OperationContext;
   readonly #volumes: readonly RestoredVolume[];

@@ -31,7 +31,7 @@ import { deleteClaim } from '../../../../core/volume-guard/guard.ts';
 import { allOrFirstError, transferAll } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { listPods } from '../../objects/list-pods.ts';
-import { isOfBackup } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import {
   RESTORE_RECORD,
   REPLACED_DATA,
@@ -41,17 +41,17 @@ import {
 import { mayHaveUnpacked } from '../../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
-import { checkUndisturbed, patchClaim } from '../claims/claim-identity.ts';
-import { keptText } from '../claims/new-volumes.ts';
+import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
+import { keptDataText } from '../claims/new-volumes.ts';
 import { CLAIMS, claimsOfBlocker, HELD_BY } from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
-import { DoomedVolumes } from './doomed-volumes.ts';
+import { TerminatingClaimVolumes } from './doomed-volumes.ts';
 import { heldMember } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
 import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
 import type { PreviousData } from './previous-data.ts';
 import { recreateLost, refuseFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
-import { helperFor, Refill } from './refill-volumes.ts';
+import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 
 export interface Replacement extends BlockerOptions {
@@ -69,10 +69,10 @@ export interface Replacement extends BlockerOptions {
 }
 
 interface Run extends Replacement {
-  readonly steps: readonly (StoppedMember & { readonly refill: Refill })[];
+  readonly steps: readonly (StoppedMember & { readonly refill: VolumeRefill })[];
   readonly blockers: Blockers;
   /** Retains the volumes of Terminating PVCs. Undefined with `--discard-previous`. */
-  readonly doomed: DoomedVolumes | undefined;
+  readonly doomed: TerminatingClaimVolumes | undefined;
   /** Annotates the stopped members and the blockers. */
   readonly note: (annotations: Record<string, string>) => Promise<void>;
   /** True while the application must not start. */
@@ -114,7 +114,7 @@ export async function replaceData(
         { namespace, name: target.member.name },
         { ...holder, annotations: marks },
       );
-    const refill = new Refill({ cluster, backup, target, job: own, isClaimNamed }, work);
+    const refill = new VolumeRefill({ cluster, backup, target, job: own, isClaimNamed }, work);
     return { target, held, refill };
   });
   const intact = steps.flatMap(({ refill }) => refill.claims.map(nameOf));
@@ -131,7 +131,7 @@ export async function replaceData(
     doomed:
       wanted.previous && !wanted.previous.save
         ? undefined
-        : new DoomedVolumes(
+        : new TerminatingClaimVolumes(
             client,
             members.flatMap(({ volumes }) => volumes),
             work,
@@ -191,7 +191,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   const { client } = cluster;
   const refills = steps.map(({ refill }) => refill);
   const claims = refills.flatMap((refill) => refill.claims);
-  const checkClaims = () => checkUndisturbed(client, { claims, blockers });
+  const checkClaims = () => assertOnlyHelpersUse(client, { claims, blockers });
   await checkClaims();
   const reason = await storePrevious(client, run);
   await run.note({ [UNPACKING]: 'true' });
@@ -210,11 +210,11 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
       action: 'run the same command again',
     });
   }
-  for (const claim of kept) work.warn(keptText(claim));
+  for (const claim of kept) work.warn(keptDataText(claim));
   if (reason) await deleteSurplus(client, run, reason);
   await run.beforeStart?.();
   const all = [...claims, ...recreated];
-  await checkUndisturbed(client, { claims: all, blockers });
+  await assertOnlyHelpersUse(client, { claims: all, blockers });
   for (const claim of all) {
     const marks = kept.includes(claim) ? {} : restoredMarks(backup.name, uidOf(claim));
     const annotations = { ...marks, [RESTORING]: null, [UNEXAMINED]: null };
@@ -237,7 +237,7 @@ async function storePrevious(
   assert(!!previous || claims.length === 0, 'only a restore in place writes to existing PVCs');
   if (!previous) return undefined;
   const runs = (pod?: Pod) =>
-    pod?.status?.phase === 'Running' && !isTerminating(pod) && !isOfBackup(pod);
+    pod?.status?.phase === 'Running' && !isTerminating(pod) && !isTemporaryObject(pod);
   const isUnsaved = (one: RestoredMember) =>
     one.surplus
       ? runs(one.member.pod) ||
@@ -331,7 +331,7 @@ async function replaceAll(
     backup,
     refills,
     reason,
-  }: { backup: ReadBackup; refills: readonly Refill[]; reason: LossReason },
+  }: { backup: ReadBackup; refills: readonly VolumeRefill[]; reason: LossReason },
   work: OperationContext,
 ): Promise<void> {
   const explain = () =>

@@ -10,8 +10,8 @@ import { CLAIM_SUBJECT, type SetName } from '../../objects/set-name.ts';
 import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
-import { weakProofOf } from '../await-working.ts';
-import { checkStillThere } from '../claims/claim-identity.ts';
+import { missingProbeCaveat } from '../await-working.ts';
+import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
 import { resetRecords } from './coordination-records.ts';
 import { planInPlace, storedSubject } from './in-place-plan.ts';
@@ -20,8 +20,8 @@ import { restoreDataRecords } from './operated-sets.ts';
 import { previousData, type ReplaceOptions } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
-import { selectObjects, type Wanted } from '../objects/restore-selection.ts';
-import { awaitOperators, readOperated, type Operated } from '../operators/await-operators.ts';
+import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
+import { awaitOperators, readOperated, type LiveObjectMap } from '../operators/await-operators.ts';
 import { absentClaims } from './restored-members.ts';
 
 interface InPlace {
@@ -57,7 +57,7 @@ export async function restoreInPlace(
         );
   const explain = async (cause: unknown) => {
     work.signal.throwIfAborted();
-    await checkStillThere(client, restored, backup.name);
+    await assertClaimsStillExist(client, restored, backup.name);
     const message = `the data of ${backup.name} was restored, but the application is not ready: ${errorMessage(cause)}`;
     const undo = replaced && `; the previous data is kept as ${replaced.source}`;
     throw new OrdinalError('ORD_RESTORE', message, {
@@ -67,7 +67,7 @@ export async function restoreInPlace(
   };
   const pods = await awaitApplication(cluster, { subject, members }, work).catch(explain);
   await awaitOperators(client, { objects, before }, work).catch(explain);
-  const doubt = weakProofOf(pods);
+  const doubt = missingProbeCaveat(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
   const names = members.filter(({ surplus }) => !surplus).map(({ member }) => member.name);
   return { members: names, made, claims: restored };
@@ -75,7 +75,7 @@ export async function restoreInPlace(
 
 async function planAndReplace(
   cluster: OpenCluster,
-  { backup, subject, options, all }: InPlace & { readonly all: readonly Wanted[] },
+  { backup, subject, options, all }: InPlace & { readonly all: readonly ObjectToRestore[] },
   work: OperationContext,
 ) {
   const { client } = cluster;
@@ -94,7 +94,7 @@ async function planAndReplace(
     work,
   );
   const objects = all.map(({ object }) => object);
-  let before: Operated | undefined;
+  let before: LiveObjectMap | undefined;
   const beforeStart = async () => {
     before = await readOperated(client, objects);
     for (const one of operated) await restoreDataRecords(client, one);

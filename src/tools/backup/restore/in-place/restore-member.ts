@@ -13,7 +13,7 @@ import { awaitPodsOfDeletedNodes } from './lost-claims.ts';
 import { restoreClaimRecords } from './operated-sets.ts';
 import { type ReplaceOptions, previousData } from './previous-data.ts';
 import { replaceData } from './replace-data.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 import { liveSet, restoredMembers, type RestoredMember, absentClaims } from './restored-members.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet, memberClaimParts } from '../../objects/set-objects.ts';
@@ -104,7 +104,7 @@ export interface MissingMembers {
 /** The members of running sets that lack a PVC, while other PVCs of their set exist. */
 export async function missingMembers(
   { client }: OpenCluster,
-  { backup, wanted }: { backup: ReadBackup; wanted: readonly Wanted[] },
+  { backup, wanted }: { backup: ReadBackup; wanted: readonly ObjectToRestore[] },
 ): Promise<MissingMembers> {
   const [members, claims]: [RestoredMember[], string[]] = [[], []];
   const kept: PersistentVolumeClaim[] = [];

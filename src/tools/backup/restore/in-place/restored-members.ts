@@ -19,7 +19,7 @@ import { withAcceptedSpec } from '../../../../core/workload/accepted-set.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
-import { begunWriting } from '../../plan/unfinished-restore.ts';
+import { backupBeingWritten } from '../../plan/unfinished-restore.ts';
 import {
   treatmentOf,
   type ClassifiedMember,
@@ -108,7 +108,7 @@ export async function restoredMembers(
       }
       volumes.push({ files, stored: claim, live, state, loss });
     }
-    const unfinished = begunWriting(
+    const unfinished = backupBeingWritten(
       pod ? [pod] : [],
       volumes.flatMap(({ live }) => live ?? []),
     );

@@ -16,7 +16,7 @@ import {
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { podsUsing } from '../../objects/claim-users.ts';
-import { isOfBackup } from '../../objects/stored-objects.ts';
+import { isTemporaryObject } from '../../objects/stored-objects.ts';
 import { listPods } from '../../objects/list-pods.ts';
 
 /** The pods that a member has had during a restore. */
@@ -33,9 +33,9 @@ export async function refuseUsedClaim(
   claim: PersistentVolumeClaim,
   history: PodHistory | undefined,
 ): Promise<void> {
-  if (!claim.spec?.volumeName || isTerminating(claim) || isOfBackup(claim)) return;
+  if (!claim.spec?.volumeName || isTerminating(claim) || isTemporaryObject(claim)) return;
   const users = podsUsing([claim], await listPods(client, namespaceOf(claim)));
-  const [user] = users.filter((pod) => !isOfBackup(pod));
+  const [user] = users.filter((pod) => !isTemporaryObject(pod));
   const doubt = user ? `pod ${nameOf(user)} uses it` : doubtFrom(history);
   if (doubt === undefined) return;
   const message = `PVC ${keyOf(claim)} has got a new volume during the restore, and may hold data: ${doubt}`;

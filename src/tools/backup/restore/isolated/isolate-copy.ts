@@ -22,15 +22,15 @@ import { podTemplateOf } from '../../objects/claim-users.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { workloadObjects } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { isOfBackup, titleOf } from '../../objects/stored-objects.ts';
-import { isolate, isolateAndCheck, withFetchers } from '../../verify/isolation.ts';
+import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
+import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
 import { ISOLATES } from '../../verify/isolation.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 export interface IsolatedCopy {
   readonly backup: ReadBackup;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly ObjectToRestore[];
   readonly namespace: string;
   readonly mayReachOriginal?: boolean | undefined;
 }
@@ -61,7 +61,7 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
   const { namespace, wanted } = copy;
   const { items } = await client.resource(networkPolicies).list({ namespace });
   const own = items.filter(({ metadata }) => metadata.labels?.[ISOLATES] === POLICY);
-  const pods = (await listPods(client, namespace)).filter((pod) => !isOfBackup(pod));
+  const pods = (await listPods(client, namespace)).filter((pod) => !isTemporaryObject(pod));
   const [present] = [...(await listWorkloads(client, namespace)), ...pods];
   if (present && !own.some((one) => nameOf(one) === POLICY)) {
     const reason = `that would also cut off ${titleOf(present)}`;
@@ -85,7 +85,7 @@ export async function planIsolation(client: Client, copy: IsolatedCopy) {
 }
 
 /** Includes the sets that an operator is going to create. */
-const objectsOf = (wanted: readonly Wanted[]) =>
+const objectsOf = (wanted: readonly ObjectToRestore[]) =>
   wanted.flatMap(({ object, skipped }) => (!skipped || skipped.by === 'operator' ? object : []));
 
 /** Isolates the namespace, and calls `restore` with the backup to read from. */
@@ -106,7 +106,7 @@ export async function withIsolation<T>(
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };
   const job = await createLeasedJob(client, lease, work);
   try {
-    const { backup, fetchers } = withFetchers(copy.backup, job.owner);
+    const { backup, fetchers } = labelFetchingHelpers(copy.backup, job.owner);
     const [podTemplate] = objectsOf(wanted).flatMap((one) => podTemplateOf(one) ?? []);
     const isolation = {
       scratch: { name: namespace, owner: job.owner },
@@ -139,7 +139,7 @@ export async function withIsolation<T>(
   }
 }
 
-function apiUsersOf(wanted: readonly Wanted[]): LabelSelector[] {
+function apiUsersOf(wanted: readonly ObjectToRestore[]): LabelSelector[] {
   const objects = objectsOf(wanted);
   return objects.flatMap((object) => {
     const template = podTemplateOf(object);

@@ -17,7 +17,7 @@ import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
 import { confine, isAlias } from '../../verify/trial-copy.ts';
-import { selectObjects, type Choice, type Wanted } from '../objects/restore-selection.ts';
+import { selectObjects, type Choice, type ObjectToRestore } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 
 /** True for an object that attracts traffic from outside the cluster. */
@@ -31,7 +31,7 @@ export const isRoute = (object: KubernetesObject) =>
 export function objectsToRestore(
   backup: ReadBackup,
   choice: Choice & { readonly isolated?: boolean | undefined },
-): Wanted[] {
+): ObjectToRestore[] {
   const all = selectObjects(backup, choice);
   const { isolated, set } = choice;
   return (isolated ? isolatedObjects(all, { info: backup.info, set }) : all).map(
@@ -40,14 +40,14 @@ export function objectsToRestore(
 }
 
 function isolatedObjects(
-  all: readonly Wanted[],
+  all: readonly ObjectToRestore[],
   { info, set }: { readonly info: BackupInfo; readonly set: SetName | undefined },
-): Wanted[] {
+): ObjectToRestore[] {
   const objects = all.map(({ object }) => object);
   const claims = all.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isDatabase = (object: KubernetesObject) =>
     object.kind === set?.custom?.kind || !!storeOf(object) || isOperated(objects, object);
-  return all.map((wanted): Wanted => {
+  return all.map((wanted): ObjectToRestore => {
     if (wanted.skipped) return wanted;
     const { object, earlier } = wanted;
     const isOperatorObject = isCustom(object) && !isSet(object);

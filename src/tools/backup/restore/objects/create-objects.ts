@@ -35,7 +35,7 @@ import {
 /** How long the server may take to serve the kind of a new CRD. */
 const KIND_MS_MAX = 30_000;
 
-export interface MakerOptions {
+export interface ObjectCreatorOptions {
   /**
    * The name of the backup. Each new object is annotated with it until the object is complete, so
    * that another run can finish the object.
@@ -59,10 +59,10 @@ export interface Stages {
   finish(path: string): Promise<void>;
 }
 
-export const objectMaker = (client: Client, options: MakerOptions = {}) =>
-  new ObjectMaker(client, options);
+export const objectCreator = (client: Client, options: ObjectCreatorOptions = {}) =>
+  new ObjectCreator(client, options);
 
-export class ObjectMaker {
+export class ObjectCreator {
   /** The objects that this run has created. */
   readonly created = new Set<KubernetesObject>();
   /** The objects that existed with other contents, and were left unchanged. */
@@ -71,7 +71,7 @@ export class ObjectMaker {
   hasWritten = false;
   readonly #client: Client;
   readonly #backup: string | undefined;
-  readonly #warn: MakerOptions['warn'];
+  readonly #warn: ObjectCreatorOptions['warn'];
   #kinds: KindFinder;
   /** The groups and kinds of CRDs whose kinds have not been looked up yet. */
   readonly #expectedKinds = new Set<string>();
@@ -85,7 +85,7 @@ export class ObjectMaker {
    */
   readonly #adopters = new Set<string>();
 
-  constructor(client: Client, { backup, owners = [], warn }: MakerOptions) {
+  constructor(client: Client, { backup, owners = [], warn }: ObjectCreatorOptions) {
     this.#warn = warn;
     this.#client = client;
     this.#backup = backup;

@@ -3,7 +3,7 @@ import type { ServiceAccount } from '../../../../core/api/generated/types.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
-import { groupKindOf, isClaim, portable } from '../../objects/stored-objects.ts';
+import { groupKindOf, isClaim, withoutClusterFields } from '../../objects/stored-objects.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 
 const BUILT_IN_NAMESPACES = /^(default|kube-(system|public|node-lease))$/;
@@ -51,7 +51,7 @@ export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): o
 export function differs(live: KubernetesObject, wanted: KubernetesObject): boolean {
   const identity = statusOf(wanted) && storeOf(wanted)?.identity?.name;
   const content = (object: KubernetesObject) => {
-    const { metadata: _metadata, ...rest } = withoutNodePorts(portable(object));
+    const { metadata: _metadata, ...rest } = withoutNodePorts(withoutClusterFields(object));
     return { ...rest, status: identity && statusOf(object)?.[identity] };
   };
   return !isClaim(wanted) && !semanticEqual(content(live), content(wanted));

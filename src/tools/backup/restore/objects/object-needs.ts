@@ -4,14 +4,14 @@ import { storeOf } from '../../../catalog/plan/judge-recovery.ts';
 import { isClaimOfActiveMember, namedClaims, templateOf } from '../../objects/claim-users.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
 import { holdsData, isOperated, operatedObjects } from '../../objects/operated-objects.ts';
-import { isSet, variantsOf } from '../../objects/set-objects.ts';
+import { isSet, overrideVariantsOf } from '../../objects/set-objects.ts';
 
 /**
  * Whether `object` must not be created while `missing` does not exist. A set would replace a
  * missing PVC with an empty one, and an operator would replace a missing Secret with new
  * credentials. Any other pod would start on its PVC while a later run is still filling it.
  */
-export function needs(
+export function dependsOnMissing(
   object: KubernetesObject,
   missing: KubernetesObject,
   all: readonly KubernetesObject[],
@@ -23,7 +23,7 @@ export function needs(
   if (!isClaim(missing)) return false;
   if (isSet(object) && isClaimOfActiveMember(missing, object)) return true;
   const templates = isSet(object)
-    ? variantsOf(object).map(({ spec }) => spec?.template ?? {})
+    ? overrideVariantsOf(object).map(({ spec }) => spec?.template ?? {})
     : templateOf(object).map(([, template]) => template);
   return templates.some((template) => namedClaims(template).has(nameOf(missing)));
 }

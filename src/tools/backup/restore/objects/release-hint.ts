@@ -5,7 +5,7 @@ import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/ob
 import { configMaps, secrets } from '../../../../core/api/resources.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { isRecordOf, releaseOf } from '../../objects/helm-release.ts';
+import { isHelmRecordOf, releaseOf } from '../../objects/helm-release.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { ownerOfSets } from '../../objects/operated-objects.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
@@ -25,7 +25,7 @@ export async function warnOfMissingRelease(
   if (!subject || !release) return;
   const namespace = namespaceOf(subject);
   const isRecord = (one: KubernetesObject) =>
-    namespaceOf(one) === namespace && isRecordOf(one, release);
+    namespaceOf(one) === namespace && isHelmRecordOf(one, release);
   if (restored.some(isRecord) || (await isInstalled(client, namespace, release))) return;
   const remedy = backup.objects.some(isRecord)
     ? `to get the rest of it, restore release/${release} from the backup ${backup.name}`

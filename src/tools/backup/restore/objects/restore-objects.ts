@@ -24,22 +24,22 @@ import { storedLabels } from '../../objects/namespace-facts.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { groupKindOf, isClaim, titleOf } from '../../objects/stored-objects.ts';
 import { claimFacts, existingClaimsError, viewNamespace } from '../claims/claim-facts.ts';
-import { createBound } from '../claims/new-volumes.ts';
+import { createClaimFromBackup } from '../claims/new-volumes.ts';
 import { treatmentOf, claimState } from '../plan/claim-state.ts';
 import { namedVolumeOf } from '../plan/own-volume.ts';
-import { objectMaker, type ObjectMaker } from './create-objects.ts';
+import { objectCreator, type ObjectCreator } from './create-objects.ts';
 import type { BlockerOptions } from '../blockers/blockers.ts';
 import { withExistingClasses, bindingOf } from '../claims/restore-class.ts';
 import { restoreData } from '../claims/restore-data.ts';
 import { restoreSteps } from './restore-order.ts';
 import { RestoreQueue } from './restore-queue.ts';
-import type { Wanted } from './restore-selection.ts';
-import { forOperators } from '../operators/for-operators.ts';
+import type { ObjectToRestore } from './restore-selection.ts';
+import { prepareForOperators } from '../operators/for-operators.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 
 export interface ObjectsRestore extends BlockerOptions {
   readonly backup: ReadBackup;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly ObjectToRestore[];
   readonly ignorePlacement: boolean;
   /** Owners that the objects name and that already exist in the cluster. */
   readonly owners?: readonly OwnerReference[];
@@ -71,10 +71,10 @@ export async function restoreObjects(
   const { client } = cluster;
   const conflicts = await conflictsOf(cluster, selected, backup.name);
   if (conflicts.size > 0) throw existingClaimsError([...conflicts.values()]);
-  const all = await withExistingClasses(client, forOperators(selected), work);
+  const all = await withExistingClasses(client, prepareForOperators(selected), work);
   const wanted = all.filter(({ skipped }) => !skipped);
   work.signal.throwIfAborted();
-  const maker = objectMaker(client, {
+  const maker = objectCreator(client, {
     backup: backup.name,
     owners,
     ...(isOriginal && { warn: work.warn }),
@@ -113,7 +113,11 @@ export async function restoreObjects(
  */
 async function bindWithoutData(
   cluster: OpenCluster,
-  { wanted, queue, backup }: { wanted: readonly Wanted[]; queue: RestoreQueue; backup: ReadBackup },
+  {
+    wanted,
+    queue,
+    backup,
+  }: { wanted: readonly ObjectToRestore[]; queue: RestoreQueue; backup: ReadBackup },
   work: OperationContext,
 ): Promise<void> {
   const { client } = cluster;
@@ -123,7 +127,10 @@ async function bindWithoutData(
     try {
       if (await liveClaim(cluster, object)) continue;
       const marks = { [RESTORING]: backup.name };
-      await createBound(client, object, { ...(await bindingOf(client, object, work)), marks });
+      await createClaimFromBackup(client, object, {
+        ...(await bindingOf(client, object, work)),
+        marks,
+      });
     } catch (error) {
       work.signal.throwIfAborted();
       queue.giveUp(object, errorMessage(error));
@@ -137,7 +144,7 @@ async function bindWithoutData(
  */
 export async function conflictsOf(
   { client }: OpenCluster,
-  wanted: readonly Wanted[],
+  wanted: readonly ObjectToRestore[],
   backup: string,
 ): Promise<Map<KubernetesObject, PersistentVolumeClaim>> {
   const conflicts = new Map<KubernetesObject, PersistentVolumeClaim>();
@@ -198,8 +205,8 @@ function storedLabelsOf(backup: ReadBackup, name: string) {
 }
 
 function reportOmissions(
-  all: readonly Wanted[],
-  { created, differing }: ObjectMaker,
+  all: readonly ObjectToRestore[],
+  { created, differing }: ObjectCreator,
   { warn }: OperationContext,
 ): void {
   for (const { object, skipped, caveat } of all) {

@@ -8,10 +8,10 @@ import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import { markedIfInvalid } from '../../objects/invalid-sets.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
-import type { ObjectMaker } from './create-objects.ts';
-import { needs } from './object-needs.ts';
+import type { ObjectCreator } from './create-objects.ts';
+import { dependsOnMissing } from './object-needs.ts';
 import { withoutNodePorts } from '../../objects/renamed-objects.ts';
-import type { Wanted } from './restore-selection.ts';
+import type { ObjectToRestore } from './restore-selection.ts';
 import { resumeRollout, withoutMembers } from '../../objects/rollouts.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { statusStages } from '../operators/status-stages.ts';
@@ -34,15 +34,15 @@ interface Rejection {
 
 export class RestoreQueue {
   readonly #client: Client;
-  readonly #maker: ObjectMaker;
+  readonly #maker: ObjectCreator;
   readonly #all: readonly KubernetesObject[];
-  readonly #wanted: ReadonlyMap<KubernetesObject, Wanted>;
+  readonly #wanted: ReadonlyMap<KubernetesObject, ObjectToRestore>;
   readonly #work: OperationContext;
   readonly #rejected = new Map<KubernetesObject, Rejection>();
 
   constructor(
-    { client, maker }: { client: Client; maker: ObjectMaker },
-    wanted: readonly Wanted[],
+    { client, maker }: { client: Client; maker: ObjectCreator },
+    wanted: readonly ObjectToRestore[],
     work: OperationContext,
   ) {
     this.#client = client;
@@ -118,7 +118,9 @@ export class RestoreQueue {
   }
 
   async #create(object: KubernetesObject): Promise<void> {
-    const missing = [...this.#rejected.keys()].find((one) => needs(object, one, this.#all));
+    const missing = [...this.#rejected.keys()].find((one) =>
+      dependsOnMissing(object, one, this.#all),
+    );
     if (missing) {
       throw new OrdinalError('ORD_RESTORE', `it must not start without ${titleOf(missing)}`);
     }

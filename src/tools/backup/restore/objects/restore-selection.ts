@@ -11,7 +11,7 @@ import { assert } from '../../../../core/base/pure/assert.ts';
 import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
-import { isRecord } from '../../objects/helm-release.ts';
+import { isHelmRecord } from '../../objects/helm-release.ts';
 import { isClaim, isRecreated, isVolume } from '../../objects/stored-objects.ts';
 import {
   isRestoredWith,
@@ -26,7 +26,7 @@ import {
   CLAIM_SUBJECT,
   isSetName,
   kindHint,
-  withOtherKind,
+  withOtherSetKind,
   type SetName,
 } from '../../objects/set-name.ts';
 import { isRevision, isSet } from '../../objects/set-objects.ts';
@@ -40,7 +40,7 @@ export interface Choice {
   readonly newNamespace?: string | undefined;
 }
 
-export interface Wanted {
+export interface ObjectToRestore {
   /** The object to create, under its new name. */
   readonly object: KubernetesObject;
   /** The object as the backup has it. */
@@ -69,12 +69,12 @@ const OF_MACHINE: Skipped = {
 };
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` or `ORD_RESTORE_NAME`. */
-export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
+export function selectObjects(backup: ReadBackup, choice: Choice): ObjectToRestore[] {
   const { set, newNamespace } = choice;
   const found = set ? subjectObjects(backup.objects, set) : backup.objects;
   if (found.length === 0) {
     const what = set ? `no ${set.kind} ${set.name} of namespace ${set.namespace}` : 'no objects';
-    const other = set && withOtherKind(set);
+    const other = set && withOtherSetKind(set);
     const hint =
       other && namedObjects(backup.objects, other).length > 0 ? { action: kindHint(other) } : {};
     throw new OrdinalError('ORD_BACKUP_WHAT', `the backup ${backup.name} contains ${what}`, hint);
@@ -120,7 +120,11 @@ export function selectObjects(backup: ReadBackup, choice: Choice): Wanted[] {
  * Selects one PVC. A copy under another name gets no labels, annotations or owners, because the
  * tools that manage the original would prune it.
  */
-function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Choice): Wanted {
+function singleClaim(
+  backup: ReadBackup,
+  original: KubernetesObject,
+  choice: Choice,
+): ObjectToRestore {
   const volume = dataOf(backup).get(keyOf(original));
   if (!volume) {
     throw new OrdinalError(
@@ -142,7 +146,7 @@ function singleClaim(backup: ReadBackup, original: KubernetesObject, choice: Cho
  */
 export function assertKeepsData(
   originals: readonly KubernetesObject[],
-  wanted: readonly Wanted[],
+  wanted: readonly ObjectToRestore[],
 ): void {
   const filled = new Set<string>();
   for (const [index, { object, volume }] of wanted.entries()) {
@@ -182,7 +186,7 @@ const canBeRenamed = ({ info }: ReadBackup, set: SetName | undefined) =>
  * upgrade` of the copy would change or delete the original.
  */
 function skippedCopy(original: KubernetesObject, copy: KubernetesObject): Skipped | undefined {
-  if (!isRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
+  if (!isHelmRecord(original) || namespaceOf(original) === namespaceOf(copy)) return undefined;
   const reason = 'it describes the original; `helm upgrade --install` takes the copy over';
   return { by: 'helm', reason };
 }
@@ -224,7 +228,7 @@ function awaitingOtherClusters(object: KubernetesObject): KubernetesObject {
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-interface Surroundings {
+interface SelectionContext {
   readonly backup: ReadBackup;
   readonly owner: KubernetesObject | undefined;
   readonly data: ReadonlyMap<string, VolumeFiles>;
@@ -232,7 +236,7 @@ interface Surroundings {
 
 function skippedOf(
   object: KubernetesObject,
-  { backup, owner, data }: Surroundings,
+  { backup, owner, data }: SelectionContext,
 ): Skipped | undefined {
   if (owner && !isRestoredWith(owner, object)) {
     return { by: 'operator', reason: 'its operator creates it' };

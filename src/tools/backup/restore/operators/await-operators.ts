@@ -31,7 +31,7 @@ const SILENCE_MS_MAX = 30_000;
 const UNREADABLE: Health = { state: 'unknown', reason: 'it does not exist, or may not be read' };
 
 /** Maps each object of the backup to its live object. */
-export type Operated = ReadonlyMap<KubernetesObject, KubernetesObject>;
+export type LiveObjectMap = ReadonlyMap<KubernetesObject, KubernetesObject>;
 
 /**
  * Reads the live versions of the `objects` that `awaitOperators` would wait for. Missing ones are
@@ -44,7 +44,7 @@ async function readLive(
   client: Client,
   objects: readonly KubernetesObject[],
   kinds: KindFinder,
-): Promise<Operated> {
+): Promise<LiveObjectMap> {
   const found = new Map<KubernetesObject, KubernetesObject>();
   for (const object of objects) {
     const kind = await kinds.find(object);
@@ -91,7 +91,7 @@ export function unreadyClauses(object: KubernetesObject | undefined): string[] {
  */
 export async function awaitOperators(
   client: Client,
-  { objects, before }: { objects: readonly KubernetesObject[]; before?: Operated | undefined },
+  { objects, before }: { objects: readonly KubernetesObject[]; before?: LiveObjectMap | undefined },
   work: OperationContext,
 ): Promise<string[]> {
   const earlier = new Map(operatedAmong(objects).map((one) => [one, before?.get(one) ?? one]));

@@ -1,10 +1,10 @@
 // What a restore creates of the objects of operators, also from backups without a status.
 import { expect, test } from 'vitest';
 import { controllerReference, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { portable } from '../../objects/stored-objects.ts';
-import { needs } from '../objects/object-needs.ts';
+import { withoutClusterFields } from '../../objects/stored-objects.ts';
+import { dependsOnMissing } from '../objects/object-needs.ts';
 import { operatorHealth } from '../plan/operator-health.ts';
-import { forOperators, patched } from './for-operators.ts';
+import { prepareForOperators, patched } from './for-operators.ts';
 import { manualStopAdvice } from './manual-stop.ts';
 
 function make(type: string, content: object = {}, owner?: KubernetesObject): KubernetesObject {
@@ -14,7 +14,7 @@ function make(type: string, content: object = {}, owner?: KubernetesObject): Kub
   return { apiVersion: group[0] ? `${group.join('.')}/v1` : 'v1', kind, metadata, ...content };
 }
 const plan = (...objects: KubernetesObject[]) =>
-  forOperators(objects.map((object) => ({ object })));
+  prepareForOperators(objects.map((object) => ({ object })));
 const condition = (type: string, status = 'True', more = {}) => ({
   status: { conditions: [{ type, status, ...more }] },
 });
@@ -33,7 +33,7 @@ test.each([
   ['DbBackup.example.com', { spec: { schedule: '@daily' }, status: { phase: 'Done' } }, false],
   ['ClickHouseInstallation.example.com', { status: { status: 'Completed' } }, false],
 ])('%s with %j is left out: %s', (type, content, isLeftOut) => {
-  expect(!!plan(portable(make(type, content)))[0]!.skipped).toBe(isLeftOut);
+  expect(!!plan(withoutClusterFields(make(type, content)))[0]!.skipped).toBe(isLeftOut);
 });
 
 test('the Job of an action is left out, but not its PVC', () => {
@@ -47,7 +47,7 @@ test('a request in a spec is removed only if the backup has no status', () => {
   const old = make('MariaDB.k8s.mariadb.com', { spec });
   expect(plan(old)[0]!.object).toHaveProperty('spec', { replicas: 1 });
   expect(plan(old)[0]!.caveat).toContain('spec.bootstrapFrom');
-  const stored = portable({ ...old, ...condition('BackupRestored') });
+  const stored = withoutClusterFields({ ...old, ...condition('BackupRestored') });
   expect(plan(stored)[0]!.object).toMatchObject({ spec, ...condition('BackupRestored') });
 });
 
@@ -60,7 +60,7 @@ test('a Kafka stays paused if the backup has no status', () => {
 test('a Cluster is not created without its PVC, and creates its own pods', () => {
   const cluster = make(CLUSTER);
   const claim = make('PersistentVolumeClaim', {}, cluster);
-  expect(needs(cluster, claim, [cluster, claim])).toBe(true);
+  expect(dependsOnMissing(cluster, claim, [cluster, claim])).toBe(true);
   expect(plan(make('Pod', {}, cluster))[0]!.skipped?.by).toBe('operator');
 });
 

@@ -4,16 +4,16 @@ import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { isMatch, isPastAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
-import { soundsLikeAction, statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
-import { pauseOf } from '../../../owners/plan/suspension.ts';
+import { looksLikeOneTimeAction, statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import { holdsData } from '../../objects/operated-objects.ts';
 import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
-import type { Skipped, Wanted } from '../objects/restore-selection.ts';
+import type { Skipped, ObjectToRestore } from '../objects/restore-selection.ts';
 
 export const patched = (object: KubernetesObject, ...patches: Json[]) =>
   patches.reduce(applyMergePatch, object as unknown as Json) as unknown as KubernetesObject;
 
-export function forOperators(wanted: readonly Wanted[]): Wanted[] {
+export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectToRestore[] {
   const actions = actionsAmong(wanted.map(({ object }) => object));
   return wanted.map((one) => {
     const skipped = actions.get(uidOf(one.object)) ?? one.skipped ?? leftToOperator(one.object);
@@ -48,8 +48,8 @@ function leftToOperator(object: KubernetesObject): Skipped | undefined {
   return { by: 'operator', reason: 'its operator creates it' };
 }
 
-function withPrecautions(object: KubernetesObject): Pick<Wanted, 'object' | 'caveat'> {
-  if (soundsLikeAction(object)) {
+function withPrecautions(object: KubernetesObject): Pick<ObjectToRestore, 'object' | 'caveat'> {
+  if (looksLikeOneTimeAction(object)) {
     const caveat =
       'it runs again if it is a one-time action; the backup does not show it as finished';
     return { object, caveat };
@@ -57,7 +57,7 @@ function withPrecautions(object: KubernetesObject): Pick<Wanted, 'object' | 'cav
   // Backups of earlier versions have no status.
   if (statusOf(object)) return { object };
   const { identity, requests = [] } = storeOf(object) ?? {};
-  const pause = pauseOf(object);
+  const pause = pausePatchesOf(object);
   if (identity && pause) {
     const type = `${object.kind.toLowerCase()}.${groupOf(object)}`;
     const place = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;

@@ -3,7 +3,7 @@ import type { ConfigMap } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { groupOf } from '../../objects/stored-objects.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
 // The operators write these annotations: the first on a set, and the others on its PVCs.
 const SUPPORTED_FCVS = `${DATABASES_GROUP}/supported-fcvs`;
@@ -40,7 +40,7 @@ export function operatorCaText(object: KubernetesObject): string[] {
 }
 
 /** Adds what the user has to know when a restore creates a database. */
-export function withDatabaseCaveat(wanted: Wanted): Wanted {
+export function withDatabaseCaveat(wanted: ObjectToRestore): ObjectToRestore {
   const { object, original = object } = wanted;
   if (!isOwnDatabase(object)) return wanted;
   const isMongodb = object.kind === 'MongoDB';

@@ -8,8 +8,8 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { keptStatusOf, statusOf } from '../../../catalog/plan/judge-recovery.ts';
-import { pauseOf } from '../../../owners/plan/suspension.ts';
+import { statusToBackUp, statusOf } from '../../../catalog/plan/judge-recovery.ts';
+import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import type { Stages } from '../objects/create-objects.ts';
 import { patched } from './for-operators.ts';
 
@@ -30,9 +30,9 @@ export function statusStages(
 ): Stages | undefined {
   if (!statusOf(object)) return undefined;
   const bare = patched(object, { status: null });
-  const status = keptStatusOf(object) ?? {};
+  const status = statusToBackUp(object) ?? {};
   if (Object.keys(status).length === 0) return { first: bare, finish: async () => {} };
-  const pause = pauseOf(object);
+  const pause = pausePatchesOf(object);
   const patch = async (path: string, body: object) => {
     const contentType = 'application/merge-patch+json';
     const reply = await transport.request({ method: 'PATCH', path, contentType, body });
@@ -45,7 +45,7 @@ export function statusStages(
       const timeoutMs = Math.min(FIRST_STATUS_MS_MAX, timeoutOf(work));
       const { last } = await poll(get, (live) => !!statusOf(live), { ...work, timeoutMs });
       // An earlier run has already resumed the object, so its operator now maintains the status.
-      if (!pauseOf(last)?.isPaused && statusOf(last)) return;
+      if (!pausePatchesOf(last)?.isPaused && statusOf(last)) return;
     }
     const { metadata } =
       (await patch(`${path}/status`, { status }).catch(ignoring(isNotFound))) ??

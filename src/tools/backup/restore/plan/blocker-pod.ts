@@ -91,7 +91,7 @@ export function blockerPod({ metadata, spec }: PodTemplateSpec, request: Blocker
  */
 export const occupiesNode = (pod: Pod) => !!pod.spec?.nodeName && !isTerminal(pod);
 
-export const isInEffect = (blocker: Pod) => occupiesNode(blocker) && !isTerminating(blocker);
+export const isBlockerActive = (blocker: Pod) => occupiesNode(blocker) && !isTerminating(blocker);
 
 const namesIn = ({ metadata }: Pod, key: string) => metadata.annotations?.[key]?.split(',') ?? [];
 export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, CLAIMS);
@@ -100,7 +100,7 @@ export const claimsOfBlocker = (blocker: Pod) => namesIn(blocker, CLAIMS);
 export const unusedClaimsIn = (pods: readonly Pod[]) =>
   new Set(
     pods
-      .filter((pod) => isBlocker(pod) && isInEffect(pod))
+      .filter((pod) => isBlocker(pod) && isBlockerActive(pod))
       .flatMap((pod) => namesIn(pod, UNUSED_CLAIMS)),
   );
 

@@ -3,7 +3,7 @@ import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { conditionsOf, isMatch, statusOf } from '../../../catalog/plan/judge-recovery.ts';
 import { storeOf, valuesAt } from '../../../catalog/plan/judge-recovery.ts';
-import { pauseOf } from '../../../owners/plan/suspension.ts';
+import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 
 export interface Health {
   /** `silent`: the operator may still report. `unknown`: waiting is pointless. */
@@ -14,7 +14,7 @@ export interface Health {
 /** `earlier` is the object as it was before its pods could start on the restored data. */
 export function operatorHealth(live: KubernetesObject, earlier: KubernetesObject): Health {
   const store = storeOf(live);
-  if (pauseOf(live)?.isPaused || store?.stopped?.some((match) => isMatch(live, match))) {
+  if (pausePatchesOf(live)?.isPaused || store?.stopped?.some((match) => isMatch(live, match))) {
     return { state: 'unknown', reason: 'it is paused or stopped' };
   }
   const { values, isGood, text, generation } = signOf(live);

@@ -4,9 +4,9 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { keyOf } from '../../../../core/api/meta/object.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { isClaim } from '../../objects/stored-objects.ts';
-import type { Wanted } from '../objects/restore-selection.ts';
+import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
-export function droppedDataSources(wanted: readonly Wanted[]) {
+export function droppedDataSources(wanted: readonly ObjectToRestore[]) {
   const objects = wanted.map(({ object }) => object);
   // A set creates its PVCs once, and never applies them again.
   const sets = objects.filter(isSet);

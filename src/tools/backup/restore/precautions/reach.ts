@@ -40,7 +40,7 @@ export function sharedFilesOf(copy: KubernetesObject, stored: readonly Kubernete
   return [...new Set(texts)];
 }
 
-export interface Surroundings {
+export interface ReachContext {
   /** The object as the backup has it. */
   readonly original: KubernetesObject;
   /** The names of the Services in the original's namespace, as far as the backup has them. */
@@ -52,7 +52,7 @@ export interface Surroundings {
 }
 
 /** Predicates that complete a sentence about the object, such as `has the host shop.example`. */
-export function reachOf(object: KubernetesObject, around: Surroundings): string[] {
+export function waysToReachOriginal(object: KubernetesObject, around: ReachContext): string[] {
   const addresses = around.isCopy ? addressesIn(object, around) : [];
   // A `hostPath` in another cluster is on another machine.
   const shares = podSpecsOf(object)
@@ -72,7 +72,7 @@ function textsIn(value: unknown): string[] {
 }
 
 /** Returns only the host names, because the texts around them may contain passwords. */
-function addressesIn(object: KubernetesObject, { original, services }: Surroundings): string[] {
+function addressesIn(object: KubernetesObject, { original, services }: ReachContext): string[] {
   const { metadata: _metadata, apiVersion: _version, ...content } = object;
   const texts =
     groupKindOf(object) === '/Secret'
@@ -97,7 +97,7 @@ function addressesIn(object: KubernetesObject, { original, services }: Surroundi
   return [...new Set(hosts)];
 }
 
-function scheduleReach(object: KubernetesObject, { isCopy }: Surroundings): string[] {
+function scheduleReach(object: KubernetesObject, { isCopy }: ReachContext): string[] {
   const { suspend, paused } = (object as { spec?: Record<string, unknown> }).spec ?? {};
   if (suspend === true || paused === true) return [];
   if (isCustom(object) && SCHEDULE_KINDS.test(object.kind))

@@ -53,11 +53,14 @@ const factText = ({ claim, volume }: ReleasedVolume) =>
   `PersistentVolume ${volume} is Released, and still has the data of PVC ${keyOf(claim)}, which may be newer than the backup`;
 
 /** For a PVC that does not exist yet. */
-export const reservingText = (one: ReleasedVolume) =>
+export const reserveVolumeAdvice = (one: ReleasedVolume) =>
   `${factText(one)}. To use that data instead, run this before the restore, which then keeps it:\n  ${reserveCommand(one.claim, one.volume)}`;
 
 /** For a PVC that has another volume. `objects` are those of the backup. */
-export function swappingText(one: ReleasedVolume, objects: readonly KubernetesObject[]): string {
+export function swapVolumeAdvice(
+  one: ReleasedVolume,
+  objects: readonly KubernetesObject[],
+): string {
   const [name, namespace] = [nameOf(one.claim), namespaceOf(one.claim)];
   const stored = objects.filter((object) => namespaceOf(object) === namespace);
   const users = claimWorkloads([name], { live: [], stored, pods: [] }).map(({ object }) => object);

@@ -17,9 +17,9 @@ import { planIsolation } from '../isolated/isolate-copy.ts';
 import { storedSubject } from '../in-place/in-place-plan.ts';
 import { collectionOf } from '../objects/create-objects.ts';
 import { objectsToRestore } from '../isolated/isolated-objects.ts';
-import type { Choice, Wanted } from '../objects/restore-selection.ts';
-import { reachOf, servicesByNamespace, sharedFilesOf } from './reach.ts';
-import { releasedVolumes, reservingText, swappingText } from './released-volumes.ts';
+import type { Choice, ObjectToRestore } from '../objects/restore-selection.ts';
+import { waysToReachOriginal, servicesByNamespace, sharedFilesOf } from './reach.ts';
+import { releasedVolumes, reserveVolumeAdvice, swapVolumeAdvice } from './released-volumes.ts';
 import { droppedDataSources } from './data-sources.ts';
 
 export interface PrecautionOptions {
@@ -46,7 +46,7 @@ type Exists = (object: KubernetesObject) => Promise<boolean | undefined>;
 
 interface Part {
   readonly backup: ReadBackup;
-  readonly wanted: readonly Wanted[];
+  readonly wanted: readonly ObjectToRestore[];
   readonly exists: Exists;
   readonly isCopy: boolean;
 }
@@ -67,7 +67,7 @@ export async function takePrecautions(
   for (const backup of parts.filter(({ objects }) => objects.length > 0)) {
     const subject = set && isReplacing ? storedSubject(backup, set) : set;
     const wanted = objectsToRestore(backup, { ...options, set: subject });
-    const isMoved = ({ object, original }: Wanted) =>
+    const isMoved = ({ object, original }: ObjectToRestore) =>
       namespaceOf(object) !== namespaceOf(original ?? {});
     const isCopy = newName !== undefined || (newNamespace !== undefined && wanted.some(isMoved));
     const part = { backup, wanted, exists, isCopy };
@@ -84,9 +84,9 @@ export async function takePrecautions(
     const claims = isCopy ? [] : restoredClaims(wanted, ordinal);
     const volumes = (claims.length > 0 && (await listVolumes(client))) || [];
     for (const one of releasedVolumes(claims, { volumes, backup: backup.name })) {
-      const swapping = `warning: ${swappingText(one, backup.objects)}`;
+      const swapping = `warning: ${swapVolumeAdvice(one, backup.objects)}`;
       const isMissing = !isReplacing && !(await exists(one.claim));
-      warn(isMissing ? `warning: ${reservingText(one)}` : swapping);
+      warn(isMissing ? `warning: ${reserveVolumeAdvice(one)}` : swapping);
       afterwards.push(swapping);
       doubts.push('a Released volume may have newer data');
     }
@@ -102,7 +102,7 @@ const ADVICE_FOR_COPY =
 const ADVICE_FOR_CLUSTER =
   'this backup is of another cluster; if that still runs, leave these objects out with --exclude-kind, or use --isolated with --new-namespace';
 
-function restoredClaims(wanted: readonly Wanted[], ordinal: number | undefined) {
+function restoredClaims(wanted: readonly ObjectToRestore[], ordinal: number | undefined) {
   const isOfMember = (claim: PersistentVolumeClaim) =>
     wanted.some(({ object }) => memberClaimParts(nameOf(claim), object)?.ordinal === `${ordinal}`);
   return wanted
@@ -110,7 +110,7 @@ function restoredClaims(wanted: readonly Wanted[], ordinal: number | undefined) 
     .filter((claim) => ordinal === undefined || isOfMember(claim));
 }
 
-const willRun = ({ skipped }: Wanted) => !skipped || skipped.by === 'operator';
+const willRun = ({ skipped }: ObjectToRestore) => !skipped || skipped.by === 'operator';
 
 /** Only an original that still exists in this cluster counts. */
 async function sharedFiles({ backup, wanted, exists }: Part): Promise<string[]> {
@@ -153,7 +153,7 @@ async function reachingObjects(client: Client, part: Part): Promise<string[]> {
   const found = wanted.flatMap(({ object, skipped, original = object }) => {
     const near = services.get(namespaceOf(original)) ?? [];
     const around = { original, isCopy, isElsewhere, services: near };
-    return skipped ? [] : reachOf(object, around).map((text) => ({ object, text }));
+    return skipped ? [] : waysToReachOriginal(object, around).map((text) => ({ object, text }));
   });
   const texts: string[] = [];
   for (const { object, text } of found)

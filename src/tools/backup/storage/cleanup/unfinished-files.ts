@@ -10,7 +10,7 @@ cat >/dev/null
 rm -rf -- "$1"`;
 
 /** Removes `path` when this process ends, or when the returned function is called. */
-export function removeAtTheEnd(path: string): () => void {
+export function removeOnExit(path: string): () => void {
   const child = spawn('sh', ['-c', SCRIPT, 'ordinal', path], {
     cwd: '/',
     detached: true,

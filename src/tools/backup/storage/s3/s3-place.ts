@@ -2,7 +2,7 @@
 // complete by itself and a lifecycle rule may delete old ones.
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { bytesMaxOf, isBackupName, SUMS_FILE, tooLarge } from '../../format/backup-format.ts';
-import { readIntact, type BackupPlace } from '../backup-place.ts';
+import { readIntact, type BackupLocation } from '../backup-place.ts';
 import { ARCHIVE_CLASSES, ResponseTooLarge, S3Refusal } from './s3-client.ts';
 import type { S3Client, S3Object } from './s3-client.ts';
 
@@ -12,7 +12,7 @@ import type { S3Client, S3Object } from './s3-client.ts';
  */
 const DRAFT_MS_MAX = 24 * 3600 * 1000;
 
-export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): BackupPlace {
+export function s3Location(s3: S3Client, prefix: string, nowMs: () => number): BackupLocation {
   const root = prefix === '' ? '' : `${prefix}/`;
   const keyOf = (backup: string, file: string) => `${root}${backup}/${file}`;
   const all = async () => {
@@ -37,7 +37,7 @@ export function s3Place(s3: S3Client, prefix: string, nowMs: () => number): Back
       });
     }
   };
-  const place: BackupPlace = {
+  const place: BackupLocation = {
     list: async () => (await all()).flatMap(({ name, isWhole }) => (isWhole ? [name] : [])),
     read: (backup, file) =>
       s3.get(keyOf(backup, file), bytesMaxOf(file)).catch((error: unknown) => {

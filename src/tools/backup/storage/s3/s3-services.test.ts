@@ -1,24 +1,24 @@
 // What real services do that a simple bucket does not: they archive, protect, redirect and refuse.
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSums, sha256 } from '../../format/backup-format.ts';
-import type { BackupPlace } from '../backup-place.ts';
-import { openPlace } from '../open-place.ts';
+import type { BackupLocation } from '../backup-place.ts';
+import { openLocation } from '../open-place.ts';
 import { listBackups, readBackup } from '../../format/read-backup.ts';
 import { removeOld } from '../../retention/remove-old.ts';
 import { s3Client } from './s3-client.ts';
-import { s3Place } from './s3-place.ts';
+import { s3Location } from './s3-place.ts';
 import { s3Settings } from './s3-settings.ts';
 import { startS3Server, type S3Server } from '../../testing/s3-server.ts';
 
 const [OLD, NEW] = ['20261220T010000.000Z-shop.web', '20261221T010000.000Z-shop.web'];
 const FILES = { 'backup.yaml': 'format: 1\ncluster: a\n', 'objects.yaml': '' };
 let server: S3Server;
-let place: BackupPlace;
+let place: BackupLocation;
 
 beforeEach(async () => {
   server = await startS3Server('bucket');
   onTestFinished(() => server.stop());
-  place = s3Place(s3Client('bucket', await s3Settings(server.environment)), '', Date.now);
+  place = s3Location(s3Client('bucket', await s3Settings(server.environment)), '', Date.now);
 });
 
 async function write(name: string, warn?: (message: string) => void): Promise<void> {
@@ -62,7 +62,7 @@ it.for<[string, Record<string, string>, boolean]>([
 it.for(['a+b', '100%'])(
   'a service that does not encode the prefix %s is understood',
   async (at) => {
-    ({ place } = await openPlace(`s3://bucket/${at}`, server.environment));
+    ({ place } = await openLocation(`s3://bucket/${at}`, server.environment));
     server.rewriteListing = decodeURIComponent;
     await write(OLD);
     expect(await place.list()).toEqual([OLD]);
@@ -80,7 +80,7 @@ it('a listing that cannot be continued is an error, because it lacks the newest 
 it.for(['my_backups', 'MyBackups', 'tenant:backups'])('a bucket may be called %s', async (name) => {
   const other = await startS3Server(name);
   onTestFinished(() => other.stop());
-  ({ place } = await openPlace(`s3://${name}/shop`, other.environment));
+  ({ place } = await openLocation(`s3://${name}/shop`, other.environment));
   await write(OLD);
   expect(await place.list()).toEqual([OLD]);
 });

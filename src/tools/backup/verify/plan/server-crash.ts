@@ -6,7 +6,7 @@ import { isTerminating, nameOf, keyOf } from '../../../../core/api/meta/object.t
 import { dataContainerOf } from '../../../../core/volume-copy/plan/member.ts';
 import { isUp, MIN_READY_MS } from '../../../../core/workload/plan/working-pods.ts';
 
-export interface SeenPod {
+export interface ObservedPod {
   readonly pod: Pod;
   /** The end of each container's log, by its name. One that could not be read is absent. */
   readonly logs: Readonly<Record<string, string>>;
@@ -18,8 +18,8 @@ export interface SeenPod {
   readonly lacksOperator: boolean;
 }
 
-export interface SeenCopy {
-  readonly pods: readonly SeenPod[];
+export interface ObservedCopy {
+  readonly pods: readonly ObservedPod[];
   /** The names of the PVCs that have restored data. */
   readonly claims: readonly string[];
   /** The Services of the original's namespace, whether or not the copy has them. */
@@ -74,7 +74,7 @@ export type Crash = NonNullable<ReturnType<typeof lastCrashOf>>;
  * Describes the last exit of the pod's server, or returns undefined if it has not exited. `excuse`
  * is set if something other than the data explains the exit.
  */
-export function lastCrashOf(seen: SeenPod, copy: SeenCopy) {
+export function lastCrashOf(seen: ObservedPod, copy: ObservedCopy) {
   const { pod, logs, events } = seen;
   const server = serverOf(pod, copy.claims);
   const status = pod.status?.containerStatuses?.find(({ name }) => name === server?.name);
@@ -99,7 +99,7 @@ export function lastCrashOf(seen: SeenPod, copy: SeenCopy) {
 function sameCrashInOriginal(
   copied: Pod,
   { container, exitCode }: { container: string; exitCode: number },
-  { originals = [], nowMs }: SeenCopy,
+  { originals = [], nowMs }: ObservedCopy,
 ): string | undefined {
   const crashes = (pod: Pod) => {
     const status = pod.status?.containerStatuses?.find(({ name }) => name === container);
@@ -113,7 +113,7 @@ function sameCrashInOriginal(
   return original && `the original ${keyOf(original)} crashes in the same way`;
 }
 
-function outsideStop({ pod, events = [] }: SeenPod, { name }: Container): string | undefined {
+function outsideStop({ pod, events = [] }: ObservedPod, { name }: Container): string | undefined {
   const { conditions = [], phase } = pod.status ?? {};
   const isEvicted = conditions.some((one) => one.type === 'DisruptionTarget');
   if (isEvicted || phase === 'Failed' || isTerminating(pod))
@@ -122,7 +122,7 @@ function outsideStop({ pod, events = [] }: SeenPod, { name }: Container): string
   return isKilled ? 'its liveness or startup probe stopped it' : undefined;
 }
 
-function missingSurroundings(seen: SeenPod, server: Container, copy: SeenCopy) {
+function missingSurroundings(seen: ObservedPod, server: Container, copy: ObservedCopy) {
   const lines = (seen.logs[server.name] ?? '').split('\n');
   // The last matching log line decides, because a server may have recovered from earlier errors.
   for (const line of lines.toReversed()) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ContainerStatus, Pod, Service } from '../../../../core/api/generated/types.ts';
-import type { SeenPod } from './server-crash.ts';
+import type { ObservedPod } from './server-crash.ts';
 import { verdictOf, type MemberResult, type Observation } from './verdict.ts';
 
 const finishedAt = '2026-12-21T12:00:00Z';
@@ -39,7 +39,7 @@ const service = (app: string): Service => ({
   spec: { selector: { app } },
 });
 
-function judge(seen: Partial<SeenPod>, more: Partial<Observation> = {}) {
+function judge(seen: Partial<ObservedPod>, more: Partial<Observation> = {}) {
   const usual = { logs: { db: '' }, events: [], settings: [], lacksOperator: false };
   return verdictOf({
     pods: [{ pod: podWith(exited()), ...usual, ...seen }],
@@ -53,7 +53,7 @@ function judge(seen: Partial<SeenPod>, more: Partial<Observation> = {}) {
   });
 }
 
-it.for<[string, Partial<SeenPod>]>([
+it.for<[string, Partial<ObservedPod>]>([
   ['silently', {}],
   ['between two runs', { pod: podWith(restarted()) }],
   ['although its own Service is down', { settings: ['db:5432 /data/queue'] }],
@@ -73,7 +73,7 @@ it('a crash fails if the original runs, or crashes in another way', () => {
 
 const WAITING = { name: 'db', state: { waiting: {} } };
 
-it.for<[string, Partial<SeenPod>, Partial<Observation>?]>([
+it.for<[string, Partial<ObservedPod>, Partial<Observation>?]>([
   ['a crash that the original has too', {}, { originals: [podWith(exited())] }],
   ['a missing image or Secret', { pod: podWith(WAITING) }],
   [

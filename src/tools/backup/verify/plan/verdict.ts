@@ -8,7 +8,7 @@ import {
   MIN_READY_MS,
 } from '../../../../core/workload/plan/working-pods.ts';
 import { FOREIGN_EXIT_CODES, lastCrashOf, UNRESOLVED } from './server-crash.ts';
-import type { Crash, SeenCopy } from './server-crash.ts';
+import type { Crash, ObservedCopy } from './server-crash.ts';
 
 export const COMMAND_FAILED = 'the command failed in';
 
@@ -22,7 +22,7 @@ export interface MemberResult {
   readonly output: string;
 }
 
-export interface Observation extends SeenCopy {
+export interface Observation extends ObservedCopy {
   /** Why the copy never worked. */
   readonly obstacle?: string | undefined;
   /** The pods as they were when the copy worked, before the command ran. */

@@ -1,7 +1,7 @@
 // What the advisers return, and how they find the group that a finding is about.
 import { DATABASE_OF_WORKLOAD, databaseOf } from '../../../catalog/plan/catalog.ts';
 import type { Database } from '../../../catalog/plan/database.ts';
-import type { WantedChange, Wish } from '../../../catalog/plan/wanted-change.ts';
+import type { WantedChange, RecommendedChange } from '../../../catalog/plan/wanted-change.ts';
 import type { History } from '../history.ts';
 import type { GroupLayout } from '../layout.ts';
 import type { Finding } from '../report.ts';
@@ -21,7 +21,11 @@ export function groupOfFinding(finding: Finding, { layout }: History): GroupLayo
   );
 }
 
-export const advising = (fix: string, wish: Wish, group: GroupLayout | undefined): Advice => ({
+export const buildAdvice = (
+  fix: string,
+  wish: RecommendedChange,
+  group: GroupLayout | undefined,
+): Advice => ({
   fix,
   wanted: group && { ...wish, object: group.object },
 });

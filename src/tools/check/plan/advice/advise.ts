@@ -3,7 +3,7 @@ import { CATALOG } from '../../../catalog/plan/catalog.ts';
 import { eventsOf, filesAt, type History } from '../history.ts';
 import type { Failure, FailureReason, Finding } from '../report.ts';
 import { outsideFiles } from '../rules/data-outside-pvc.ts';
-import { advising, databaseIn, groupOfFinding, type Advice, type Adviser } from './advice.ts';
+import { buildAdvice, databaseIn, groupOfFinding, type Advice, type Adviser } from './advice.ts';
 import { lossAdvice } from './loss-advice.ts';
 import { startAdvice } from './start-advice.ts';
 
@@ -20,7 +20,7 @@ const ADVICE: Partial<Record<FailureReason, Adviser>> = {
   'unclean-shutdown': () =>
     'The container ends before the server has shut down. Start the server with `exec` in the entry point script, or forward SIGTERM to it and wait until it has ended.',
   'separate-servers': (finding, history) =>
-    advising(
+    buildAdvice(
       'More replicas do not make a cluster. Switch the replication or clustering of the application on, or else run a single replica.',
       { change: 'replicas', value: 1 },
       groupOfFinding(finding, history),
@@ -54,7 +54,7 @@ function placementAdvice(finding: Finding, history: History): Advice {
   const [file] = members
     .filter(({ group }) => group === finding.object)
     .flatMap((one) => outsideFiles(history, one));
-  return advising(
+  return buildAdvice(
     'Mount a PVC at the directory in which the application keeps its data. If the image declares a VOLUME there, mount the PVC at exactly that path. If these files are not data, pass them to --not-data.',
     { change: 'persistence', path: file?.path },
     groupOfFinding(finding, history),
@@ -83,7 +83,7 @@ function shutdownAdvice(finding: Finding, history: History): Advice {
     'The log shows that SIGTERM has reached the server, so a longer grace period does not help while a client stays connected.';
   const waiting = CATALOG.find(({ awaitsClients }) => awaitsClients?.test(log));
   if (waiting)
-    return advising(`${arrived} ${waiting.shutdown}`, { change: 'interrupt-hook' }, group);
+    return buildAdvice(`${arrived} ${waiting.shutdown}`, { change: 'interrupt-hook' }, group);
   if (DRAINING.test(log))
     return `${arrived} Give its shutdown a time limit below the grace period, or close the connections in a preStop hook.`;
   return [

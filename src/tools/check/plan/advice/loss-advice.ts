@@ -1,7 +1,7 @@
 // Why writes were lost, as far as their times, the roles and the files show it.
 import { DATABASE_OF_WORKLOAD } from '../../../catalog/plan/catalog.ts';
 import { storedFiles } from '../data-files.ts';
-import { eventsOf, faultsOf, filesAt, type History } from '../history.ts';
+import { eventsOf, faultStepsOf, filesAt, type History } from '../history.ts';
 import { commonTo, countOf } from '../id-ranges.ts';
 import { isReplicated, type DatabaseLayout } from '../layout.ts';
 import { NO_ACCESS } from '../log-evidence.ts';
@@ -16,7 +16,7 @@ import {
   type Loss,
   type WriteOutcome,
 } from '../write-outcome.ts';
-import { advising, type Advice } from './advice.ts';
+import { buildAdvice, type Advice } from './advice.ts';
 
 const entryFor = ({ workload }: DatabaseLayout) =>
   workload === 'commands' ? undefined : DATABASE_OF_WORKLOAD[workload];
@@ -53,11 +53,11 @@ function misplacedData(history: History, database: DatabaseLayout): Advice | und
   const group = history.layout.groups.find(({ object }) => object === database.groups[0]);
   if (file) {
     const fix = `The server keeps ${file.path} outside its PVCs. Mount a PVC at its data directory.`;
-    return advising(fix, { change: 'persistence', path: file.path }, group);
+    return buildAdvice(fix, { change: 'persistence', path: file.path }, group);
   }
   const hasNoClaims = members.length > 0 && members.every(({ mounts }) => mounts.length === 0);
   if (!hasNoClaims) return undefined;
-  return advising(
+  return buildAdvice(
     'The members have no PVC. Turn persistence on.',
     { change: 'persistence' },
     group,
@@ -124,7 +124,7 @@ function unsavedData(history: History, database: DatabaseLayout, { runs }: Write
 function leaderHitBy(history: History, fault: FaultName): string | undefined {
   const last = eventsOf(history, 'reads').findLast(({ isFinal }) => isFinal);
   const leader = last?.members.find((one) => 'ids' in one && one.role === 'leader')?.member;
-  const hit = faultsOf(history).flatMap((one) => (one.fault === fault ? one.members : []));
+  const hit = faultStepsOf(history).flatMap((one) => (one.fault === fault ? one.members : []));
   return hit.includes(leader) ? leader : undefined;
 }
 

@@ -1,10 +1,10 @@
 // Why a member does not start or serve, as far as its log and `ordinal why` show it.
 import { LOGGED_CAUSES } from '../../../catalog/plan/log-signs.ts';
-import type { Wish } from '../../../catalog/plan/wanted-change.ts';
-import { eventsOf, faultsOf, type History } from '../history.ts';
+import type { RecommendedChange } from '../../../catalog/plan/wanted-change.ts';
+import { eventsOf, faultStepsOf, type History } from '../history.ts';
 import { NO_ACCESS } from '../log-evidence.ts';
 import type { Finding } from '../report.ts';
-import { advising, databaseIn, groupOfFinding, type Advice } from './advice.ts';
+import { buildAdvice, databaseIn, groupOfFinding, type Advice } from './advice.ts';
 
 interface Cause {
   /** The pattern to search for in the evidence, the logs and the output of `ordinal why`. */
@@ -12,7 +12,7 @@ interface Cause {
   /** The cause is only possible after one of these faults. */
   readonly after?: readonly string[];
   readonly advice: string;
-  readonly wish?: Wish;
+  readonly wish?: RecommendedChange;
 }
 
 const loggedBy = (...causes: string[]) =>
@@ -88,12 +88,12 @@ const CAUSES: readonly Cause[] = [
 export function startAdvice(finding: Finding, history: History): Advice | undefined {
   const { why = '', logs = [] } = eventsOf(history, 'diagnosis').at(-1) ?? {};
   const text = [...finding.evidence, ...logs.flatMap(({ lines }) => lines), why].join('\n');
-  const faults = faultsOf(history).map(({ fault = '' }) => fault);
+  const faults = faultStepsOf(history).map(({ fault = '' }) => fault);
   const isPossible = ({ after }: Cause) => !after || after.some((one) => faults.includes(one));
   const recorded = anotherUser(history, text) ?? lostQuorum(finding, history);
   if (recorded) return recorded;
   const { advice, wish } = CAUSES.find((cause) => isPossible(cause) && cause.sign.test(text)) ?? {};
-  return advice && wish ? advising(advice, wish, groupOfFinding(finding, history)) : advice;
+  return advice && wish ? buildAdvice(advice, wish, groupOfFinding(finding, history)) : advice;
 }
 
 function anotherUser(history: History, text: string): Advice | undefined {
@@ -118,5 +118,5 @@ function lostQuorum(finding: Finding, history: History): Advice | undefined {
   const left = group.members.filter(({ name }) => states.get(name) !== 'absent').length;
   if (left === 0 || 2 * left > total) return undefined;
   const fix = `The upgrade has scaled ${group.object} down from ${total} members to ${left}. The cluster still counts ${total}, so it has lost its quorum. ${voting.advice} To recover, scale up again.`;
-  return advising(fix, { change: 'replicas', value: total }, group);
+  return buildAdvice(fix, { change: 'replicas', value: total }, group);
 }

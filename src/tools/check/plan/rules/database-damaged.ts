@@ -2,10 +2,10 @@
 import { fileChanges, type FileChange } from '../file-changes.ts';
 import type { History, SqliteState } from '../history.ts';
 import { tableChanges, type TableChange } from '../sqlite-rows.ts';
-import { firstFew, joined, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
+import { firstFew, mergeVerdicts, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
 
 export const databaseDamaged: Rule = (history) =>
-  joined(
+  mergeVerdicts(
     fileChanges(history).flatMap((change) =>
       change.before.sqlite.map((old) => verdictOn(history, change, old)),
     ),

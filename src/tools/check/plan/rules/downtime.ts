@@ -2,16 +2,16 @@
 // rolling restart that stops a replicated database gets a note, and so does a long outage of a
 // single server.
 import { goDurationText } from '../../../../core/api/meta/go-duration.ts';
-import { eventsOf, faultsOf, type History } from '../history.ts';
+import { eventsOf, faultStepsOf, type History } from '../history.ts';
 import { isReplicated } from '../layout.ts';
 import { toSeconds, type RunName } from '../report.ts';
-import { longestGap, writeOutcomes, type Gap } from '../write-outcome.ts';
+import { longestGap, writeOutcomes, type WriteGap } from '../write-outcome.ts';
 import {
-  comparedIn,
-  joined,
-  momentOf,
+  comparedForEachGroup,
+  mergeVerdicts,
+  relativeTimeText,
   NOT_APPLIED,
-  ofDatabase,
+  databaseSuffix,
   type Rule,
   type Verdict,
 } from './rule.ts';
@@ -39,14 +39,16 @@ export const downtime: Rule = (history) => {
   if (OUTAGES.includes(history.name)) return NOT_APPLIED;
   // A run that did not reach its final reads already has a more specific failure.
   const outcomes = writeOutcomes(history).filter(({ final }) => final);
-  return joined(outcomes.map((one) => verdictOn(history, one.database, longestGap(history, one))));
+  return mergeVerdicts(
+    outcomes.map((one) => verdictOn(history, one.database, longestGap(history, one))),
+  );
 };
 
-function verdictOn(history: History, database: string, gap: Gap): Verdict {
+function verdictOn(history: History, database: string, gap: WriteGap): Verdict {
   const { maxDowntimeMs = Infinity } = history.limits;
-  const compared = comparedIn(history, database, { what: 'write-gaps', count: 1 });
+  const compared = comparedForEachGroup(history, database, { what: 'write-gaps', count: 1 });
   const lengthMs = gap.toMs - gap.fromMs;
-  const pause = `No write${ofDatabase(history, database)} succeeded for ${toSeconds(lengthMs)}s`;
+  const pause = `No write${databaseSuffix(history, database)} succeeded for ${toSeconds(lengthMs)}s`;
   const readiness = rollingReadiness(history, database, gap);
   if (lengthMs <= maxDowntimeMs) {
     const isNoted = readiness !== undefined && lengthMs > FAILOVER_MS;
@@ -57,7 +59,7 @@ function verdictOn(history: History, database: string, gap: Gap): Verdict {
     return { findings: [], compared, notes };
   }
   const message = `${pause}, and --max-downtime allows ${goDurationText(maxDowntimeMs)}.`;
-  const ended = `the downtime ended ${momentOf(history, gap.toMs)}`;
+  const ended = `the downtime ended ${relativeTimeText(history, gap.toMs)}`;
   const evidence = readiness === undefined ? [ended] : [ended, readiness];
   return { findings: [{ reason: 'downtime', database, message, evidence }], compared };
 }
@@ -68,10 +70,10 @@ function verdictOn(history: History, database: string, gap: Gap): Verdict {
  */
 const RESTARTS = new Set(['restart', 'crash', 'rolling-restart', 'upgrade', 'drain']);
 
-function longOutage(history: History, database: string, { fromMs, toMs }: Gap) {
+function longOutage(history: History, database: string, { fromMs, toMs }: WriteGap) {
   const [member, ...others] =
     history.layout.databases.find(({ name }) => name === database)?.members ?? [];
-  const { fault = '' } = faultsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
+  const { fault = '' } = faultStepsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
   if (others.length > 0 || !RESTARTS.has(fault)) return undefined;
   const last = eventsOf(history, 'member').findLast(
     ({ name, atMs }) => name === member && atMs < toMs,
@@ -87,9 +89,9 @@ function longOutage(history: History, database: string, { fromMs, toMs }: Gap) {
  * If a rolling restart of a replicated database has caused the gap in writes, returns how many
  * members were ready during the gap.
  */
-function rollingReadiness(history: History, database: string, { fromMs, toMs }: Gap) {
+function rollingReadiness(history: History, database: string, { fromMs, toMs }: WriteGap) {
   const layout = history.layout.databases.find(({ name }) => name === database);
-  const { fault = '' } = faultsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
+  const { fault = '' } = faultStepsOf(history).findLast(({ atMs }) => atMs < toMs) ?? {};
   if (!layout || !isReplicated(layout)) return undefined;
   if (!['restart', 'rolling-restart', 'upgrade'].includes(fault)) return undefined;
   const { members } = layout;

@@ -2,7 +2,7 @@
 // files, so a missing file counts as lost only if no other file has replaced it.
 import { fileChanges, storedCountOf, type FileChange } from '../file-changes.ts';
 import { eventsOf, type History } from '../history.ts';
-import type { Compared, Finding } from '../report.ts';
+import type { ComparedData, Finding } from '../report.ts';
 import { leftBehind } from './data-left-behind.ts';
 import { firstFew, type Rule } from './rule.ts';
 
@@ -26,7 +26,7 @@ const seriesOf = (key: string) =>
 
 export const filesLost: Rule = (history) => {
   const byGroup = new Map<string, Finding>();
-  const compared: Compared[] = [];
+  const compared: ComparedData[] = [];
   for (const change of fileChanges(history)) {
     const { before, after, stored } = change;
     const isListed =

@@ -12,7 +12,7 @@ import { notReady } from './not-ready.ts';
 import { passwordRegenerated } from './password-regenerated.ts';
 import { readFails } from './read-fails.ts';
 import { refusals } from './refusals.ts';
-import { joined, type Rule } from './rule.ts';
+import { mergeVerdicts, type Rule } from './rule.ts';
 import { separateServers } from './separate-servers.ts';
 import { sigtermIgnored } from './sigterm-ignored.ts';
 import { uncleanShutdown } from './unclean-shutdown.ts';
@@ -43,6 +43,6 @@ const REPORTED_BY: Record<FailureReason, Rule> = {
 };
 const RULES = [...new Set(Object.values(REPORTED_BY))];
 
-export const applyRules = (history: History) => joined(RULES.map((rule) => rule(history)));
+export const applyRules = (history: History) => mergeVerdicts(RULES.map((rule) => rule(history)));
 
 export const findFailures = (history: History): readonly Finding[] => applyRules(history).findings;

@@ -11,16 +11,16 @@ import {
   type Loss,
 } from '../write-outcome.ts';
 import {
-  comparedIn,
-  joined,
-  momentOf,
+  comparedForEachGroup,
+  mergeVerdicts,
+  relativeTimeText,
   NOT_APPLIED,
-  ofDatabase,
+  databaseSuffix,
   type Rule,
   type Verdict,
 } from './rule.ts';
 
-/** Describes a loss for the report. `owner` is the result of `ofDatabase`. */
+/** Describes a loss for the report. `owner` is the result of `databaseSuffix`. */
 function lossText({ count, allBefore, window }: Loss, total: number, owner: string): string {
   if (allBefore) {
     const later =
@@ -34,7 +34,7 @@ function lossText({ count, allBefore, window }: Loss, total: number, owner: stri
 }
 
 /** The IDs that members have returned before the end. */
-export function readEarlier(history: History, database: string): Ids {
+export function idsReadEarlier(history: History, database: string): Ids {
   const reads = eventsOf(history, 'reads').filter(
     (one) => one.database === database && !one.isFinal,
   );
@@ -44,15 +44,15 @@ export function readEarlier(history: History, database: string): Ids {
 }
 
 export const lostWrites: Rule = (history) =>
-  joined(
+  mergeVerdicts(
     writeOutcomes(history).map((outcome): Verdict => {
       const { database, runs, final } = outcome;
       if (!final?.readable.length) return NOT_APPLIED;
       const count = countOf(acknowledgedOf(runs));
-      const compared = comparedIn(history, database, { what: 'writes', count });
+      const compared = comparedForEachGroup(history, database, { what: 'writes', count });
       const loss = lossOf(history, outcome);
       if (!loss) return { findings: [], compared };
-      const message = lossText(loss, count, ofDatabase(history, database));
+      const message = lossText(loss, count, databaseSuffix(history, database));
       if (isAcceptedLoss(history, loss))
         return { findings: [], compared, notes: [`${message} --max-loss accepts that.`] };
       const evidence = evidenceOf(history, database, { loss, final });
@@ -67,13 +67,13 @@ function evidenceOf(
 ): string[] {
   const lastMs = loss.runs.reduce((last, { endMs }) => Math.max(last, endMs), -Infinity);
   const behindCut = countOf(loss.runs.filter((run) => run.isFromCutNode).map(({ ids }) => ids));
-  const seen = countOf(commonTo(final.lost, readEarlier(history, database)));
+  const seen = countOf(commonTo(final.lost, idsReadEarlier(history, database)));
   const answered = [...new Set(loss.runs.flatMap(({ member }) => member ?? []))];
   const leaders = final.readable.filter(({ role }) => role === 'leader').map((one) => one.member);
   const holders = final.readable.filter(({ ids }) => commonTo(final.lost, ids).length > 0);
   return [
     `missing IDs: ${rangesText(final.lost)}`,
-    `the last of them was acknowledged ${momentOf(history, lastMs)}`,
+    `the last of them was acknowledged ${relativeTimeText(history, lastMs)}`,
     answered.length > 0 && `they were acknowledged by ${answered.join(', ')}`,
     behindCut > 0 && `${behindCut} came from a client on the node that was cut off`,
     seen > 0 && `${seen} of them had already been read back`,

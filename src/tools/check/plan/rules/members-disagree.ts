@@ -2,12 +2,19 @@
 import { eventsOf, type History } from '../history.ts';
 import { countOf, rangesText, without } from '../id-ranges.ts';
 import { writeOutcomes, type Comparison } from '../write-outcome.ts';
-import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } from './rule.ts';
+import {
+  comparedForEachGroup,
+  mergeVerdicts,
+  NOT_APPLIED,
+  databaseSuffix,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 import { separateServers } from './separate-servers.ts';
 
 export const membersDisagree: Rule = (history) => {
   const separate = separateServers(history).findings.map(({ database }) => database);
-  return joined(
+  return mergeVerdicts(
     writeOutcomes(history).map(({ database, final }) =>
       final && !separate.includes(database) ? verdictOn(history, database, final) : NOT_APPLIED,
     ),
@@ -16,8 +23,8 @@ export const membersDisagree: Rule = (history) => {
 
 function verdictOn(history: History, database: string, final: Comparison): Verdict {
   const count = final.readable.length > 1 ? final.readable.length : 0;
-  const compared = comparedIn(history, database, { what: 'replicas', count });
-  const members = `The members${ofDatabase(history, database)}`;
+  const compared = comparedForEachGroup(history, database, { what: 'replicas', count });
+  const members = `The members${databaseSuffix(history, database)}`;
   const early = behindAtFirst(history, database);
   const earlyLines = early.map(
     ({ member, lacking, total }) =>

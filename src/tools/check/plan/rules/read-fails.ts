@@ -1,13 +1,20 @@
 // A member that could be read before the first fault must be readable at the end.
 import { writeOutcomes } from '../write-outcome.ts';
-import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } from './rule.ts';
+import {
+  comparedForEachGroup,
+  mergeVerdicts,
+  NOT_APPLIED,
+  databaseSuffix,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 
 export const readFails: Rule = (history) =>
-  joined(
+  mergeVerdicts(
     writeOutcomes(history).map(({ database, final }): Verdict => {
       if (!final) return NOT_APPLIED;
       const count = final.readable.length + final.unreadable.length;
-      const compared = comparedIn(history, database, { what: 'final-reads', count });
+      const compared = comparedForEachGroup(history, database, { what: 'final-reads', count });
       const { members = [], workload } =
         history.layout.databases.find(({ name }) => name === database) ?? {};
       const isAll = final.readable.length === 0;
@@ -18,7 +25,7 @@ export const readFails: Rule = (history) =>
         workload === 'commands' ? 'the read command fails' : `${names} cannot be read`;
       const finding = {
         database,
-        message: `The members${ofDatabase(history, database)} accept writes again, but ${problem}.`,
+        message: `The members${databaseSuffix(history, database)} accept writes again, but ${problem}.`,
         evidence: failed.map(({ member, error }) => `${member}: ${error}`),
       };
       return { findings: [{ reason: 'read-fails', ...finding }], compared };

@@ -1,7 +1,7 @@
 // A rule is a pure function of a history. This file has the types and text helpers that rules
 // share.
-import { eventsOf, faultsOf, type History } from '../history.ts';
-import { toSeconds, type Compared, type Finding } from '../report.ts';
+import { eventsOf, faultStepsOf, type History } from '../history.ts';
+import { toSeconds, type ComparedData, type Finding } from '../report.ts';
 import type { FaultName } from '../schedules/schedule.ts';
 
 export interface Verdict {
@@ -10,7 +10,7 @@ export interface Verdict {
    * What the rule has compared, regardless of its findings. This is the only evidence on which a
    * scenario can pass.
    */
-  readonly compared: readonly Compared[];
+  readonly compared: readonly ComparedData[];
   /** What the user should know although it is no failure. */
   readonly notes?: readonly string[];
 }
@@ -19,7 +19,7 @@ export type Rule = (history: History) => Verdict;
 
 export const NOT_APPLIED: Verdict = { findings: [], compared: [] };
 
-export function joined(verdicts: readonly Verdict[]): Required<Verdict> {
+export function mergeVerdicts(verdicts: readonly Verdict[]): Required<Verdict> {
   return {
     findings: verdicts.flatMap(({ findings }) => findings),
     compared: verdicts.flatMap(({ compared }) => compared).filter(({ count }) => count > 0),
@@ -28,20 +28,20 @@ export function joined(verdicts: readonly Verdict[]): Required<Verdict> {
 }
 
 /** Returns a copy of `entry` for each pod group of the database. */
-export function comparedIn(
+export function comparedForEachGroup(
   { layout }: History,
   database: string,
-  entry: Omit<Compared, 'store'>,
-): Compared[] {
+  entry: Omit<ComparedData, 'store'>,
+): ComparedData[] {
   const { groups = [] } = layout.databases.find(({ name }) => name === database) ?? {};
   return groups.map((store) => ({ ...entry, store }));
 }
 
 export const countOfFaults = (history: History, ...names: FaultName[]): number =>
-  faultsOf(history).filter(({ fault }) => fault && names.includes(fault)).length;
+  faultStepsOf(history).filter(({ fault }) => fault && names.includes(fault)).length;
 
 /** Describes a time relative to the nearest step. */
-export function momentOf(history: History, timeMs: number): string {
+export function relativeTimeText(history: History, timeMs: number): string {
   const distance = ({ atMs }: { atMs: number }) => Math.abs(timeMs - atMs);
   const [step] = eventsOf(history, 'step').sort((left, right) => distance(left) - distance(right));
   if (!step) return 'before the first fault';
@@ -50,7 +50,7 @@ export function momentOf(history: History, timeMs: number): string {
 }
 
 /** ` of NAME` where the application has several databases. */
-export function ofDatabase({ layout }: History, database: string): string {
+export function databaseSuffix({ layout }: History, database: string): string {
   return layout.databases.length > 1 ? ` of ${database}` : '';
 }
 

@@ -2,13 +2,20 @@
 import { acceptanceOf, eventsOf, type History } from '../history.ts';
 import { commonTo, countOf } from '../id-ranges.ts';
 import type { DatabaseLayout } from '../layout.ts';
-import { comparedIn, firstFew, joined, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
+import {
+  comparedForEachGroup,
+  firstFew,
+  mergeVerdicts,
+  NOT_APPLIED,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 
 export const separateServers: Rule = (history) => {
   const { databases } = history.layout;
   const keyOf = ({ sharedService, workload }: DatabaseLayout) => `${workload} ${sharedService}`;
   const keys = new Set(databases.filter(({ sharedService }) => sharedService).map(keyOf));
-  return joined(
+  return mergeVerdicts(
     [...keys].map((key) =>
       verdictOn(
         history,
@@ -32,7 +39,7 @@ function verdictOn(history: History, databases: readonly DatabaseLayout[]): Verd
   const [first] = databases;
   if (!first || servers.length < 2) return NOT_APPLIED;
   const compared = databases.flatMap(({ name, members }) =>
-    comparedIn(history, name, { what: 'first-reads', count: members.length }),
+    comparedForEachGroup(history, name, { what: 'first-reads', count: members.length }),
   );
   const lines = firstReads.flatMap(({ awaited = [] }) => {
     const own = servers.map(({ member, ids }) => ({ member, has: commonTo(awaited, ids) }));

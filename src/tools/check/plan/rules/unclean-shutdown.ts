@@ -2,7 +2,7 @@
 // scenario checks the logs for a recovery, so that one defect of the application does not fail
 // every scenario.
 import { eventsOf, type EventOf } from '../history.ts';
-import { firstFew, joined, type Rule, type Verdict } from './rule.ts';
+import { firstFew, mergeVerdicts, type Rule, type Verdict } from './rule.ts';
 
 export const uncleanShutdown: Rule = (history) => {
   // Pods that were killed are reported by `sigterm-ignored` instead.
@@ -11,7 +11,7 @@ export const uncleanShutdown: Rule = (history) => {
   );
   const starts = eventsOf(history, 'started').filter(({ group }) => !killed.includes(group));
   const groups = [...new Set(starts.map(({ group }) => group))];
-  return joined(
+  return mergeVerdicts(
     groups.map((store) =>
       verdictOn(
         store,

@@ -2,19 +2,26 @@
 import { eventsOf } from '../history.ts';
 import { commonTo, countOf, rangesText, unionOf, without } from '../id-ranges.ts';
 import { acknowledgedOf, writeOutcomes } from '../write-outcome.ts';
-import { readEarlier } from './lost-writes.ts';
-import { comparedIn, joined, NOT_APPLIED, ofDatabase, type Rule, type Verdict } from './rule.ts';
+import { idsReadEarlier } from './lost-writes.ts';
+import {
+  comparedForEachGroup,
+  mergeVerdicts,
+  NOT_APPLIED,
+  databaseSuffix,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 
 export const vanishedWrites: Rule = (history) =>
-  joined(
+  mergeVerdicts(
     writeOutcomes(history).map(({ database, runs, final }): Verdict => {
       // The rule is skipped if acknowledged writes were lost, because that failure matters more. It
       // is also skipped for a `--read` command, which may print any number.
       const { workload } = history.layout.databases.find(({ name }) => name === database) ?? {};
       if (!final?.readable.length || final.lost.length > 0 || workload === 'commands')
         return NOT_APPLIED;
-      const seen = readEarlier(history, database);
-      const compared = comparedIn(history, database, {
+      const seen = idsReadEarlier(history, database);
+      const compared = comparedForEachGroup(history, database, {
         what: 'earlier-reads',
         count: countOf(seen),
       });
@@ -28,7 +35,7 @@ export const vanishedWrites: Rule = (history) =>
         .map(({ member }) => member);
       const finding = {
         database,
-        message: `${countOf(vanished)} writes${ofDatabase(history, database)} disappeared after they had been read.`,
+        message: `${countOf(vanished)} writes${databaseSuffix(history, database)} disappeared after they had been read.`,
         evidence: [
           `missing IDs: ${rangesText(vanished)}`,
           `they were read from ${[...new Set(readers)].join(', ')}`,

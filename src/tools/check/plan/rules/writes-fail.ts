@@ -1,6 +1,12 @@
 // After the last fault, a new client must be able to write, and not only for a moment.
 import { eventsOf } from '../history.ts';
-import { comparedIn, joined, ofDatabase, type Rule, type Verdict } from './rule.ts';
+import {
+  comparedForEachGroup,
+  mergeVerdicts,
+  databaseSuffix,
+  type Rule,
+  type Verdict,
+} from './rule.ts';
 
 const PROBLEMS = {
   none: 'a new client cannot write',
@@ -8,16 +14,16 @@ const PROBLEMS = {
 };
 
 export const writesFail: Rule = (history) =>
-  joined(
+  mergeVerdicts(
     eventsOf(history, 'write-check').map(({ database, outcome }): Verdict => {
-      const compared = comparedIn(history, database, { what: 'new-clients', count: 1 });
+      const compared = comparedForEachGroup(history, database, { what: 'new-clients', count: 1 });
       if (outcome === 'ok') return { findings: [], compared };
       const { runs = [] } =
         eventsOf(history, 'writes').find((one) => one.database === database) ?? {};
       const error = runs.findLast((run) => run.error !== undefined)?.error ?? 'no answer';
       const finding = {
         database,
-        message: `The members${ofDatabase(history, database)} are ready again, but ${PROBLEMS[outcome]}.`,
+        message: `The members${databaseSuffix(history, database)} are ready again, but ${PROBLEMS[outcome]}.`,
         evidence: [`the last write ended with ${error}`],
       };
       return { findings: [{ reason: 'writes-fail', ...finding }], compared };

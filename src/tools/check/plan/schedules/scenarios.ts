@@ -3,7 +3,7 @@ import { isReplicated, type GroupLayout, type Layout } from '../layout.ts';
 import type { ScenarioName } from '../report.ts';
 import type { FaultName, Schedule, Step, Target } from './schedule.ts';
 
-export interface Circumstances {
+export interface ScenarioInput {
   readonly layout: Layout;
   readonly isChart: boolean;
 }
@@ -65,7 +65,7 @@ const UPGRADE: Schedule = [
   RECOVER,
 ];
 
-const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
+const PLANS: Readonly<Record<ScenarioName, (given: ScenarioInput) => Plan>> = {
   restart: ({ layout }) => [
     ...targetGroups(layout)
       .flatMap(membersOf)
@@ -148,4 +148,4 @@ const PLANS: Readonly<Record<ScenarioName, (given: Circumstances) => Plan>> = {
   },
 };
 
-export const planScenario = (name: ScenarioName, given: Circumstances): Plan => PLANS[name](given);
+export const planScenario = (name: ScenarioName, given: ScenarioInput): Plan => PLANS[name](given);

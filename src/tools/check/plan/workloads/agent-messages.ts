@@ -46,7 +46,7 @@ export interface Route {
 /** An `arbiter` has no data that a client could read from it. */
 export type ServerRole = Role | 'arbiter';
 
-export interface Asking {
+export interface MembersRequest {
   readonly members: readonly MemberAddress[];
   readonly access: Access;
 }
@@ -64,7 +64,7 @@ export type LoginAnswer =
   | { readonly login: number; readonly transport: number }
   | { readonly error: string; readonly obstacle?: Obstacle | undefined };
 
-export interface Writing {
+export interface WriteRequest {
   readonly route: Route;
   readonly access: Access;
   /** An agent that has written before continues with its next ID. */
@@ -82,7 +82,7 @@ export interface AgentCalls {
   /** Finds the login that may write, and returns its position in the request. */
   logIn(request: LoginRequest): LoginAnswer;
   /** Starts to write, through a new connection. */
-  write(request: Writing): null;
+  write(request: WriteRequest): null;
   /** Changes where the next connection goes. */
   reroute(request: Route): null;
   pause(request: null): null;
@@ -91,9 +91,9 @@ export interface AgentCalls {
    * `known` runs.
    */
   collect(request: { readonly known: number }): WriteRun[];
-  roles(request: Asking): Record<string, ServerRole>;
+  roles(request: MembersRequest): Record<string, ServerRole>;
   /** `answer` has the request, its status and the start of the body, for a server over HTTP. */
-  read(request: Asking): (MemberRead & { readonly answer?: string })[];
+  read(request: MembersRequest): (MemberRead & { readonly answer?: string })[];
 }
 
 export type RequestOf<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];

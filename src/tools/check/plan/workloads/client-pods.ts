@@ -15,7 +15,7 @@ import {
 import { CLIENT_LABELS, type PodGroup } from '../subject.ts';
 import { WRITE_LOOP } from './write-loop.ts';
 
-export interface ClientPlace {
+export interface ClientPodPlacement {
   readonly name: string;
   readonly namespace: string;
   readonly node: string | undefined;
@@ -29,7 +29,7 @@ export const UNPACK = `const text = require('node:zlib').gunzipSync(require('nod
 new Function('require', text)(require);`;
 const NOBODY = 65_534;
 
-function clientPod(place: ClientPlace, spec: PodSpec): Pod {
+function clientPod(place: ClientPodPlacement, spec: PodSpec): Pod {
   const { name, namespace, node, hostAliases } = place;
   return {
     apiVersion: 'v1',
@@ -52,7 +52,7 @@ function clientPod(place: ClientPlace, spec: PodSpec): Pod {
  * the pod.
  */
 export function agentPod(
-  place: ClientPlace,
+  place: ClientPodPlacement,
   { image, group, workload }: { image: string; group: PodGroup; workload: string },
 ): Pod {
   const { quotas, limitRanges } = place.limits;
@@ -117,7 +117,7 @@ const isConfiguration = ({ secret, configMap, projected, downwardAPI }: Volume) 
  * The command pod has a member's image, environment, user and Secrets, but none of its labels and
  * no PVC.
  */
-export function commandPod(place: ClientPlace, client: CommandClient): Pod {
+export function commandPod(place: ClientPodPlacement, client: CommandClient): Pod {
   const { group, container } = client;
   const { volumes = [], securityContext, serviceAccountName, imagePullSecrets } = group.podSpec;
   const shared = volumes.filter(isConfiguration);

@@ -5,7 +5,7 @@ import type { HttpWorkload } from '../../../catalog/plan/http-workload.ts';
 import { mayBeLogin } from '../../../catalog/plan/secret-names.ts';
 import type { Subject } from '../subject.ts';
 import type { Login, Tls } from './agent-messages.ts';
-import { stemOf } from './related-groups.ts';
+import { nameWithoutRole } from './related-groups.ts';
 import type { Server } from './servers.ts';
 import {
   entriesOf,
@@ -76,7 +76,7 @@ export function findCredentials(
  * The logins that may replace an earlier one. They are for the same user if possible, because
  * another user's login would hide a wrong password.
  */
-export function loginsLike(
+export function replacementLogins(
   earlier: SourcedLogin,
   { logins }: Credentials,
 ): readonly SourcedLogin[] {
@@ -94,7 +94,7 @@ export function loginsLike(
  * such Secrets without mounting them.
  */
 function nearbySecrets(subject: Subject, { group }: Server): Setting[] {
-  const name = new RegExp(`(^|[-.])${stemOf(group.name)}($|[-.])`);
+  const name = new RegExp(`(^|[-.])${nameWithoutRole(group.name)}($|[-.])`);
   return subject.objects
     .filter((one) => one.kind === 'Secret' && namespaceOf(one) === group.namespace)
     .filter((one) => name.test(nameOf(one)) && !nameOf(one).startsWith('sh.helm.'))

@@ -41,7 +41,7 @@ export interface ServedDatabase {
 
 export function findDatabases(subject: Subject, choice: WorkloadChoice): Database[] {
   if (!choice.commands) return findServedDatabases(subject, choice).map(({ database }) => database);
-  const base = baseOfCommands(subject);
+  const base = commandBaseContainer(subject);
   if (!base) return [];
   const groups = base.groups.map(({ object }) => object);
   const credentials = `the variables and Secrets of ${base.group.object}`;
@@ -51,7 +51,7 @@ export function findDatabases(subject: Subject, choice: WorkloadChoice): Databas
 /**
  * Returns the container that serves as the template for the client pod of `--write` and `--read`.
  */
-export function baseOfCommands(subject: Subject) {
+export function commandBaseContainer(subject: Subject) {
   const group = firstStore(subject);
   if (!group) return undefined;
   const served = findServedDatabases(subject, {});

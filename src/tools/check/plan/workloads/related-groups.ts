@@ -11,7 +11,7 @@ const ROLE_WORDS =
 const ROLE_SUFFIX = new RegExp(`(^|-)(${ROLE_WORDS})(-(${ROLE_WORDS}))*$`);
 
 /** The name without the words for roles at its end: `db` for `db-read-replicas`. */
-export const stemOf = (name: string): string => name.replace(ROLE_SUFFIX, '');
+export const nameWithoutRole = (name: string): string => name.replace(ROLE_SUFFIX, '');
 
 /** Operators put the name of the whole database in one of these labels. */
 const CLUSTER_LABELS = [
@@ -31,7 +31,7 @@ const UPSTREAM =
 /**
  * Whether a line of the configuration of `group` that matches `topic` names a Service of `other`.
  */
-export function pointsAt(
+export function refersToServiceOf(
   subject: Subject,
   { group, other }: { group: PodGroup; other: PodGroup },
   topic = /./,
@@ -58,11 +58,11 @@ export function areRelated(subject: Subject, left: PodGroup, right: PodGroup): b
   const label = CLUSTER_LABELS.find((key) => left.labels[key] && right.labels[key]);
   if (label) return left.labels[label] === right.labels[label];
   return (
-    stemOf(left.name) === stemOf(right.name) ||
+    nameWithoutRole(left.name) === nameWithoutRole(right.name) ||
     servicesIn(subject, left.namespace).some(
       (service) => selects(service, left.labels) && selects(service, right.labels),
     ) ||
-    pointsAt(subject, { group: left, other: right }, UPSTREAM) ||
-    pointsAt(subject, { group: right, other: left }, UPSTREAM)
+    refersToServiceOf(subject, { group: left, other: right }, UPSTREAM) ||
+    refersToServiceOf(subject, { group: right, other: left }, UPSTREAM)
   );
 }

@@ -4,7 +4,7 @@ import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS } from '../../../catalog/plan/catalog.ts';
 import type { Member, PodGroup, Subject } from '../subject.ts';
 import type { Address, MemberAddress, Route, ServerRole } from './agent-messages.ts';
-import { pointsAt, stemOf } from './related-groups.ts';
+import { refersToServiceOf, nameWithoutRole } from './related-groups.ts';
 import {
   isProxy,
   selects,
@@ -13,7 +13,7 @@ import {
   servicesOf,
   targetPortOf,
 } from './servers.ts';
-import type { Site } from './site.ts';
+import type { DatabaseState } from './site.ts';
 
 export interface ServicePortName {
   readonly name: string;
@@ -25,9 +25,10 @@ type Listener = Member & { readonly port: number };
 const isHeadless = ({ spec }: Service) => spec?.clusterIP === 'None';
 const domainOf = (name: string, namespace: string) => `${name}.${namespace}.svc.cluster.local`;
 const isSelected = (service: Service, { pod }: Member) => selects(service, pod.metadata.labels);
-const servicesAt = ({ subject, servers }: Site) => servicesIn(subject, servers[0].group.namespace);
+const servicesAt = ({ subject, servers }: DatabaseState) =>
+  servicesIn(subject, servers[0].group.namespace);
 
-export function membersOf({ servers, database }: Site): Listener[] {
+export function membersOf({ servers, database }: DatabaseState): Listener[] {
   return servers
     .flatMap(({ group, port }) => group.members.map((member) => ({ ...member, port })))
     .filter(({ name }) => database.member === undefined || name === database.member);
@@ -44,7 +45,7 @@ export function podAddresses(members: readonly Listener[]): MemberAddress[] {
  * Returns the members' DNS names where they have one. A name outlives the pod's IP address, and is
  * what applications use.
  */
-function stableAddresses(site: Site, members: readonly Listener[]): MemberAddress[] {
+function stableAddresses(site: DatabaseState, members: readonly Listener[]): MemberAddress[] {
   const headless = servicesAt(site).filter(isHeadless);
   return members.flatMap((member) => {
     const { hostname, subdomain } = member.pod.spec ?? {};
@@ -55,7 +56,7 @@ function stableAddresses(site: Site, members: readonly Listener[]): MemberAddres
   });
 }
 
-function sentinelsOf({ sentinels }: Site): Listener[] {
+function sentinelsOf({ sentinels }: DatabaseState): Listener[] {
   return sentinels.flatMap(({ podSpec, members }) => {
     const [port = 0] = podSpec.containers.flatMap((one) => sentinelPortOf(one) ?? []);
     return members.map((member) => ({ ...member, port }));
@@ -72,7 +73,7 @@ function portTo(service: Service, group: PodGroup, port: number): ServicePortNam
  * The Service through which applications write, if one leads only to members that accept writes.
  */
 export function chooseService(
-  site: Site,
+  site: DatabaseState,
   roles: Readonly<Record<string, ServerRole>>,
 ): ServicePortName | undefined {
   const members = membersOf(site);
@@ -104,7 +105,7 @@ export function chooseService(
 }
 
 /** The name of a Service with a cluster IP that leads to several members. */
-export function balancingService(site: Site): string | undefined {
+export function balancingService(site: DatabaseState): string | undefined {
   const reachedBy = (service: Service) =>
     site.servers.flatMap(({ group, port }) =>
       portTo(service, group, port).length > 0
@@ -122,36 +123,38 @@ const isForReaders = (service: Service) =>
  * Finds a Service without a selector whose endpoints the database maintains itself, as Patroni
  * does.
  */
-function managedService(site: Site): ServicePortName | undefined {
+function managedService(site: DatabaseState): ServicePortName | undefined {
   const [{ group, port }] = site.servers;
   return servicesAt(site)
     .filter((one) => Object.keys(one.spec?.selector ?? {}).length === 0 && !one.spec?.externalName)
-    .filter((one) => stemOf(nameOf(one)) === stemOf(group.name) && !isForReaders(one))
+    .filter(
+      (one) => nameWithoutRole(nameOf(one)) === nameWithoutRole(group.name) && !isForReaders(one),
+    )
     .flatMap((service) => portTo(service, group, port))[0];
 }
 
-function proxyService({ subject, servers }: Site): ServicePortName | undefined {
+function proxyService({ subject, servers }: DatabaseState): ServicePortName | undefined {
   const [{ group: other, workload }] = servers;
   const [usualPort] = PROTOCOLS[workload].ports;
   return subject.groups
     .filter(
       ({ namespace, podSpec }) => namespace === other.namespace && podSpec.containers.some(isProxy),
     )
-    .filter((group) => group !== other && pointsAt(subject, { group, other }))
+    .filter((group) => group !== other && refersToServiceOf(subject, { group, other }))
     .flatMap((group) => servicesOf(subject, group))
     .filter((service) => !isHeadless(service) && !isForReaders(service))
     .filter(({ spec }) => spec?.ports?.some(({ port }) => port === usualPort))
     .map((service) => ({ name: nameOf(service), port: usualPort }))[0];
 }
 
-export function hasService(site: Site, { name, port }: ServicePortName): boolean {
+export function hasService(site: DatabaseState, { name, port }: ServicePortName): boolean {
   return servicesAt(site).some(
     (one) =>
       nameOf(one) === name && (isHeadless(one) || one.spec?.ports?.some((it) => it.port === port)),
   );
 }
 
-export function routeOf(site: Site, service: ServicePortName | undefined): Route {
+export function routeOf(site: DatabaseState, service: ServicePortName | undefined): Route {
   const [{ group, workload }] = site.servers;
   const address: Address | undefined = service && {
     host: domainOf(service.name, group.namespace),
@@ -170,7 +173,7 @@ export function routeOf(site: Site, service: ServicePortName | undefined): Route
  * route leads to the members that the Service selects now. This imitates kube-proxy on a
  * partitioned node, whose endpoints go stale.
  */
-export function routeByAddress(site: Site, service?: ServicePortName): Route {
+export function routeByAddress(site: DatabaseState, service?: ServicePortName): Route {
   const found = servicesAt(site).find((one) => nameOf(one) === service?.name);
   const members = membersOf(site);
   const selected = members.filter((member) => found && isSelected(found, member));

@@ -4,7 +4,7 @@ import { matches, selectorFromMap } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { PROTOCOLS, serverOf } from '../../../catalog/plan/catalog.ts';
 import { SENTINEL_PORT } from '../../../catalog/plan/databases/redis.ts';
-import { COMPANION, imageNameOf, LOOKALIKE, PROXY } from '../../../catalog/plan/image.ts';
+import { COMPANION, imageNameOf, LOOKALIKE_PROGRAMS, PROXY } from '../../../catalog/plan/image.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
 import type { HttpEntry } from './http-entries.ts';
@@ -87,7 +87,7 @@ function evidenceFor({ container, ports, workload }: Candidate, isNamed: boolean
   const database = serverOf(container);
   const hasImage = database?.protocol?.name === workload;
   const speaksOther = !database?.protocol || (database.protocol.http !== undefined && !hasImage);
-  const isLookalike = database ? speaksOther : LOOKALIKE.test(image);
+  const isLookalike = database ? speaksOther : LOOKALIKE_PROGRAMS.test(image);
   // The images of some HTTP servers have names that look like a database's companion or proxy, so
   // known HTTP servers are exempt from this test.
   const isOtherProgram =

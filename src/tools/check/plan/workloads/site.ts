@@ -4,7 +4,7 @@ import type { ServerRole } from './agent-messages.ts';
 import { findServedDatabases, type ServedDatabase, type WorkloadChoice } from './find-databases.ts';
 
 /** A database as it is at one moment. */
-export interface Site extends ServedDatabase {
+export interface DatabaseState extends ServedDatabase {
   readonly subject: Subject;
 }
 
@@ -12,7 +12,11 @@ export interface Site extends ServedDatabase {
  * Finds the database `earlier` in a newer state of the application. If an upgrade has renamed its
  * set, the new database with the same protocol is taken.
  */
-export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice): Site {
+export function findDatabaseAgain(
+  subject: Subject,
+  earlier: DatabaseState,
+  choice: WorkloadChoice,
+): DatabaseState {
   const { database } = earlier;
   const candidates = findServedDatabases(subject, choice).filter(
     (one) => one.database.workload === database.workload,
@@ -40,7 +44,10 @@ export function siteIn(subject: Subject, earlier: Site, choice: WorkloadChoice):
  * Splits the database into one for each member if all members are leaders, because such members do
  * not replicate to each other.
  */
-export function independentSites(site: Site, roles: Readonly<Record<string, ServerRole>>): Site[] {
+export function splitIndependentMembers(
+  site: DatabaseState,
+  roles: Readonly<Record<string, ServerRole>>,
+): DatabaseState[] {
   const members = site.servers.flatMap(({ group }) => group.members);
   const areIndependent =
     members.length > 1 &&

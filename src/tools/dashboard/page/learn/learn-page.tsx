@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { ExperimentView, Finding, LessonView, TranscriptLine } from '../../protocol.ts';
 import { open, useTopic } from '../connection.ts';
 import { CommandLine, Failure, State } from '../parts/marks.tsx';
-import { linkTo, place } from '../place.ts';
+import { linkTo, currentRoute } from '../place.ts';
 import { LiveCluster } from './live-cluster.tsx';
 
 interface Attempt {
@@ -40,7 +40,7 @@ export function LearnPage() {
   if (!lesson) return <Failure error={error} />;
   const { experiments, titles } = lesson;
   // `#/learn/3` is the beginning of a step, `#/learn/names-stay` an experiment.
-  const word = place.value[1] ?? '1';
+  const word = currentRoute.value[1] ?? '1';
   const at = experiments.findIndex(({ id, step }) => id === word || `${step}` === word);
   const experiment = experiments[at];
   return (

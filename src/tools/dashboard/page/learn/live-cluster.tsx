@@ -2,7 +2,7 @@
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { sorted } from '../overview/rows.ts';
-import { go, refOf, wordsOf } from '../place.ts';
+import { navigate, refOf, wordsOf } from '../place.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {
@@ -32,7 +32,7 @@ function Workload({ target }: { target: Ref }) {
       <p class="soft">
         {view.kind} <b>{view.name}</b> · {view.summary}
       </p>
-      <ReplicaCards members={view.members} onChoose={() => go(...wordsOf(target))} />
+      <ReplicaCards members={view.members} onChoose={() => navigate(...wordsOf(target))} />
     </div>
   );
 }

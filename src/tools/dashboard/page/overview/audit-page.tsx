@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { RiskView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
-import { Failure, Prose, State } from '../parts/marks.tsx';
+import { Failure, MessageText, State } from '../parts/marks.tsx';
 import { Steps } from '../parts/reasons.tsx';
 import { chosenNamespace } from '../place.ts';
 
@@ -24,7 +24,7 @@ export function AuditPage() {
       ))}
       {data?.notes.map((note) => (
         <p key={note} class="soft">
-          <Prose text={note} />
+          <MessageText text={note} />
         </p>
       ))}
     </>
@@ -76,7 +76,7 @@ function Finding({ group }: { group: RiskView['groups'][number] }) {
         <Severity of={severity} /> {objects} <span class="soft">{rule}</span>
       </h2>
       <p>
-        <Prose text={message} />
+        <MessageText text={message} />
       </p>
       <Steps advice={advice} />
     </section>

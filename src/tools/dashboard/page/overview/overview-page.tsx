@@ -5,7 +5,7 @@ import { chosenNamespace, linkTo, search, wordsOf } from '../place.ts';
 import { counted } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
-import { isSet, keyOf, sorted, TONES } from './rows.ts';
+import { isSet, keyOf, sorted, TONE_ORDER } from './rows.ts';
 
 /** Each search word must match the row's name, namespace, kind or reason, or one of its pods. */
 function found(rows: readonly Row[], text: string): readonly Row[] {
@@ -29,7 +29,7 @@ export function OverviewPage() {
   const all =
     chosen === '' ? everywhere : everywhere.filter(({ namespace }) => namespace === chosen);
   const rows = found(all, search.value);
-  const troubled = rows.filter(({ tone }) => TONES[tone] < TONES.ok);
+  const troubled = rows.filter(({ tone }) => TONE_ORDER[tone] < TONE_ORDER.ok);
   const well = rows.slice(troubled.length);
   const list = (label: string, items: readonly Row[]) =>
     items.length > 0 && (

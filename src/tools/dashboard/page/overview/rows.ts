@@ -17,7 +17,7 @@ function take({ isFirst, isComplete, changed, removed }: RowsPatch): void {
 
 open('rows', {}, { data: take });
 
-export const TONES = { bad: 0, wait: 1, ok: 2, rest: 3 };
+export const TONE_ORDER = { bad: 0, wait: 1, ok: 2, rest: 3 };
 export const isSet = ({ kind }: Ref) => kind === 'StatefulSet' || kind === 'OrdinalSet';
 const compare = (left: string, right: string) => (left < right ? -1 : left > right ? 1 : 0);
 
@@ -25,7 +25,7 @@ export const sorted = computed(() => ({
   ...state.value,
   rows: [...known.values()].sort(
     (a, b) =>
-      TONES[a.tone] - TONES[b.tone] ||
+      TONE_ORDER[a.tone] - TONE_ORDER[b.tone] ||
       Number(isSet(b)) - Number(isSet(a)) ||
       compare(a.namespace, b.namespace) ||
       compare(a.name, b.name),

@@ -12,7 +12,7 @@ export function State({ tone, children }: { tone: Tone; children: string }) {
  * Renders the backticked parts of a message as code. Messages are written for a terminal, with
  * commands and names in backticks.
  */
-export function Prose({ text }: { text: string }) {
+export function MessageText({ text }: { text: string }) {
   const parts = text.split(/`([^`]+)`/);
   return <>{parts.map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>;
 }

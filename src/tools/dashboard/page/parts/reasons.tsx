@@ -3,7 +3,7 @@ import type { Advice, Ref, WaitView } from '../../protocol.ts';
 import { second } from '../browser/browser-clock.ts';
 import { durationText, sentence } from '../words.ts';
 import { ActionButton } from './action-dialog.tsx';
-import { CommandLine, Prose } from './marks.tsx';
+import { CommandLine, MessageText } from './marks.tsx';
 
 /**
  * Shows one wait reason. If `target` is given, suggested commands that need no further input can be
@@ -22,7 +22,7 @@ export function Reason({ wait, target }: { wait: WaitView; target?: Ref }) {
     <div class="reason">
       <p class="says">
         {who !== '' && <b>{who}</b>}
-        <Prose text={who === '' ? sentence(message) : `: ${message}`} />
+        <MessageText text={who === '' ? sentence(message) : `: ${message}`} />
       </p>
       {wait.lastLines.length > 1 && <pre class="output soft">{wait.lastLines.join('\n')}</pre>}
       {when.length > 0 && <p class="soft">{when.join(' ')}</p>}
@@ -37,7 +37,7 @@ export function Steps({ advice, target }: { advice: readonly Advice[]; target?: 
       {advice.map(({ how, commands }) => (
         <div key={how} class="advice">
           <span>
-            → <Prose text={how} />
+            → <MessageText text={how} />
           </span>
           {commands.map(({ text, canRun }) => (
             <span key={text} class="run">

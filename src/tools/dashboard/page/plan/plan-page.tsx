@@ -3,15 +3,15 @@ import { useState } from 'preact/hooks';
 import type { PlannedObject } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
-import { go, place } from '../place.ts';
-import { Workbench } from './workbench.tsx';
+import { navigate, currentRoute } from '../place.ts';
+import { ManifestEditor } from './workbench.tsx';
 
 /** Enough for several objects of the API server's maximum size. */
 const FILE_BYTES_MAX = 4 * 2 ** 20;
 const NO_TARGET = { kind: '', namespace: '', name: '' };
 
 export function PlanPage() {
-  const [, kind = '', namespace = '', name] = place.value;
+  const [, kind = '', namespace = '', name] = currentRoute.value;
   const source = name === undefined ? undefined : { kind, namespace, name, asManifest: true };
   const own = useTopic('yaml', source);
   const [dropped, setDropped] = useState<{ text?: string; error?: string; round: number }>({
@@ -49,7 +49,7 @@ export function PlanPage() {
       </div>
       <Failure error={dropped.error ?? own.error} />
       {initial !== undefined && (
-        <Workbench
+        <ManifestEditor
           key={dropped.round}
           initial={initial}
           actionOf={(value) =>
@@ -86,6 +86,6 @@ function showResult(planned: readonly PlannedObject[]): void {
       change !== 'none' && /^(StatefulSet|OrdinalSet|Deployment)\//.test(object),
   );
   const [kind = '', name = ''] = sets[0]?.object.split('/') ?? [];
-  if (sets.length === 1) go(kind, sets[0]?.namespace ?? '', name);
-  else go('');
+  if (sets.length === 1) navigate(kind, sets[0]?.namespace ?? '', name);
+  else navigate('');
 }

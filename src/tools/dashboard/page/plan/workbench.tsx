@@ -24,7 +24,7 @@ interface Props {
   readonly onDone: (planned: readonly PlannedObject[]) => void;
 }
 
-export function Workbench({ initial, actionOf, hint, verb, onDone }: Props) {
+export function ManifestEditor({ initial, actionOf, hint, verb, onDone }: Props) {
   const [text, setText] = useState(initial);
   const [settled, setSettled] = useState(initial);
   useEffect(() => later(CHECK_AFTER_MS, () => setSettled(text)), [text]);

@@ -33,7 +33,7 @@ export function Events({ target }: { target: Ref }) {
 }
 
 /** The latest events, worded as in `ordinal watch`. */
-export function Happenings({ target, count }: { target: Ref; count: number }) {
+export function RecentEvents({ target, count }: { target: Ref; count: number }) {
   const { data: clusterEvents } = useTopic('happenings', target);
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {

@@ -17,7 +17,7 @@ const DASHES = [[], [7, 3], [2, 3]];
  */
 const LIMIT_DRAWN_FACTOR = 20;
 
-export function Figures({ target }: { target: Ref }) {
+export function UsageCharts({ target }: { target: Ref }) {
   const { data, error } = useTopic('figures', target);
   if (!data || data.charts.length === 0) {
     return error ? (

@@ -13,7 +13,7 @@ const FRAME_MS = 600;
 /** The percentage of the timeline's width that shows the past when a forecast follows. */
 const PAST_SHARE = 72;
 
-export function Film({ target }: { target: Ref }) {
+export function Timeline({ target }: { target: Ref }) {
   const { data: film, error } = useTopic('film', target);
   if (!film) return <Failure error={error} />;
   return (

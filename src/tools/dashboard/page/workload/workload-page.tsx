@@ -6,8 +6,8 @@ import { Failure } from '../parts/marks.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Reason } from '../parts/reasons.tsx';
 import { linkTo, refOf, wordsOf } from '../place.ts';
-import { Events, Happenings } from './events.tsx';
-import { Film } from './film.tsx';
+import { Events, RecentEvents } from './events.tsx';
+import { Timeline } from './film.tsx';
 import { Logs } from './logs.tsx';
 import { ReplicaCards } from './replica-cards.tsx';
 import { MemberPanel } from './member-panel.tsx';
@@ -15,7 +15,7 @@ import { SetButtons } from './set-buttons.tsx';
 import { YamlTab } from './yaml-tab.tsx';
 
 const Shell = onDemand(async () => (await import('./shell.tsx')).Shell);
-const Figures = onDemand(async () => (await import('./figures.tsx')).Figures);
+const Figures = onDemand(async () => (await import('./figures.tsx')).UsageCharts);
 
 export function WorkloadPage({ target, tab }: { target: Ref; tab: string | undefined }) {
   const [from, setFrom] = useState<number>();
@@ -147,16 +147,16 @@ function Tabs(props: {
         ))}
       </nav>
       <div class="stack wide-gaps tab">
-        {tab === 'Rollout' && <Film target={target} />}
+        {tab === 'Rollout' && <Timeline target={target} />}
         {tab === 'Rollout' && (
           <div class="two">
             <Logs target={target} isShort />
-            <Happenings target={target} count={8} />
+            <RecentEvents target={target} count={8} />
           </div>
         )}
         {tab === 'Logs' && <Logs target={target} />}
         {tab === 'Shell' && <Shell view={view} first={member?.name} />}
-        {tab === 'Events' && <Happenings target={target} count={Infinity} />}
+        {tab === 'Events' && <RecentEvents target={target} count={Infinity} />}
         {tab === 'Events' && <Events target={target} />}
         {tab === 'Metrics' && <Figures target={target} />}
         {tab === 'YAML' && <YamlTab view={view} />}

@@ -4,7 +4,7 @@ import type { Ref, WorkloadView } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
 import { refOf } from '../place.ts';
-import { Workbench } from '../plan/workbench.tsx';
+import { ManifestEditor } from '../plan/workbench.tsx';
 
 export function YamlTab({ view }: { view: WorkloadView }) {
   const { namespace } = view;
@@ -40,7 +40,7 @@ function Edit({ target, onSaved }: { target: Ref; onSaved: () => void }) {
   const { data: before, error } = useTopic('yaml', { ...target, asManifest: false });
   if (before === undefined) return <Failure error={error} />;
   return (
-    <Workbench
+    <ManifestEditor
       initial={before}
       actionOf={(value) =>
         value === before ? undefined : { type: 'edit', target, value, other: before }

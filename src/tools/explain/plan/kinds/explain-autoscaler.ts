@@ -3,7 +3,7 @@ import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/typ
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
-import { kubectl, kubectlWords, whyCommand, wordsFor } from '../command.ts';
+import { kubectl, plainKubectl, whyCommand, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
@@ -71,7 +71,7 @@ function explainMetrics(
       since,
       opens: 'add a resource request, for example:',
       commands: [
-        kubectlWords(
+        plainKubectl(
           'set',
           'resources',
           ...wordsFor(target),
@@ -90,7 +90,7 @@ function explainMetrics(
       ? 'the pods must be ready and have run for a minute; check them:'
       : 'install a provider of these metrics (metrics-server for ' +
         'CPU and memory); list the installed ones:',
-    commands: [isOfPods ? whyCommand(target) : kubectlWords('get', 'apiservices')],
+    commands: [isOfPods ? whyCommand(target) : plainKubectl('get', 'apiservices')],
   });
 }
 

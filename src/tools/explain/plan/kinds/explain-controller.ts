@@ -3,7 +3,7 @@
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { kubectlWords, unfinalizeCommand } from '../command.ts';
+import { plainKubectl, unfinalizeCommand } from '../command.ts';
 import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
@@ -47,7 +47,7 @@ export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reaso
       ? 'check that the controller is running; its Lease shows when it was last active:'
       : 'no action is needed',
     byItself: !isLate,
-    commands: isLate ? [kubectlWords('get', 'leases', '-n', 'kube-system')] : [],
+    commands: isLate ? [plainKubectl('get', 'leases', '-n', 'kube-system')] : [],
   });
 }
 

@@ -4,7 +4,7 @@ import { isControlledBy, nameOf, namespaceOf } from '../../../../core/api/meta/o
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
-import { kubectl, kubectlWords, patchCommand } from '../command.ts';
+import { kubectl, plainKubectl, patchCommand } from '../command.ts';
 import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
@@ -57,7 +57,7 @@ function explainRun(cronJob: CronJob, job: Job, facts: Facts): Reason[] {
   const name = nameOf(cronJob);
   const again = ['job', `${name}-again`, `--from=cronjob/${name}`, '-n', namespaceOf(cronJob)];
   const how = 'correct the CronJob; to test it before the next scheduled time, run:';
-  const opens = [{ how, commands: [kubectlWords('create', ...again)] }];
+  const opens = [{ how, commands: [plainKubectl('create', ...again)] }];
   return explainJob(job, facts).waits.map((reason) => {
     const own = reason.reason === 'JobFailed' ? { ...reason, opens } : reason;
     return reasonAbout(job, `job ${nameOf(job)}`, own);

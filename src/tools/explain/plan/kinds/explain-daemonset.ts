@@ -4,7 +4,7 @@ import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { nodeFitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
-import { kubectl, kubectlWords } from '../command.ts';
+import { kubectl, plainKubectl } from '../command.ts';
 import {
   explainDeletion,
   explainFailedCreate,
@@ -74,7 +74,7 @@ function explainNoNode(set: DaemonSet, leftOut: readonly string[]): Reason {
       'no node is eligible to run its ' +
       `pods${leftOut.length > 0 ? `: ${leftOut.join('; ')}` : ''}`,
     opens: 'label a node, or change the template to match the nodes:',
-    commands: [kubectlWords('get', 'nodes', '--show-labels'), kubectl('edit', set)],
+    commands: [plainKubectl('get', 'nodes', '--show-labels'), kubectl('edit', set)],
     ofTemplate: true,
   });
 }

@@ -2,7 +2,7 @@
 import type { CustomResourceDefinition } from '../../../../core/api/generated/types.ts';
 import { findCondition, isConditionTrue } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { kubectl, kubectlWords } from '../command.ts';
+import { kubectl, plainKubectl } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
 import type { Facts } from '../facts.ts';
@@ -51,7 +51,7 @@ function explainEnd(definition: CustomResourceDefinition): Reason[] {
       message: 'it is being deleted, but custom resources of its kind still exist',
       since: deletion.since,
       opens: 'wait for the controllers that added their finalizers; list the remaining objects:',
-      commands: [kubectlWords('get', nameOf(definition), '-A', '-o', `custom-columns=${columns}`)],
+      commands: [plainKubectl('get', nameOf(definition), '-A', '-o', `custom-columns=${columns}`)],
     }),
   ];
 }

@@ -4,7 +4,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { kubectlWords, wordsFor } from '../command.ts';
+import { plainKubectl, wordsFor } from '../command.ts';
 import { explainDeletion, explainUnseen, podsToCome } from './explain-controller.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import type { Facts } from '../facts.ts';
@@ -47,7 +47,7 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const { spec, status = {} } = deployment;
   const { updatedReplicas = 0, replicas = 0, conditions } = status;
   const old = replicas - updatedReplicas;
-  const rollout = (verb: string) => [kubectlWords('rollout', verb, ...wordsFor(deployment))];
+  const rollout = (verb: string) => [plainKubectl('rollout', verb, ...wordsFor(deployment))];
   if (spec?.paused === true && (old > 0 || replicas < (spec.replicas ?? 1))) {
     const message = 'the rollout is paused, so no pod gets the new template';
     return [

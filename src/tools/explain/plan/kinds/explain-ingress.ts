@@ -4,7 +4,7 @@ import type { Ingress, IngressServiceBackend } from '../../../../core/api/genera
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { ignoredAnnotations } from '../../../../core/api/networking/nginx-annotations.ts';
 import { classOf, wantedClass, isOwnIngress } from '../../../../core/api/networking/own-classes.ts';
-import { kubectl, kubectlWords, patchCommand, nameWord } from '../command.ts';
+import { kubectl, plainKubectl, patchCommand, safeNameArgument } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainService } from './explain-service.ts';
 import type { Facts } from '../facts.ts';
@@ -93,13 +93,18 @@ function explainTls(ingress: Ingress, { unfitSecrets }: Facts): Reason[] {
     const unfit = unfitSecrets?.get(`${namespace}/${name}`);
     if (!unfit) return [];
     const files = ['--cert=tls.crt', '--key=tls.key', `--namespace=${namespace}`];
-    const remove = kubectlWords('delete', 'secret', nameWord(name), `--namespace=${namespace}`);
+    const remove = plainKubectl(
+      'delete',
+      'secret',
+      safeNameArgument(name),
+      `--namespace=${namespace}`,
+    );
     return makeReason(unfit.reason, {
       message: `${unfit.message}; clients receive a different certificate`,
       opens: 'create the Secret from a certificate and its key, or let an issuer create it:',
       commands: [
         ...(unfit.reason === 'SecretNotFound' ? [] : [remove]),
-        kubectlWords('create', 'secret', 'tls', nameWord(name), ...files),
+        plainKubectl('create', 'secret', 'tls', safeNameArgument(name), ...files),
       ],
     });
   });
@@ -131,7 +136,7 @@ function explainController(ingress: Ingress, { ingressClasses: classes }: Facts)
       message: 'there is no Ingress controller (no IngressClass), so it receives no traffic',
       since,
       opens: 'install one; until then, use `kubectl port-forward` to reach its Services',
-      commands: [kubectlWords('get', 'ingressclasses')],
+      commands: [plainKubectl('get', 'ingressclasses')],
     });
   }
   return makeReason('NoSuchClass', {

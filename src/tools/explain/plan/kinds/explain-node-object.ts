@@ -4,7 +4,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { kubectl, kubectlWords } from '../command.ts';
+import { kubectl, plainKubectl } from '../command.ts';
 import { explainBreakage } from '../explain-breakage.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainEviction, OUT_OF_SERVICE } from '../explain-node.ts';
@@ -64,7 +64,7 @@ function explainUnready(node: Node, pods: readonly Pod[], isOnPurpose: boolean):
       : 'wait for the node to return. Only if its machine is ' +
         'permanently off, release its pods and their volumes:',
     byItself: isOnPurpose,
-    commands: isOnPurpose ? [] : [kubectlWords('taint', 'node', nameOf(node), OUT_OF_SERVICE)],
+    commands: isOnPurpose ? [] : [plainKubectl('taint', 'node', nameOf(node), OUT_OF_SERVICE)],
   });
 }
 
@@ -99,7 +99,7 @@ function explainCordon(node: Node, pods: readonly Pod[], facts: Facts): Reason[]
   const cordon = makeReason('Cordoned', {
     message: 'it is cordoned, so it accepts no new pods',
     opens: 'uncordon it when the maintenance is finished:',
-    commands: [kubectlWords('uncordon', nameOf(node))],
+    commands: [plainKubectl('uncordon', nameOf(node))],
   });
   return [cordon, ...kept];
 }

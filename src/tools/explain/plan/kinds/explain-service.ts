@@ -20,7 +20,7 @@ import {
   POD_NAME_LABEL,
 } from '../../../../statefulset/controller/plan/identity.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { kubectl, kubectlWords, patchCommand, whyCommand } from '../command.ts';
+import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainPolicies } from '../explain-policies.ts';
 import type { Facts } from '../facts.ts';
@@ -192,7 +192,7 @@ function explainSelector(service: Service, facts: Facts, nothing: string): Reaso
     commands: [
       near
         ? patchCommand(service, { spec: { selector: corrected } })
-        : kubectlWords('get', 'pods', '--show-labels', '-n', namespaceOf(service)),
+        : plainKubectl('get', 'pods', '--show-labels', '-n', namespaceOf(service)),
     ],
   });
 }

@@ -8,7 +8,7 @@ import type { Storage } from '../../../owners/plan/storage.ts';
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { RulesOf } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';
-import { hinderedGrowth } from './growth.ts';
+import { blockedExpansionOf } from './growth.ts';
 import { changesOnlyFreeFields, rejectionOf, updateOf, type Rejection } from './merged-update.ts';
 import type { Cause, Outcome, Refusal } from './outcome.ts';
 
@@ -88,7 +88,7 @@ export class ClusterModel {
     if (!stored) return this.#create(wanted);
     const versions = { original: original ?? wanted, wanted, stored };
     const rejection = this.rejectionOf(wanted, original);
-    const growth = hinderedGrowth(versions, this.#options.storage);
+    const growth = blockedExpansionOf(versions, this.#options.storage);
     const cannotGrow = growth?.obstacle.isCertain === true;
     if (rejection) this.refuse({ is: 'immutable', object: wanted, rejection });
     else if (cannotGrow) this.refuse({ is: 'cannot-expand', object: wanted, ...growth });

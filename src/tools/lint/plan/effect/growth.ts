@@ -18,7 +18,7 @@ function largerSize(stored: PersistentVolumeClaim, wanted: PersistentVolumeClaim
     : undefined;
 }
 
-export function hinderedGrowth(
+export function blockedExpansionOf(
   { stored, wanted }: Record<'stored' | 'wanted', PersistentVolumeClaim>,
   storage: Storage,
 ): Growth | undefined {

@@ -9,7 +9,7 @@ export const RECENT_HELM: HelmVersion = [4, 2];
  * Whether a rollback can handle an object that has left the release but still exists. Before Helm
  * 4.2, the rollback fails at such an object.
  */
-export const rollsBackOverKept = ([major, minor]: HelmVersion) =>
+export const canRollBackKeptObjects = ([major, minor]: HelmVersion) =>
   major > 4 || (major === 4 && minor >= 2);
 
 /**

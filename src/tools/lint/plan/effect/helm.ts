@@ -9,7 +9,7 @@ import { HELM_KEEP, helmKeepsOnUpgrade } from '../../../owners/plan/deployers.ts
 import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import { withMetadata, type ClusterModel } from './cluster-model.ts';
 import type { Deployer, Version } from './deployer.ts';
-import { appliesHooks, rollsBackOverKept, type HelmVersion } from './helm-versions.ts';
+import { appliesHooks, canRollBackKeptObjects, type HelmVersion } from './helm-versions.ts';
 import { runHookScript } from './hook-script.ts';
 
 export interface HelmRelease {
@@ -103,7 +103,7 @@ function refuseForeignObjects({ cluster, release, to }: Run, from: Version): voi
 function change(operation: 'upgrade' | 'rollback', run: Run, from: Version): void {
   const { cluster, release, to } = run;
   const [old, next] = [managedOf(from), managedOf(to)];
-  const adopts = operation === 'upgrade' || rollsBackOverKept(release.helmVersion);
+  const adopts = operation === 'upgrade' || canRollBackKeptObjects(release.helmVersion);
   runHooks(`pre-${operation}`, run, old);
   if (cluster.hasFailed) return;
   for (const [identity, object] of next) {

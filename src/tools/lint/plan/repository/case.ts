@@ -14,7 +14,7 @@ import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { ControllerName } from './rendered-application.ts';
 
-export interface Case {
+export interface FindingContext {
   readonly finding: Finding;
   /** The change of the whole cluster. */
   readonly change: Change;
@@ -63,19 +63,22 @@ const OWN_KINDS = Object.values({
  * Whether the object is an Argo CD or Flux resource. The application that it declares is judged
  * instead.
  */
-export const isOfDeployer = ({ apiVersion, kind }: KubernetesObject) =>
+export const isDeployerResource = ({ apiVersion, kind }: KubernetesObject) =>
   OWN_KINDS.some((pattern) => pattern.test(`${apiVersion} ${kind}`));
 
-interface Surroundings {
+interface RepositoryChange {
   readonly change: Change;
   readonly ownerOf: OwnerOf;
   readonly removed: ReadonlyMap<string, Removal>;
 }
 
 /** Undefined if the finding is about an application that the change leaves alone. */
-export function caseOf(finding: Finding, surroundings: Surroundings): Case | undefined {
+export function findingContextOf(
+  finding: Finding,
+  surroundings: RepositoryChange,
+): FindingContext | undefined {
   const { change, ownerOf, removed } = surroundings;
-  if (isOfDeployer(finding.object)) return undefined;
+  if (isDeployerResource(finding.object)) return undefined;
   const outcome = TRAITS[finding.rule].isAboutDeletion && change.effect.outcomeOf(finding.object);
   // A Secret that is recreated counts as changed rather than deleted, because protecting it from
   // deletion would not preserve its values.
@@ -94,7 +97,7 @@ export function caseOf(finding: Finding, surroundings: Surroundings): Case | und
 }
 
 /** The manifests of a case's object before and after the change, where they exist. */
-export function manifestsOf({ finding, deletion, change }: Case): KubernetesObject[] {
+export function manifestsOf({ finding, deletion, change }: FindingContext): KubernetesObject[] {
   const identity = identityOf(deletion?.object ?? finding.object);
   return [change.applied, change.after].flatMap(({ manifests }) => manifests.get(identity) ?? []);
 }

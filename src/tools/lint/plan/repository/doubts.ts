@@ -7,17 +7,17 @@ import { applicationOf, objectsOfKind } from '../application.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
 import { successionsOf } from '../successors.ts';
-import { manifestsOf, type Case } from './case.ts';
+import { manifestsOf, type FindingContext } from './case.ts';
 import { asGenerated } from './generated-secrets.ts';
-import { gapOf } from './pairs.ts';
+import { unexaminedReasonOf } from './pairs.ts';
 import { changesKnownValues } from './changed-values.ts';
 import { lineWithValue } from './places.ts';
-import { standsIn, textOfField, textOfObject } from './unknown-values.ts';
+import { containsPlaceholder, textOfField, textOfObject } from './unknown-values.ts';
 
 /** Returns a sentence with the reason, if there is one. */
-type Doubt = (found: Case) => string | undefined;
+type Doubt = (found: FindingContext) => string | undefined;
 
-export function weighed(found: Case): Finding {
+export function downgradeIfUncertain(found: FindingContext): Finding {
   const { finding } = found;
   if (finding.severity !== 'error') return finding;
   const doubt = DOUBTS.map((one) => one(found)).find(Boolean);
@@ -25,7 +25,10 @@ export function weighed(found: Case): Finding {
   return { ...finding, severity: 'warning', message: `${finding.message} ${doubt}` };
 }
 
-const unknownOf = ({ pair }: Case) => [...(pair.old?.unknown ?? []), ...(pair.next?.unknown ?? [])];
+const unknownOf = ({ pair }: FindingContext) => [
+  ...(pair.old?.unknown ?? []),
+  ...(pair.next?.unknown ?? []),
+];
 
 const dependsOn = (names: readonly string[]) =>
   names.length === 0
@@ -37,7 +40,7 @@ const onPlaceholder: Doubt = (found) => {
   const unknown = unknownOf(found);
   if (unknown.length === 0) return undefined;
   const namesIn = (text: string) =>
-    unknown.filter((one) => standsIn(one, text)).map(({ name }) => name);
+    unknown.filter((one) => containsPlaceholder(one, text)).map(({ name }) => name);
   const manifests = manifestsOf(found);
   if (fields.length > 0) {
     // There is doubt only if all fields depend on unknown values, because one known field is enough
@@ -126,7 +129,7 @@ const unrelatedSuccessor: Doubt = ({ finding: { rule, object }, change, pair }) 
 };
 
 const inGap: Doubt = ({ finding, pair }) =>
-  finding.rule === 'object-missing' && gapOf(pair) !== undefined
+  finding.rule === 'object-missing' && unexaminedReasonOf(pair) !== undefined
     ? 'The part of the application that was not rendered may have it.'
     : undefined;
 

@@ -1,15 +1,15 @@
 // The fixes of a finding as edits to the repository, in the order in which to merge them.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { markGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
-import { nounOf } from '../deletions.ts';
+import { shortKindOf } from '../deletions.ts';
 import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
 import { HAS_DATA } from '../rules/upgrade-rejected.ts';
-import type { Case } from './case.ts';
+import type { FindingContext } from './case.ts';
 import { causeOf, commonAnnotationOf, declarationPlace, documentOf, rootOf } from './places.ts';
 import type { Removal } from './removals.ts';
 import type { Place, RenderedApplication } from './rendered-application.ts';
-import { engineOf, titleOf } from './tools.ts';
+import { applyingToolOf, titleOf } from './tools.ts';
 
 export interface Edit {
   /** One or more whole sentences. */
@@ -18,7 +18,7 @@ export interface Edit {
 }
 
 /** `leavesData`: the same object has an open finding of data-left-behind. */
-export function editsOf(found: Case, { leavesData = false } = {}): Edit[] {
+export function editsOf(found: FindingContext, { leavesData = false } = {}): Edit[] {
   const { finding, deletion, removal, fields } = found;
   const place = causeOf(found);
   if (finding.isUnchanged !== true && removal) return againstRemoval(found, removal);
@@ -49,7 +49,7 @@ export function keepingMarkOf(application: RenderedApplication): string {
     helm: 'helm.sh/resource-policy: keep',
     kubectl: `that keeps it from being pruned (${SYNC_OPTIONS}: Prune=false for Argo CD, ${markGroupOf()}/prune: disabled for Flux)`,
   };
-  return marks[engineOf(application)];
+  return marks[applyingToolOf(application)];
 }
 
 /**
@@ -77,7 +77,7 @@ function marking(object: KubernetesObject, application: RenderedApplication, mar
   };
 }
 
-function againstRemoval(found: Case, removal: Removal): Edit[] {
+function againstRemoval(found: FindingContext, removal: Removal): Edit[] {
   const { object, pair, reason, newOwner } = removal;
   const old = pair.old ?? pair.application;
   const { what, place } = marking(object, old, keepingMarkOf(old));
@@ -90,8 +90,8 @@ function againstRemoval(found: Case, removal: Removal): Edit[] {
   const whole = reason.is === 'ended' ? sparing(rootOf(removal).pair.old ?? old) : undefined;
   const isTakenOver = newOwner !== undefined || found.change.after.objects.has(identityOf(object));
   const afterwards = isTakenOver
-    ? `The ${nounOf(object)} is then taken over as it is.`
-    : `The ${nounOf(object)} then stays in the cluster. If it is no longer needed, accept this finding instead.`;
+    ? `The ${shortKindOf(object)} is then taken over as it is.`
+    : `The ${shortKindOf(object)} then stays in the cluster. If it is no longer needed, accept this finding instead.`;
   const first = `First merge a commit that only gives ${what}, and wait until it is applied.`;
   return [
     { how: `${first}${versionAdviceOf(old)}`, place },
@@ -114,7 +114,7 @@ function sparing(application: RenderedApplication): Edit | undefined {
   return setting === undefined ? undefined : { how, place: declarationPlace(application) };
 }
 
-function againstRejection(found: Case): Edit[] {
+function againstRejection(found: FindingContext): Edit[] {
   const { finding, fields, pair, change } = found;
   const { object } = finding;
   const { application } = pair;
@@ -144,7 +144,7 @@ function againstRejection(found: Case): Edit[] {
   const mark = {
     argocd: `${SYNC_OPTIONS}: Force=true,Replace=true`,
     flux: `${markGroupOf(application.declaration)}/force: enabled`,
-  }[engineOf(application) as string];
+  }[applyingToolOf(application) as string];
   if (mark === undefined) {
     const how = `${start} merge this change, and have ${labelOf(object)} deleted in the cluster${claims && ' without its pods (--cascade=orphan)'}, because no setting makes the deployer do that. The next upgrade creates it again.${claims}`;
     return [keep, ...preparation, { how }];

@@ -1,5 +1,5 @@
 // Matches the `accept` entries of the options file with the applications of a repository.
-import { accepts, isAudited, recurs, type UnexaminedAcceptance } from '../acceptance.ts';
+import { accepts, isAudited, isRecurringRule, type UnexaminedAcceptance } from '../acceptance.ts';
 import type { Acceptance } from '../finding.ts';
 import { isNamed, type RepositoryFinding } from './judge-applications.ts';
 import type { RenderedApplication } from './rendered-application.ts';
@@ -33,7 +33,7 @@ export interface Outcome {
  * (`from`), a general entry is not enough: the entry must name that version, or accept the deletion
  * of PVCs.
  */
-export function entryForGap(
+export function acceptanceForUnexamined(
   application: RenderedApplication,
   from: string | undefined,
   { accepted = [], acceptedUnexamined = [] }: AcceptOptions,
@@ -73,8 +73,8 @@ export function unusedInRepository(options: AcceptOptions, { findings, changed, 
       (entry) => !findings.some((one) => accepts(entry, one) && isFor(entry, one.application)),
     )
     // The other recurring rules need an upgrade to show whether their entries are used.
-    .filter(({ rule }) => isUpgrade || isAudited(rule) || !recurs(rule))
-    .filter((entry) => isUnused(entry, recurs(entry.rule)));
+    .filter(({ rule }) => isUpgrade || isAudited(rule) || !isRecurringRule(rule))
+    .filter((entry) => isUnused(entry, isRecurringRule(entry.rule)));
   const ofGaps = acceptedUnexamined.filter((entry) =>
     entry.from === undefined ? isUnused(entry, true) : !used.has(entry) && !isNarrowed,
   );

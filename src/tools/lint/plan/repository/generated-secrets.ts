@@ -4,13 +4,13 @@ import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { valuesOf } from '../credentials.ts';
 import type { Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
-import type { Case } from './case.ts';
+import type { FindingContext } from './case.ts';
 import { filesOf, lineWithValue } from './places.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { engineOf } from './tools.ts';
+import { applyingToolOf } from './tools.ts';
 
 /** The warning that takes the place of the error, if the value is generated. */
-export function asGenerated(found: Case): Finding | undefined {
+export function asGenerated(found: FindingContext): Finding | undefined {
   const { finding, deletion, pair, change } = found;
   const { object } = finding;
   const { next } = pair;
@@ -25,7 +25,7 @@ export function asGenerated(found: Case): Finding | undefined {
     : !lineWithValue(found) && !isWritten(object, old, next);
   if (!isGenerated) return undefined;
   const why =
-    engineOf(next) === 'helm'
+    applyingToolOf(next) === 'helm'
       ? 'The chart generates it, and may keep it through lookup.'
       : 'The chart generates it anew in each render.';
   const isUnchanged = old !== undefined && !isWritten(old, object, pair.old);

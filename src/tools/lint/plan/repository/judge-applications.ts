@@ -4,14 +4,14 @@ import { accepts } from '../acceptance.ts';
 import { applicationOf } from '../application.ts';
 import { changeOf } from '../change.ts';
 import { unrenderedUpgrade } from '../deployer-refusals.ts';
-import { examinedOf, type Examined } from '../examined.ts';
+import { examinedCountsOf, type ExaminedCounts } from '../examined.ts';
 import { findProblems } from '../find-problems.ts';
 import type { Acceptance, Finding } from '../finding.ts';
 import { identityOf } from '../object-names.ts';
 import type { Renders, RulesOf } from '../renders.ts';
 import { withoutSecrets } from '../without-secrets.ts';
-import { caseOf, isOfDeployer, ownerFinder, type Case } from './case.ts';
-import { weighed } from './doubts.ts';
+import { findingContextOf, isDeployerResource, ownerFinder, type FindingContext } from './case.ts';
+import { downgradeIfUncertain } from './doubts.ts';
 import { editsOf, type Edit } from './edits.ts';
 import { deletedWithApplication } from './own-rules.ts';
 import { groupsOf, isJudged, pairsOf, upgradedObjects, type Pair } from './pairs.ts';
@@ -54,9 +54,9 @@ export function judgeApplications(revisions: Revisions, { rulesOf, accepted }: O
       const rules = { 'pvc-deleted-on-uninstall': deletedWithApplication(ownerOf) };
       const surroundings = { change, ownerOf, removed: deployer.removed };
       const cases = withoutSecrets(findProblems(change, accepted, rules), change).flatMap(
-        (finding) => caseOf(finding, surroundings) ?? [],
+        (finding) => findingContextOf(finding, surroundings) ?? [],
       );
-      const unrendered = group.filter(isJudged).flatMap((pair): Case[] => {
+      const unrendered = group.filter(isJudged).flatMap((pair): FindingContext[] => {
         const { release, namespace, refusal } = pair.next?.chart ?? {};
         const problems = unrenderedUpgrade({ current: [], release, namespace, refusal });
         const findings = problems.map((one) => ({ rule: 'upgrade-rejected' as const, ...one }));
@@ -103,12 +103,12 @@ function rendersOf(group: readonly Pair[], hasBase: boolean): Renders {
  * Counts what was examined. Argo CD and Flux declarations are not counted as objects, because each
  * of them is counted as an application.
  */
-function examinedIn(pairs: readonly Pair[], hasBase: boolean): Examined {
+function examinedIn(pairs: readonly Pair[], hasBase: boolean): ExaminedCounts {
   const { previous = [], current } = rendersOf(pairs, hasBase);
   const without = (objects: Renders['current']) =>
-    applicationOf(objects.filter((one) => !isOfDeployer(one)));
+    applicationOf(objects.filter((one) => !isDeployerResource(one)));
   const refusal = pairs.map(({ next }) => next?.chart?.refusal).find(Boolean);
-  return examinedOf({
+  return examinedCountsOf({
     before: without(previous),
     after: without(current),
     renders: { current, refusal },
@@ -123,7 +123,10 @@ function acceptanceOf(finding: Finding, { application }: Pair, accepted: readonl
   return finding.accepted ?? reason;
 }
 
-function findingsOf(cases: readonly Case[], accepted: readonly Acceptance[]): RepositoryFinding[] {
+function findingsOf(
+  cases: readonly FindingContext[],
+  accepted: readonly Acceptance[],
+): RepositoryFinding[] {
   const leavingData = new Set(
     cases
       .filter(({ finding }) => finding.rule === 'data-left-behind')
@@ -131,7 +134,7 @@ function findingsOf(cases: readonly Case[], accepted: readonly Acceptance[]): Re
       .map(({ finding }) => identityOf(finding.object)),
   );
   return cases.map((found) => {
-    const finding = weighed(found);
+    const finding = downgradeIfUncertain(found);
     const leavesData = leavingData.has(identityOf(finding.object));
     return {
       ...reported(finding, found.pair, accepted),

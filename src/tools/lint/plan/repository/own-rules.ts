@@ -1,6 +1,6 @@
 // The rules that differ in a repository, because each application has its own deployer.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { takesClaimsAlong } from '../../../owners/plan/deleters.ts';
+import { deletesClaimsWithIt } from '../../../owners/plan/deleters.ts';
 import type { Rule } from '../change.ts';
 import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Problem } from '../finding.ts';
@@ -8,7 +8,7 @@ import { owningDatabasesOf, unretainedClaimsOf } from '../rules/pvc-deleted-on-u
 import type { OwnerOf } from './case.ts';
 import { keepingMarkOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { fateOnDeletion, fateOnUninstall, engineOf, titleOf } from './tools.ts';
+import { fateOnDeletion, fateOnUninstall, applyingToolOf, titleOf } from './tools.ts';
 
 /** Finds the PVCs that are deleted with their application. */
 export const deletedWithApplication =
@@ -32,7 +32,7 @@ function problemOf(
   object: KubernetesObject,
   application: RenderedApplication,
 ): Problem | undefined {
-  const engine = engineOf(application);
+  const engine = applyingToolOf(application);
   const fate = engine === 'helm' ? fateOnUninstall(object) : fateOnDeletion(object, application);
   if (engine === 'kubectl' || fate.is === 'kept') return undefined;
   const title = titleOf(application);
@@ -41,7 +41,7 @@ function problemOf(
     : `${application.declaration ? 'Removing or renaming' : 'Uninstalling'} ${title}`;
   const isClaim = object.kind === 'PersistentVolumeClaim';
   const [what, how] =
-    isClaim || takesClaimsAlong(object)
+    isClaim || deletesClaimsWithIt(object)
       ? [
           isClaim
             ? 'this PVC, and with most storage classes also its data'

@@ -7,7 +7,7 @@ import { applicationOf } from '../application.ts';
 import { identityOf } from '../object-names.ts';
 import type { RenderedApplication, Revisions } from './rendered-application.ts';
 import { withoutUnreadableFields } from './unknown-values.ts';
-import { fieldPlace } from '../field-place.ts';
+import { fieldLocation } from '../field-place.ts';
 import { invalidManifest } from '../invalid-manifest.ts';
 
 export interface Pair {
@@ -30,7 +30,8 @@ export interface Pair {
 
 export const isJudged = ({ isChanged, failure }: Pair) => isChanged && failure === undefined;
 
-export const gapOf = ({ old, next }: Pick<Pair, 'old' | 'next'>) => next?.gap ?? old?.gap;
+export const unexaminedReasonOf = ({ old, next }: Pick<Pair, 'old' | 'next'>) =>
+  next?.gap ?? old?.gap;
 
 type ById = ReadonlyMap<string, RenderedApplication>;
 
@@ -76,7 +77,7 @@ function inBase(failure: string, old: RenderedApplication | undefined): string {
 /**
  * The IDs of the applications that the base cannot deploy, and that the change repairs or removes.
  */
-export function repairedIn({ previous = [], current }: Revisions): string[] {
+export function repairedApplicationIds({ previous = [], current }: Revisions): string[] {
   const news = new Map(current.map((one) => [one.id, one]));
   const isRepaired = (old: RenderedApplication) => {
     const next = news.get(old.id);
@@ -103,7 +104,7 @@ function invalidObject(application: RenderedApplication, other?: RenderedApplica
     .filter(([object]) => !isUnchanged(object));
   if (!found) return undefined;
   const invalid = invalidManifest(...found);
-  const place = fieldPlace(invalid, application.files?.() ?? []);
+  const place = fieldLocation(invalid, application.files?.() ?? []);
   return place ? `${invalid.message} (${place.file}:${place.line})` : invalid.message;
 }
 

@@ -8,12 +8,12 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { TRAITS } from '../rule-traits.ts';
-import { manifestsOf, type Case } from './case.ts';
+import { manifestsOf, type FindingContext } from './case.ts';
 import { changedLines, linesOf, type ChangedLine } from './changed-lines.ts';
 import type { Pair } from './pairs.ts';
 import type { Removal } from './removals.ts';
 import type { Place, RenderedApplication, SourceFile } from './rendered-application.ts';
-import { fieldPlace } from '../field-place.ts';
+import { fieldLocation } from '../field-place.ts';
 
 interface Document extends Place {
   readonly kind: string;
@@ -125,7 +125,7 @@ function wordsOfChanges(changes: readonly FieldChange[]): [added: string[], remo
   return [only(to, new Set(from)), only(from, new Set(to))];
 }
 
-function cluesOf(found: Case): [added: string[], removed: string[]] {
+function cluesOf(found: FindingContext): [added: string[], removed: string[]] {
   const { finding, fields, removal } = found;
   if (removal?.reason.is === 'retargeted') {
     return [[removal.reason.change.to], [removal.reason.change.from]];
@@ -138,7 +138,7 @@ function cluesOf(found: Case): [added: string[], removed: string[]] {
   return wordsOfChanges(changedFields(old, next).filter(({ field }) => pattern?.test(field)));
 }
 
-const ownDocument = ({ finding, pair }: Case) =>
+const ownDocument = ({ finding, pair }: FindingContext) =>
   documentOf(finding.object, pair.application) ?? documentOf(finding.object, pair.old);
 
 /**
@@ -155,7 +155,7 @@ function concerns(place: Place, own: Place): boolean {
  * Finds the changed line that causes a finding. Changes near the object are preferred, because one
  * application may contain many programs, and a commit may change several of them.
  */
-function changedCause(found: Case): Place | undefined {
+function changedCause(found: FindingContext): Place | undefined {
   const { pair, removal } = found;
   const own = ownDocument(found);
   // A variable or a patch of the parent may be the cause.
@@ -174,7 +174,7 @@ function changedCause(found: Case): Place | undefined {
 }
 
 /** The changed line that has the value behind a finding. */
-export function lineWithValue(found: Case, pair = found.pair): ChangedLine | undefined {
+export function lineWithValue(found: FindingContext, pair = found.pair): ChangedLine | undefined {
   const { finding, deletion } = found;
   const document = documentOf(deletion?.object ?? finding.object, pair.next);
   const isInside = ({ file, line }: Place) =>
@@ -215,10 +215,10 @@ function endingPlace({ application, parent }: Pair, own: Place | undefined): Pla
 }
 
 /** Where the change causes the finding, or else where its object is written. */
-export function causeOf(found: Case): Place | undefined {
+export function causeOf(found: FindingContext): Place | undefined {
   const { pair, finding, removal } = found;
   const { object, path } = finding;
-  const ofField = path && fieldPlace({ object, path }, filesOf(pair.application));
+  const ofField = path && fieldLocation({ object, path }, filesOf(pair.application));
   if (ofField) return ofField;
   const ended = removal?.reason.is === 'ended' ? rootOf(removal).pair : undefined;
   const own = documentOf(finding.object, pair.application);

@@ -1,6 +1,6 @@
 // Explains why a tool deletes an object of a repository.
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { nounOf } from '../deletions.ts';
+import { shortKindOf } from '../deletions.ts';
 import { prunesAutomatically } from '../effect/argo-cd.ts';
 import { fluxPrunes } from '../effect/flux.ts';
 import type { Removal } from './removals.ts';
@@ -10,7 +10,7 @@ import { titleOf, toolNameOf } from './tools.ts';
 export function removalText(removal: Removal): string {
   const { object, pair, reason, newOwner } = removal;
   const { application } = pair;
-  const [noun, title, tool] = [nounOf(object), titleOf(application), toolNameOf(application)];
+  const [noun, title, tool] = [shortKindOf(object), titleOf(application), toolNameOf(application)];
   const moves =
     newOwner && `This ${noun} moves to ${titleOf(newOwner.application)}, which may come too late. `;
   switch (reason.is) {

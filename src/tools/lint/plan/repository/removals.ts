@@ -9,7 +9,7 @@ import { targetChangeOf, type TargetChange } from '../effect/flux.ts';
 import { identityOf } from '../object-names.ts';
 import { upgradedObjects, type Pair } from './pairs.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { engineOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
+import { applyingToolOf, fateOnDeletion, fateOnPrune, fateOnUninstall, titleOf } from './tools.ts';
 
 export type Reason =
   /** The object is no longer a part of the application. */
@@ -104,7 +104,7 @@ export class Removals {
     const isNear = ({ application }: Pair) => application.cluster === old.cluster;
     const sharer = others.find((one) => isNear(one) && !newOwners.includes(one));
     // Argo CD and Flux delete only what has their own mark of ownership, but Helm does not check.
-    if (sharer && /argocd|flux/.test(engineOf(old))) {
+    if (sharer && /argocd|flux/.test(applyingToolOf(old))) {
       const condition = `unless ${titleOf(sharer.application)}, which has it too, was the last to apply it`;
       return { ...removal, condition: removal.condition ?? condition };
     }

@@ -19,7 +19,7 @@ import { isJudged, upgradedObjects, type Pair } from './pairs.ts';
 import { removalText } from './removal-text.ts';
 import type { Removal, Removals } from './removals.ts';
 import type { RenderedApplication } from './rendered-application.ts';
-import { engineOf, fateOnUninstall } from './tools.ts';
+import { applyingToolOf, fateOnUninstall } from './tools.ts';
 
 export interface RepositoryDeployer extends Deployer {
   /** After `upgrade`: why it has deleted an object, by its `identityOf`. */
@@ -123,7 +123,7 @@ const NOTHING: Applied = { from: applicationOf([]), own: applicationOf([]) };
 
 function install(cluster: ClusterModel, next: RenderedApplication, applied = NOTHING): void {
   const application = applicationOf(next.objects);
-  if (engineOf(next) !== 'helm') sync(cluster, next, applied);
+  if (applyingToolOf(next) !== 'helm') sync(cluster, next, applied);
   else helmOf(next, 'install').install(cluster, { application, crds: next.chart?.crds ?? [] });
 }
 
@@ -154,7 +154,7 @@ function rejectedInUpgrade(
   next: RenderedApplication,
 ): Refusal[] {
   const refusals = cluster.refusals.length;
-  if (engineOf(next) === 'helm') {
+  if (applyingToolOf(next) === 'helm') {
     const crds = next.chart?.crds ?? [];
     const to: Version = { application: applicationOf(upgradedObjects(pair)), crds };
     const staying = old.objects.filter((one) => to.application.objects.has(identityOf(one)));

@@ -18,9 +18,9 @@ import { fateUnderAnyTool, kubectlDeployer } from '../effect/kubectl.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 
 /** Flux applies the objects of a Kustomization itself, and gives those of a HelmRelease to Helm. */
-export type Engine = 'argocd' | 'flux' | 'helm' | 'kubectl';
+export type ApplyingTool = 'argocd' | 'flux' | 'helm' | 'kubectl';
 
-export function engineOf({ deployer, declaration }: RenderedApplication): Engine {
+export function applyingToolOf({ deployer, declaration }: RenderedApplication): ApplyingTool {
   if (deployer === 'flux') return declaration?.kind === 'HelmRelease' ? 'helm' : 'flux';
   return deployer === 'helmfile' ? 'helm' : deployer;
 }
@@ -49,7 +49,7 @@ export function fateOnPrune(
   next: RenderedApplication,
 ): Fate {
   const declarations = [old.declaration, next.declaration];
-  switch (engineOf(old)) {
+  switch (applyingToolOf(old)) {
     case 'argocd': {
       const fates = declarations.map((one) => argoFateOnPrune(object, one));
       const isSpared =
@@ -72,7 +72,7 @@ export function fateOnPrune(
 /** What happens to an object when its application is deleted or uninstalled. */
 export function fateOnDeletion(object: KubernetesObject, application: RenderedApplication): Fate {
   const { declaration } = application;
-  switch (engineOf(application)) {
+  switch (applyingToolOf(application)) {
     case 'argocd':
       return hasResourcesFinalizer(declaration) ? argoFateOnDeletion(object, declaration) : KEPT;
     case 'flux':

@@ -7,7 +7,7 @@ import type { RenderedApplication, UnknownValue } from './rendered-application.t
 /** What was taken out of an object: each path without its indexes, and its value. */
 const DROPPED = new WeakMap<KubernetesObject, [path: string, value: string][]>();
 
-export const standsIn = ({ placeholder }: UnknownValue, text: string) =>
+export const containsPlaceholder = ({ placeholder }: UnknownValue, text: string) =>
   placeholder !== undefined && placeholder !== '' && text.includes(placeholder);
 
 /**
@@ -49,7 +49,8 @@ function repair(object: KubernetesObject, unknown: readonly UnknownValue[]): Kub
       ]);
       return Object.fromEntries(members.filter(([, member]) => member !== undefined));
     }
-    const isUnknown = typeof value === 'string' && unknown.some((one) => standsIn(one, value));
+    const isUnknown =
+      typeof value === 'string' && unknown.some((one) => containsPlaceholder(one, value));
     if (!isUnknown || isReadable(alone(value))) return value;
     dropped.push([path, value]);
     return undefined;

@@ -7,7 +7,7 @@ import type { RenderedApplication, Revisions } from './rendered-application.ts';
 /**
  * Returns a function that tells, for an application's `id`, whether the change may delete its data.
  */
-export function unseenLosses({ previous = [], current }: Revisions): (id: string) => boolean {
+export function possibleLossFinder({ previous = [], current }: Revisions): (id: string) => boolean {
   const byId = (list: readonly RenderedApplication[]) =>
     new Map(list.map((one) => [one.id, { ...one, objects: [...one.objects, claimOf(one)] }]));
   const [olds, news] = [byId(previous), byId(current)];

@@ -8,7 +8,7 @@ import {
 } from '../../../catalog/plan/operated-store.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { hostFinder, remainingClients } from '../clients.ts';
-import { isConditional, prevention, severityOf } from '../deletions.ts';
+import { isConditional, preventionSteps, severityOf } from '../deletions.ts';
 import { destroys, type Outcome } from '../effect/outcome.ts';
 import type { Problem, Step } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
@@ -108,7 +108,7 @@ function removedResource(
     severity: losesClaims || isMissed ? severityOf(outcome, change) : 'warning',
     object,
     message: sentences.filter(Boolean).join(' '),
-    steps: alternatives(prevention(outcome, change).steps, successor ? name : undefined),
+    steps: alternatives(preventionSteps(outcome, change).steps, successor ? name : undefined),
   };
 }
 

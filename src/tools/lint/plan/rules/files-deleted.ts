@@ -2,11 +2,11 @@
 import type { Rule } from '../change.ts';
 import {
   dataPathsOf,
-  isAboutData,
+  isDataSetting,
   placeOf,
   textsOf,
   variablesOf,
-  type Running,
+  type ContainerInVersion,
 } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, keptVolumesOf } from '../kept-files.ts';
@@ -35,10 +35,10 @@ export const filesDeleted: Rule = (change) =>
   });
 
 /** The commands of a pod that delete the whole of a volume with data, or a data directory on it. */
-function deletionsIn(pod: Running) {
+function deletionsIn(pod: ContainerInVersion) {
   const containers = containersWithFiles(pod);
   const volumes = keptVolumesOf(pod);
-  const placeOn = ({ container }: Running, path: string) => {
+  const placeOn = ({ container }: ContainerInVersion, path: string) => {
     const place = placeOf(container, path);
     return place && volumes.includes(place.volume)
       ? `${place.volume}:${place.path.replace(/\/?$/, '/')}`
@@ -47,7 +47,7 @@ function deletionsIn(pod: Running) {
   const directories = containers.flatMap((one) => {
     const settings = [...dataPathsOf(one.container, one.workload, one.application)];
     const paths = [
-      ...settings.flatMap(([name, path]) => (isAboutData(name) ? path : [])),
+      ...settings.flatMap(([name, path]) => (isDataSetting(name) ? path : [])),
       ...(one.container.volumeMounts ?? []).map(({ mountPath }) => mountPath),
     ];
     return paths.flatMap((path) => placeOn(one, path));
@@ -67,7 +67,7 @@ const RECURSIVE_REMOVAL = /\brm((?:[ \t]+-[\w-]+)+)[ \t]+([^\n;&|]+)/g;
 /** Linux's PATH_MAX. It also stops the exponential expansion of nested variables. */
 const PATH_LENGTH_MAX = 4096;
 
-function removedPaths({ container, workload, application }: Running): string[] {
+function removedPaths({ container, workload, application }: ContainerInVersion): string[] {
   const script = textsOf(container, workload, application).join('\n');
   const removals = [...script.matchAll(RECURSIVE_REMOVAL)].filter(([, flags = '']) =>
     /\s-\w*r|--recursive/i.test(flags),

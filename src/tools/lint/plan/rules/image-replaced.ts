@@ -10,7 +10,13 @@ import {
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import type { Rule } from '../change.ts';
 import { locateVolume, outlivesPod } from '../data-directories.ts';
-import { dataPathsOf, isAboutData, placeOf, settingsText, type Running } from '../data-paths.ts';
+import {
+  dataPathsOf,
+  isDataSetting,
+  placeOf,
+  settingsText,
+  type ContainerInVersion,
+} from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containersWithFiles, containerPairsOf, type ContainerPair } from '../kept-files.ts';
 
@@ -77,18 +83,21 @@ const familyText = (family: Family | undefined) => family ?? 'other';
  * Whether the container has a command that moves, copies or creates files, and that the old version
  * did not have.
  */
-function isNewScript(running: Running, old: Running): boolean {
-  const linesOf = (one: Running) =>
+function isNewScript(running: ContainerInVersion, old: ContainerInVersion): boolean {
+  const linesOf = (one: ContainerInVersion) =>
     settingsText(one).match(/^.*\b(mv|cp|rsync|touch)\s.*$/gm) ?? [];
   const known = new Set(containersWithFiles(old).flatMap(linesOf));
   return linesOf(running).some((line) => !known.has(line));
 }
 
-function placeOfFiles({ container, workload, application }: Running, database: Database) {
+function placeOfFiles(
+  { container, workload, application }: ContainerInVersion,
+  database: Database,
+) {
   const settings = [...dataPathsOf(container, workload, application)];
   const variable = database.files?.variable;
   const isDecisive = (name: string) =>
-    variable ? name === variable : isAboutData(name) && !/volume/i.test(name);
+    variable ? name === variable : isDataSetting(name) && !/volume/i.test(name);
   const path =
     settings.find(([name]) => isDecisive(name))?.[1] ?? directoryOf(container.image, database);
   if (path === undefined) return undefined;

@@ -4,7 +4,7 @@ import type { Database } from '../../../catalog/plan/database.ts';
 import { imageNameOf } from '../../../catalog/plan/image.ts';
 import { adviceFor, isBefore, judgeImages, versionOf } from '../../../catalog/plan/versions.ts';
 import type { Change, Rule } from '../change.ts';
-import { variablesOf, type Running } from '../data-paths.ts';
+import { variablesOf, type ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { containerPairsOf, keptVolumesOf, type ContainerPair } from '../kept-files.ts';
 import { nextContainer } from '../successors.ts';
@@ -100,7 +100,10 @@ function problemOf({ old, next }: ContainerPair): Problem[] {
   ];
 }
 
-function converts({ container, workload, application }: Running, { versions }: Database): boolean {
+function converts(
+  { container, workload, application }: ContainerInVersion,
+  { versions }: Database,
+): boolean {
   const { command = [], args = [] } = container;
   const switches = [...variablesOf(container, workload, application)].flatMap(([name, value]) =>
     value === 'false' ? [] : name,

@@ -7,7 +7,7 @@ import type { Database } from '../../../catalog/plan/database.ts';
 import { objectsOfKind, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import type { Problem } from '../finding.ts';
-import { settingsText, type Running } from '../data-paths.ts';
+import { settingsText, type ContainerInVersion } from '../data-paths.ts';
 import { identityOf, listText } from '../object-names.ts';
 import { fieldProblems } from '../operated-changes.ts';
 import type { Workload } from '../workload.ts';
@@ -68,7 +68,7 @@ function problemOf(old: Workload, next: Workload, change: Change): Problem | und
   };
 }
 
-function isVoter(running: Running, { members }: Database): boolean {
+function isVoter(running: ContainerInVersion, { members }: Database): boolean {
   const quorum = members?.quorum;
   return quorum === true || (quorum?.test(settingsText(running)) ?? false);
 }
@@ -80,7 +80,7 @@ const LEAVING =
  * Names a preStop hook or a Job that may remove the members from the database cluster before they
  * stop.
  */
-function leavingHelperOf(running: Running, { after }: Change): string | undefined {
+function leavingHelperOf(running: ContainerInVersion, { after }: Change): string | undefined {
   const preStop = running.container.lifecycle?.preStop;
   const script = `${preStop?.exec?.command?.join(' ')}\n${settingsText(running)}`;
   if (preStop && LEAVING.test(script)) return 'its preStop hook';

@@ -2,7 +2,7 @@
 // version drops the chmod that corrected it.
 import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
-import type { Running } from '../data-paths.ts';
+import type { ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { databaseIn, containerPairsOf, scriptsOnFiles, type ContainerPair } from '../kept-files.ts';
 
@@ -11,7 +11,7 @@ export const modeRejected: Rule = (change) =>
     pairs.flatMap((pair) => problemOf(pair) ?? []).slice(0, 1),
   );
 
-const correctsMode = (running: Running) =>
+const correctsMode = (running: ContainerInVersion) =>
   /\bchmod\s+(-\w+\s+)*(0*7[05]0|g[o]?-r?w|og-r?w)/.test(scriptsOnFiles(running));
 
 function problemOf({ old, next }: ContainerPair): Problem | undefined {

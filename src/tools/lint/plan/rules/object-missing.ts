@@ -4,7 +4,13 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { isHook, objectNear, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { valuesOf } from '../credentials.ts';
-import { deletionText, isConditional, nounOf, originOf, prevention } from '../deletions.ts';
+import {
+  deletionText,
+  isConditional,
+  shortKindOf,
+  originOf,
+  preventionSteps,
+} from '../deletions.ts';
 import { runsScript } from '../effect/hook-script.ts';
 import type { Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
@@ -78,9 +84,9 @@ function problemOf(
   const effect = `New pods of ${labelOf(user.object)} cannot start without it${unless}.`;
   if (action === 'delete') {
     const message = `${deletionText(outcome, change)}. ${effect}`;
-    return { severity, object, message, ...prevention(outcome, change) };
+    return { severity, object, message, ...preventionSteps(outcome, change) };
   }
-  const noun = nounOf(object);
+  const noun = shortKindOf(object);
   const why =
     cause?.is === 'hook'
       ? `This ${noun} is a hook that ${cause.by ?? 'Helm'} deletes after it has run`

@@ -1,6 +1,10 @@
 // The part of major-version that is about custom resources, where the operator affects the outcome.
-import { fieldsAt, holds, operatedVersionOf } from '../../../catalog/plan/operated-store.ts';
-import { REJECTS, type Operator, type Reaction } from '../../../catalog/plan/operator.ts';
+import {
+  fieldsAt,
+  conditionHolds,
+  operatedVersionOf,
+} from '../../../catalog/plan/operated-store.ts';
+import { REJECTS, type Operator, type OperatorReaction } from '../../../catalog/plan/operator.ts';
 import {
   adviceFor,
   isBefore,
@@ -54,7 +58,7 @@ function problemOf(pair: OperatedChange, change: Change): Problem | undefined {
   };
 }
 
-function upgradeReaction(operator: Operator, to: Version): Reaction | undefined {
+function upgradeReaction(operator: Operator, to: Version): OperatorReaction | undefined {
   const { onUpgrade, oldestUpgradeTarget: oldest } = operator;
   if (!isBefore(to, oldest)) return onUpgrade;
   return { ...REJECTS, advice: `Upgrade to version ${oldest} or later instead.` };
@@ -81,7 +85,7 @@ function operatedAdvice({ database, operator }: OperatedChange, verdict: Verdict
  */
 function helpFor({ operator, old }: OperatedChange, { kind }: Verdict, { before, after }: Change) {
   const { name, prepares, upgradeKind } = operator ?? {};
-  if (kind === 'unprepared' && prepares && holds(prepares, old))
+  if (kind === 'unprepared' && prepares && conditionHolds(prepares, old))
     return ` ${name} was told to prepare it.`;
   const objects =
     kind === 'incompatible' ? [...before.objects.values(), ...after.objects.values()] : [];

@@ -1,6 +1,6 @@
 // Finds the PVCs that `helm uninstall` deletes.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { takesClaimsAlong } from '../../../owners/plan/deleters.ts';
+import { deletesClaimsWithIt } from '../../../owners/plan/deleters.ts';
 import { helmKeepsOnUninstall } from '../../../owners/plan/deployers.ts';
 import { isRetained, volumeOf } from '../../../owners/plan/storage.ts';
 import { isHook, objectsOfKind, type Application } from '../application.ts';
@@ -50,4 +50,4 @@ export function unretainedClaimsOf(application: Application): KubernetesObject[]
 
 /** The custom resources with which an operator deletes its PVCs. */
 export const owningDatabasesOf = ({ objects }: Application) =>
-  [...objects.values()].filter(takesClaimsAlong);
+  [...objects.values()].filter(deletesClaimsWithIt);

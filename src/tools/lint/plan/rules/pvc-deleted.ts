@@ -4,7 +4,13 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { objectsOfKind } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
 import { keepCommands, stopCommands } from '../commands.ts';
-import { deletionText, destroyed, isDeletedAsHook, prevention, severityOf } from '../deletions.ts';
+import {
+  deletionText,
+  destroyed,
+  isDeletedAsHook,
+  preventionSteps,
+  severityOf,
+} from '../deletions.ts';
 import type { Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf, listText } from '../object-names.ts';
@@ -74,7 +80,7 @@ function deletedClaim(outcome: Outcome, change: Change): Problem {
     ({ deletesClaims, disks }) =>
       deletesClaims && disks.some((one) => one.template && one.claims.includes(nameOf(object))),
   );
-  const remedy = prevention(outcome, change);
+  const remedy = preventionSteps(outcome, change);
   if (!owner) return { severity, object, message, ...remedy };
   const how = `First set persistentVolumeClaimRetentionPolicy.whenDeleted of ${labelOf(owner.object)} to Retain. Otherwise a rollback deletes the PVC with that set.`;
   return { severity, object, message, steps: [{ how }, ...remedy.steps] };
@@ -94,7 +100,7 @@ function deletedByPolicy(old: Workload, outcomes: readonly Outcome[], change: Ch
   const message = `${deletionText(ofSet, change)}. Its retention policy (whenDeleted: Delete) deletes ${claims} with it.${retention}`;
   const severity = retention ? 'warning' : severityOf(ofSet, change);
   const problem = { severity, object: old.object, message };
-  if (ofSet.cause?.is !== 'removed') return { ...problem, ...prevention(ofSet, change) };
+  if (ofSet.cause?.is !== 'removed') return { ...problem, ...preventionSteps(ofSet, change) };
   const how = 'Delete the set and its pods without the PVCs:';
   return { ...problem, steps: [{ how, commands: stopCommands(old) }], solved: {} };
 }

@@ -7,9 +7,9 @@ import {
   valuesText,
   type ChangingCredential,
 } from '../changing-credentials.ts';
-import { kubectlNear } from '../commands.ts';
+import { kubectlInNamespaceOf } from '../commands.ts';
 import { credentialsOf } from '../credentials.ts';
-import { isConditional, prevention } from '../deletions.ts';
+import { isConditional, preventionSteps } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
@@ -73,7 +73,7 @@ function pinning(changing: readonly ChangingCredential[], { renders }: Change) {
     return false;
   });
   const save = (format: string, outputFile: string) => [
-    { ...kubectlNear(secret, 'get', labelOf(secret), '-o', format), outputFile },
+    { ...kubectlInNamespaceOf(secret, 'get', labelOf(secret), '-o', format), outputFile },
   ];
   if (open.some(({ matters }) => matters !== 'perhaps') || tree.size === 0) {
     const where =
@@ -114,7 +114,7 @@ export function deletedSecrets(change: Change): Problem[] {
     if (!referencesOf(next).some(({ identity }) => identity === identityOf(object))) continue;
     const message = `This upgrade deletes the Secret, but ${labelOf(next.object)} still needs it for its stored data.`;
     const severity = isConditional(outcome, change) ? 'warning' : 'error';
-    const remedy = prevention(outcome, change);
+    const remedy = preventionSteps(outcome, change);
     problems.set(identityOf(object), { severity, object, message, ...remedy });
   }
   return [...problems.values()];

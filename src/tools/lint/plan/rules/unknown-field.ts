@@ -9,7 +9,7 @@ import { isHook, unknownFieldsOf } from '../application.ts';
 import type { Rule } from '../change.ts';
 import { kubectlDeployer } from '../effect/kubectl.ts';
 import type { Problem } from '../finding.ts';
-import { meantField } from '../meant-field.ts';
+import { suggestedField } from '../meant-field.ts';
 import { isBuiltIn } from '../object-names.ts';
 
 interface FieldMistake {
@@ -70,7 +70,7 @@ const valueAt = (object: unknown, path: ValuePath) =>
   path.reduce((value, key) => (value as Record<string, unknown>)[key], object);
 
 function fieldSlip({ kind }: KubernetesObject, path: ValuePath): FieldMistake {
-  const meant = meantField(kind, path);
+  const meant = suggestedField(kind, path);
   return {
     path,
     message: `The unknown field "${pathText(path)}" has no effect: Kubernetes drops it, or rejects the ${kind} if validation is strict, as with kubectl.`,

@@ -11,9 +11,9 @@ import { needsNewPods, recreationSteps } from '../../../owners/plan/recreation.t
 import { emptyDirWarning } from '../../../owners/plan/replaced-empty-dirs.ts';
 import { isHook } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
-import { deleteCommand, kubectlNear, stopEither } from '../commands.ts';
+import { deleteCommand, kubectlInNamespaceOf, stopBothVersions } from '../commands.ts';
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
-import { hinderedGrowth, type Growth } from '../effect/growth.ts';
+import { blockedExpansionOf, type Growth } from '../effect/growth.ts';
 import {
   changesOnlyFreeFields,
   namesBoundVolume,
@@ -41,7 +41,7 @@ export const upgradeRejected: Rule = (change) => {
     const versions = refused.has(identity) ? undefined : outcome?.versions;
     const update = versions && !changesOnlyFreeFields(versions) && updateOf(versions, rulesOf);
     if (!update) return [];
-    const growth = hinderedGrowth(versions, effect.storage);
+    const growth = blockedExpansionOf(versions, effect.storage);
     return (
       (growth && rejectedGrowth(wanted, growth)) ??
       leftoverStrategy(wanted, update, change) ??
@@ -117,7 +117,9 @@ function leftoverStrategy(object: KubernetesObject, { updated }: Update, { after
   }
   const asEdit = `Set spec.${field}.rollingUpdate to null, or keep the strategy.`;
   const patch = JSON.stringify({ spec: { [field]: { type, rollingUpdate: null } } });
-  const commands = [kubectlNear(object, 'patch', labelOf(object), '--type=merge', '-p', patch)];
+  const commands = [
+    kubectlInNamespaceOf(object, 'patch', labelOf(object), '--type=merge', '-p', patch),
+  ];
   return {
     severity: 'warning',
     object,
@@ -134,7 +136,7 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
   if (object.kind !== 'PersistentVolumeClaim' || live.has(identityOf(object))) return undefined;
   const classOf = (claim: PersistentVolumeClaim) => claim.spec?.storageClassName;
   if (classOf(stored) !== undefined || classOf(object) === undefined) return undefined;
-  const commands = [kubectlNear(object, 'get', labelOf(object))];
+  const commands = [kubectlInNamespaceOf(object, 'get', labelOf(object))];
   const asEdit = 'Name the storage class that the PVC has in the cluster.';
   return {
     severity: 'warning',
@@ -146,7 +148,7 @@ function namedClass(object: KubernetesObject, { stored }: Update, { live }: Chan
 
 function namedVolume(object: PersistentVolumeClaim, { stored }: Update) {
   if (!namesBoundVolume(stored, object)) return undefined;
-  const commands = [kubectlNear(object, 'get', labelOf(object))];
+  const commands = [kubectlInNamespaceOf(object, 'get', labelOf(object))];
   const asEdit = 'Name the volume that the PVC has in the cluster.';
   return {
     severity: 'warning',
@@ -180,7 +182,7 @@ function wayThrough(
       jsonEqual(old.selector, next.selector) && !stops(from, to) && !stops(to, from);
     const commands = keepsPods
       ? [deleteCommand(object, '--cascade=orphan')]
-      : stopEither(old, next);
+      : stopBothVersions(old, next);
     const steps = recreationSteps({
       old: from,
       wanted: to,
@@ -192,7 +194,7 @@ function wayThrough(
     return { steps: [...dump, ...steps], solved: { undo: [{ how: back, commands }] } };
   }
   const how = `Delete the ${object.kind}, which is unavailable until the upgrade creates it again${old?.disks.length ? '. Its PVCs stay' : ''}:`;
-  const commands = old ? stopEither(old, next) : [deleteCommand(object)];
+  const commands = old ? stopBothVersions(old, next) : [deleteCommand(object)];
   return {
     steps: [...(emptied ? [{ how: emptied }] : dump), { how, commands }],
     solved: { undo: [{ how: back, commands }] },

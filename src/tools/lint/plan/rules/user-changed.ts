@@ -3,7 +3,7 @@ import { databaseOf } from '../../../catalog/plan/catalog.ts';
 import { ownerOfFiles } from '../../../catalog/plan/families.ts';
 import type { Rule } from '../change.ts';
 import { hasPvc } from '../data-directories.ts';
-import { textsOf, type Running } from '../data-paths.ts';
+import { textsOf, type ContainerInVersion } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import {
   containersWithFiles,
@@ -20,7 +20,7 @@ export const userChanged: Rule = (change) =>
   );
 
 const settingOf = <Key extends 'runAsUser' | 'runAsNonRoot'>(
-  { container, workload }: Running,
+  { container, workload }: ContainerInVersion,
   key: Key,
 ) => container.securityContext?.[key] ?? workload.pod.securityContext?.[key];
 
@@ -85,13 +85,14 @@ function leftToImage({ old, next }: ContainerPair): Problem | undefined {
   };
 }
 
-const writesFiles = (running: Running) => keptMountsOf(running).some(({ readOnly }) => !readOnly);
+const writesFiles = (running: ContainerInVersion) =>
+  keptMountsOf(running).some(({ readOnly }) => !readOnly);
 
 /**
  * Whether the container runs `chown` and may be root, which `chown` requires. Without `runAsUser`
  * it may be root.
  */
-const changesOwner = (running: Running) =>
+const changesOwner = (running: ContainerInVersion) =>
   !settingOf(running, 'runAsUser') &&
   textsOf(running.container, running.workload, running.application).some((text) =>
     /\bchown\b/.test(text),

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../core/base/errors.ts';
 import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import { inputError } from '../../render/application-source.ts';
 import { digestOf } from '../fields.ts';
-import { cacheFolder, notCached, shared, type Workspace } from '../workspace.ts';
+import { cacheFolder, notCached, computeOnce, type Workspace } from '../workspace.ts';
 import type { FileTree } from './file-tree.ts';
 import { commitTree } from './read-trees.ts';
 import { commitOf, runGit } from './run-git.ts';
@@ -30,7 +30,7 @@ export const repositoryName = (url: string) =>
     .replace(/(\.git)?\/*$/, '');
 
 export function remoteTree(url: string, revision: string, workspace: Workspace) {
-  return shared(workspace, `git ${url} ${revision}`, async (): Promise<FileTree> => {
+  return computeOnce(workspace, `git ${url} ${revision}`, async (): Promise<FileTree> => {
     const what = withoutLogin(`${revision} of the repository ${url}`);
     if (!NETWORK_URL.test(url)) throw inputError(`${withoutLogin(url)} is no URL of a git server`);
     if (!/^\w[\w./@+-]*$/.test(revision)) throw inputError(`${what} is no branch, tag or commit`);

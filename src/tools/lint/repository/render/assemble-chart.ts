@@ -9,11 +9,11 @@ import { readYamlMapping } from '../../../../core/user-files/user-file.ts';
 import { valuesFile } from '../../render/values-files.ts';
 import { jsonText, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { digestOfFiles, shared, writeFolder, type Workspace } from '../workspace.ts';
+import { digestOfFiles, computeOnce, writeFolder, type Workspace } from '../workspace.ts';
 import { lockedVersion } from './chart-lock.ts';
 import { downloadChart, type RemoteChart } from './download.ts';
 
-export type ChartPlace = RemoteChart | { readonly tree: FileTree; readonly path: string };
+export type ChartLocation = RemoteChart | { readonly tree: FileTree; readonly path: string };
 
 export interface AssembledChart {
   readonly folder: string;
@@ -80,7 +80,7 @@ interface Options {
 }
 
 export async function assembleChart(
-  place: ChartPlace,
+  place: ChartLocation,
   workspace: Workspace,
   { checksValues = true, dropsDefaults = false, rebuilds = false }: Options = {},
 ): Promise<AssembledChart> {
@@ -96,13 +96,13 @@ export async function assembleChart(
       .map(([path, content]) => [`${folder}/${path}`, content] as const);
     const hasSchemas = [...files.keys()].some(isSchema);
     const copy = new Map(kept);
-    const parent = shared(workspace, `folder ${digestOfFiles(copy)}`, () =>
+    const parent = computeOnce(workspace, `folder ${digestOfFiles(copy)}`, () =>
       writeFolder(copy, workspace),
     );
     return { folder: join(parent, folder), name, hasSchemas, paths: [...files.keys()], text };
   };
   if ('tree' in place) return await assemble();
-  return await shared(
+  return await computeOnce(
     workspace,
     `chart ${jsonText([place, checksValues, dropsDefaults])}`,
     assemble,
@@ -136,7 +136,7 @@ function isClosed(schema: Buffer): boolean {
 }
 
 async function filesOf(
-  place: ChartPlace,
+  place: ChartLocation,
   workspace: Workspace,
   { depth, rebuilds }: { depth: number; rebuilds: boolean },
 ) {

@@ -12,7 +12,7 @@ import {
   keepInCache,
   notAllowed,
   notCached,
-  shared,
+  computeOnce,
   type Workspace,
 } from '../workspace.ts';
 
@@ -37,7 +37,7 @@ interface Download {
 }
 
 function throughCache({ what, isFinal, get }: Download, workspace: Workspace): Promise<Buffer> {
-  return shared(workspace, what, async () => {
+  return computeOnce(workspace, what, async () => {
     const file = join(cacheFolder('downloads', workspace), digestOf(what));
     if ((isFinal || workspace.offline) && existsSync(file)) return readFileSync(file);
     if (workspace.offline) throw notCached(withoutLogin(what));
@@ -82,8 +82,8 @@ async function pull({ repository, name, version }: RemoteChart, workspace: Works
  * uses stored credentials only if the repository is referred to by name and its index is cached.
  */
 function loginFor(repository: string, workspace: Workspace) {
-  return shared(workspace, `login ${repository}`, async () => {
-    const added = await shared(workspace, 'repositories', () => addedRepositories(workspace));
+  return computeOnce(workspace, `login ${repository}`, async () => {
+    const added = await computeOnce(workspace, 'repositories', () => addedRepositories(workspace));
     const known = added.find((one) =>
       [`@${textAt(one, 'name')}`, textAt(one, 'url')?.replace(/\/+$/, '')].includes(repository),
     );

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
 import { helmProblem, runHelm } from '../../render/run-helm.ts';
 import { digestOf, jsonText } from '../fields.ts';
-import { shared, writeFolder, type Workspace } from '../workspace.ts';
+import { computeOnce, writeFolder, type Workspace } from '../workspace.ts';
 
 /** Functions that Helm lacks, by their names. Each is a template that gets the last argument. */
 export type Functions = Readonly<Record<string, string>>;
@@ -62,7 +62,7 @@ export function evaluateTemplates(
       `results:\n{{ range .Values.contexts }}- R{{ list ${calls} | toJson | b64enc }}\n{{ end }}`,
     ],
   ]);
-  return shared(workspace, `templates ${digestOf(jsonText([...files]))}`, async () => {
+  return computeOnce(workspace, `templates ${digestOf(jsonText([...files]))}`, async () => {
     const outcome = await runHelm(['template', writeFolder(files, workspace)], workspace);
     if (outcome.exitCode !== 0) {
       throw inputError(`cannot evaluate its template: ${helmProblem(outcome)}`);

@@ -5,7 +5,7 @@ import { saveValues } from '../../render/values-files.ts';
 import { digestOf, jsonText } from '../fields.ts';
 import type { Revision } from '../revision.ts';
 import { withoutCiphertext } from '../unknown-values.ts';
-import { shared, type Workspace } from '../workspace.ts';
+import { computeOnce, type Workspace } from '../workspace.ts';
 import { readMapping, type AssembledChart } from './assemble-chart.ts';
 
 export interface ReleaseSettings extends Partial<
@@ -58,8 +58,8 @@ export function helmTemplate(
   // The paths in `source` are derived from the files' contents, so this key covers the chart and
   // its values.
   const key = `template ${jsonText([source, flags, isRepeat])}`;
-  return shared(workspace, key, () => templateChart(source, flags, workspace));
+  return computeOnce(workspace, key, () => templateChart(source, flags, workspace));
 }
 
 export const valuesPath = (text: string, workspace: Workspace) =>
-  shared(workspace, `values ${digestOf(text)}`, () => saveValues(text, workspace.folder));
+  computeOnce(workspace, `values ${digestOf(text)}`, () => saveValues(text, workspace.folder));

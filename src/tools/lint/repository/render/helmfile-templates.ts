@@ -15,7 +15,7 @@ import { placeholderFor } from '../unknown-values.ts';
 import {
   notAllowed,
   programEnvironment,
-  shared,
+  computeOnce,
   writeFolder,
   type Workspace,
 } from '../workspace.ts';
@@ -124,7 +124,7 @@ const BATCHES = new WeakMap<Workspace, Batch>();
 
 function batched(template: HelmfileTemplate, revision: Revision): Promise<string> {
   const { workspace } = revision;
-  return shared(workspace, `helmfile ${digestOf(jsonText(template))}`, async () => {
+  return computeOnce(workspace, `helmfile ${digestOf(jsonText(template))}`, async () => {
     const batch = BATCHES.get(workspace) ?? newBatch(revision);
     const index = batch.templates.push(template) - 1;
     // After a failure, each template runs alone, which shows which one failed.
@@ -149,7 +149,7 @@ function newBatch(revision: Revision): Batch {
 
 /** One run at a time, because each takes 100 MB. */
 function inTurn<T>(workspace: Workspace, work: () => Promise<T>): Promise<T> {
-  const queue = shared(workspace, 'helmfile', () => ({
+  const queue = computeOnce(workspace, 'helmfile', () => ({
     last: Promise.resolve<unknown>(undefined),
   }));
   const result = queue.last.then(work);
@@ -163,7 +163,7 @@ function inTurn<T>(workspace: Workspace, work: () => Promise<T>): Promise<T> {
  */
 function copyOf({ tree, workspace }: Revision): string {
   const files = [...tree.entries.keys()].filter((file) => tree.isFile(file));
-  return shared(
+  return computeOnce(
     workspace,
     `copy ${digestOf(files.map((file) => file + tree.idOf(file)).join())}`,
     () => {

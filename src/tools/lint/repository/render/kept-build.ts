@@ -14,7 +14,7 @@ interface Build {
   readonly run: () => Promise<string>;
 }
 
-export async function keptBuild(build: Build, { workspace, remotes }: Revision): Promise<string> {
+export async function cachedBuild(build: Build, { workspace, remotes }: Revision): Promise<string> {
   // One file for each folder, so the cache does not grow with the commits.
   const name = digestOf(`${remotes[0] ?? workspace.root} ${build.folder}`);
   const file = join(cacheFolder('builds', workspace), name);

@@ -5,7 +5,7 @@ import { buildError } from '../../render/application-source.ts';
 import { cached, listAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { documentsIn } from '../manifest-index.ts';
-import { rootedPath, type GitPlace, type Revision } from '../revision.ts';
+import { rootedPath, type GitLocation, type Revision } from '../revision.ts';
 import { chartInputs, readMapping } from './assemble-chart.ts';
 
 export interface Kustomization {
@@ -137,7 +137,7 @@ export function mapPaths(object: Json, replace: Replace): Json {
 const REMOTE = /^(git::)?([a-z][\w+]*:\/\/|[\w.-]+@[\w.-]+:|github\.com[/:])/i;
 
 /** What a reference means that is no path: the URL of a file, or a folder in a git repository. */
-export function remoteOf(reference: string): string | GitPlace | undefined {
+export function remoteOf(reference: string): string | GitLocation | undefined {
   if (!REMOTE.test(reference)) return undefined;
   const [address = '', query] = reference.replace(/^git::/, '').split('?');
   const parameters = new URLSearchParams(query);

@@ -14,12 +14,12 @@ import {
   digestOfFiles,
   notCached,
   programEnvironment,
-  shared,
+  computeOnce,
   writeFolder,
   type Workspace,
 } from '../workspace.ts';
 import { copyKustomization, HELM_GENERATED, type KustomizationCopy } from './copy-kustomization.ts';
-import { keptBuild } from './kept-build.ts';
+import { cachedBuild } from './kept-build.ts';
 import type { Kustomization } from './kustomization-file.ts';
 
 /** A thousand objects take a few seconds. */
@@ -31,7 +31,7 @@ export async function buildKustomization(
 ): Promise<readonly KubernetesObject[]> {
   const { workspace } = revision;
   const { text, key } = await buildText(kustomization, revision, []);
-  return shared(workspace, `objects ${key}`, () =>
+  return computeOnce(workspace, `objects ${key}`, () =>
     objectsIn(text, kustomization.folder).map((one) => decrypted(unmarked(one), workspace)),
   );
 }
@@ -76,7 +76,7 @@ export async function startBuild(kustomization: Kustomization, revision: Revisio
   const [{ workspace }, { folder }, key] = [revision, kustomization, digestOfFiles(copy.files)];
   const version = versionOf(workspace).catch(() => undefined);
   const text = sharedText(key, workspace, () =>
-    keptBuild({ folder, key, version, run: () => run(copy, folder, workspace) }, revision),
+    cachedBuild({ folder, key, version, run: () => run(copy, folder, workspace) }, revision),
   );
   return { ended: Promise.allSettled([text, version]) };
 }
@@ -118,7 +118,7 @@ async function copyOf(
 }
 
 const sharedText = (key: string, workspace: Workspace, build: () => Promise<string>) =>
-  shared(workspace, `kustomize ${key}`, build);
+  computeOnce(workspace, `kustomize ${key}`, build);
 
 /**
  * The options for running kustomize. The working directory is left unchanged, because version

@@ -12,7 +12,7 @@ import { mappingAt, mappingsAt } from '../fields.ts';
 import { argoApplicationOf } from './argo-application.ts';
 import { generatedApplication, mergedTemplate } from './argo-generated-application.ts';
 import { generate, nameOfGenerator, type GeneratorContext } from './argo-generators.ts';
-import { fillerOf } from './argo-templates.ts';
+import { templateFillerOf } from './argo-templates.ts';
 
 export const argoApplicationSet: DeclaredSource = {
   deployer: 'argocd',
@@ -33,7 +33,7 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
   const context: GeneratorContext = {
     scope,
     isGoTemplate: spec['goTemplate'] === true,
-    fill: fillerOf(spec, scope.workspace, () => gaps.size === 0),
+    fill: templateFillerOf(spec, scope.workspace, () => gaps.size === 0),
     gaps,
     branches: new Set(),
     onAssumedCluster: () => (assumesCluster = true),

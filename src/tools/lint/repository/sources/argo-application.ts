@@ -21,7 +21,7 @@ import {
   withoutEmptyOptions,
   withOverrides,
 } from './argo-tool-options.ts';
-import { withUnknownSecrets, workOfPlugin, type PluginWork } from './argo-plugin.ts';
+import { withUnknownSecrets, behaviourOfPlugin, type PluginBehaviour } from './argo-plugin.ts';
 
 export const argoApplication: DeclaredSource = {
   deployer: 'argocd',
@@ -133,10 +133,10 @@ async function renderSource(source: ArgoSource) {
 }
 
 /** Returns what its plugin does, if it has one. Throws if that is unknown. */
-function checkPlugin(source: ArgoSource): PluginWork | undefined {
+function checkPlugin(source: ArgoSource): PluginBehaviour | undefined {
   if (namedTool(source) !== 'plugin') return undefined;
   const plugin = textAt(source.fields, 'plugin', 'name') ?? '';
-  const work = workOfPlugin(plugin, source.scope);
+  const work = behaviourOfPlugin(plugin, source.scope);
   if (work) return work;
   throw inputError(
     `it needs the plugin ${plugin || 'that Argo CD discovers'}, which only Argo CD can run`,

@@ -9,7 +9,7 @@ import { matchesGlob } from '../globs.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { branchOf } from '../revision.ts';
 import { dataOf } from '../unknown-values.ts';
-import type { Fill } from './argo-templates.ts';
+import type { FillTemplates } from './argo-templates.ts';
 
 export interface Generated {
   /** Without `goTemplate` they are not nested, and have names such as `cluster.address`. */
@@ -20,7 +20,7 @@ export interface Generated {
 
 export interface GeneratorContext {
   readonly scope: Scope;
-  readonly fill: Fill;
+  readonly fill: FillTemplates;
   readonly isGoTemplate: boolean;
   /** Collects the reasons why Argo CD may generate other applications than these. */
   readonly gaps: Set<string>;

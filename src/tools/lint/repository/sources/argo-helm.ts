@@ -3,7 +3,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
 import { at, jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
-import { assembleChart, chartInputs, type ChartPlace } from '../render/assemble-chart.ts';
+import { assembleChart, chartInputs, type ChartLocation } from '../render/assemble-chart.ts';
 import { chartSourceOf, helmTemplate, valuesPath } from '../render/helm-release.ts';
 import { hasPlaceholder } from '../unknown-values.ts';
 import { withEnvironment } from './argo-environment.ts';
@@ -54,7 +54,7 @@ export const argoHelm: SourceTool<FileTree | undefined> = {
   },
 };
 
-function packagedChart({ fields }: ArgoSource): ChartPlace {
+function packagedChart({ fields }: ArgoSource): ChartLocation {
   const [url = '', name, version] = ['repoURL', 'chart', 'targetRevision'].map((f) =>
     textAt(fields, f),
   );

@@ -12,7 +12,7 @@ import { documentsIn, type ManifestIndex } from '../manifest-index.ts';
 import { placeholderFor } from '../unknown-values.ts';
 import type { Workspace } from '../workspace.ts';
 
-export type PluginWork = 'builds' | 'fills-secrets';
+export type PluginBehaviour = 'builds' | 'fills-secrets';
 
 const BUILD =
   /^(kustomize build|kubectl kustomize)( (\.\/?|--[\w-]+(=\w+)?|LoadRestrictionsNone))*$/;
@@ -29,7 +29,10 @@ interface Definition {
 const DEFINITIONS = new WeakMap<ManifestIndex, Definition[]>();
 
 /** Undefined if the repository does not define the plugin, or if it does anything else. */
-export function workOfPlugin(name: string, { tree, index }: Scope): PluginWork | undefined {
+export function behaviourOfPlugin(
+  name: string,
+  { tree, index }: Scope,
+): PluginBehaviour | undefined {
   const definitions = cached(DEFINITIONS, index, () =>
     [...tree.entries.keys()]
       .filter((file) => /\.ya?ml$/.test(file))
@@ -65,7 +68,7 @@ function definitionsIn(value: Json, outerName: string | undefined): Definition[]
   );
 }
 
-function workOf(spec: JsonObject): PluginWork | undefined {
+function workOf(spec: JsonObject): PluginBehaviour | undefined {
   const [build = '', ...filters] = scriptOf(spec['generate'])
     .split('|')
     .map((one) => one.trim());

@@ -4,7 +4,7 @@ import type { Scope } from '../application.ts';
 import { textAt } from '../fields.ts';
 import type { FileTree } from '../git/file-tree.ts';
 import type { Kustomization } from '../render/kustomization-file.ts';
-import { rootedPath, type GitPlace } from '../revision.ts';
+import { rootedPath, type GitLocation } from '../revision.ts';
 
 export interface ArgoSource {
   readonly fields: JsonObject;
@@ -29,7 +29,7 @@ export interface SourceTool<Tree = FileTree> {
   render(source: ArgoSource, tree: Tree): Promise<readonly KubernetesObject[]>;
 }
 
-export const placeOf = (fields: JsonObject): GitPlace => ({
+export const placeOf = (fields: JsonObject): GitLocation => ({
   url: textAt(fields, 'repoURL'),
   revision: textAt(fields, 'targetRevision'),
   path: rootedPath(textAt(fields, 'path')),

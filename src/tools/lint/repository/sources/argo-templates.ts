@@ -6,13 +6,17 @@ import { evaluateTemplates, mapActions, mapCode } from '../render/go-templates.t
 import type { Workspace } from '../workspace.ts';
 
 /** Fills the templates in a value, once for each set of parameters. */
-export type Fill = (template: Json, parameters: readonly JsonObject[]) => Promise<Json[]>;
+export type FillTemplates = (template: Json, parameters: readonly JsonObject[]) => Promise<Json[]>;
 
 /**
  * Returns the function that fills an ApplicationSet's templates. While `isComplete` returns false,
  * a missing parameter is no error, because Argo CD may have parameters that we do not know.
  */
-export function fillerOf(spec: JsonObject, workspace: Workspace, isComplete: () => boolean): Fill {
+export function templateFillerOf(
+  spec: JsonObject,
+  workspace: Workspace,
+  isComplete: () => boolean,
+): FillTemplates {
   const option = textsAt(spec, 'goTemplateOptions').findLast((one) =>
     one.startsWith('missingkey='),
   );

@@ -7,7 +7,7 @@ import { matchesGlob } from '../globs.ts';
 import type { AssembledChart } from '../render/assemble-chart.ts';
 import { downloadFile } from '../render/download.ts';
 import { plainValues } from '../render/helm-release.ts';
-import { rootedPath, type GitPlace } from '../revision.ts';
+import { rootedPath, type GitLocation } from '../revision.ts';
 import { withEnvironment } from './argo-environment.ts';
 import { placeOf, type ArgoSource } from './argo-source.ts';
 
@@ -26,7 +26,7 @@ const isGlob = (path: string) => /[*?[]/.test(path);
  * Resolves a values file to a URL or to a place in a git repository. A helm-secrets scheme is
  * stripped, which leaves the path of the encrypted file.
  */
-function fileOf(given: string, source: ArgoSource): string | (GitPlace & { isOfRef?: true }) {
+function fileOf(given: string, source: ArgoSource): string | (GitLocation & { isOfRef?: true }) {
   const named = given.replace(/^secrets(\+[\w-]+)?:\/\/(.*\?)?/, '');
   const [, ref, inner = ''] = /^\$([^/]+)\/(.*)$/.exec(named) ?? [];
   const other = ref === undefined ? undefined : source.all.find((one) => one['ref'] === ref);

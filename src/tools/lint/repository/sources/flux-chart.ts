@@ -10,18 +10,18 @@ import {
   chartInputs,
   readMapping,
   type AssembledChart,
-  type ChartPlace,
+  type ChartLocation,
 } from '../render/assemble-chart.ts';
 import type { RemoteChart } from '../render/download.ts';
 import { rootedPath } from '../revision.ts';
 import { locateInRegistry } from './flux-registry.ts';
-import { notFound, referenceOf, sourcePlace } from './flux-source.ts';
+import { notFound, referenceOf, resolveSource } from './flux-source.ts';
 
 interface FluxChart {
   /** Changes if another chart is meant. */
   readonly identity: unknown;
   readonly locate: () => Promise<{
-    readonly place: ChartPlace;
+    readonly place: ChartLocation;
     readonly versioned?: VersionedChart | undefined;
     readonly pin?: Release['pin'];
     /** The contents of `valuesFiles`, if it has any. They replace the chart's values.yaml. */
@@ -39,7 +39,7 @@ export function localInputs(release: KubernetesObject, scope: Scope): string[] {
   const spec = owner === release ? at(release, 'spec', 'chart', 'spec') : at(owner, 'spec');
   const source = referenceOf(at(spec, 'sourceRef'), owner);
   const path = rootedPath(textAt(spec, 'chart'));
-  if (source.kind !== 'GitRepository' || !sourcePlace(source, path, scope).isHere) return [];
+  if (source.kind !== 'GitRepository' || !resolveSource(source, path, scope).isHere) return [];
   return [...chartInputs(scope.tree, path), ...valuesFilesOf(spec)];
 }
 
@@ -100,7 +100,7 @@ async function chartOfSpec(spec: Json | undefined, owner: KubernetesObject, scop
     return remoteChart({ repository, name, version: textAt(spec, 'version') }, spec);
   }
   const path = rootedPath(name);
-  const source = sourcePlace(reference, path, scope);
+  const source = resolveSource(reference, path, scope);
   const locate = async () => {
     const tree = await source.tree();
     const isNeeded = (file: string) =>

@@ -20,7 +20,7 @@ import {
 import { buildKustomization } from '../render/run-kustomize.ts';
 import { rootedPath, type RenderMode } from '../revision.ts';
 import { kustomizeFields, mergedImages, withCommonMetadata } from './flux-patches.ts';
-import { kubeConfigOf, originOf, referenceOf, sourcePlace } from './flux-source.ts';
+import { kubeConfigOf, originOf, referenceOf, resolveSource } from './flux-source.ts';
 import { substitutionOf } from './flux-variables.ts';
 
 export const fluxKustomization: DeclaredSource = {
@@ -46,7 +46,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const spec = mappingAt(declaration, 'spec');
   const given = referenceOf(spec['sourceRef'], declaration);
   const { reference, path } = originOf(given, rootedPath(textAt(spec, 'path')), scope);
-  const source = sourcePlace(reference, path, scope);
+  const source = resolveSource(reference, path, scope);
   const ignore = textAt(scope.known(reference), 'spec', 'ignore');
   const read = (tree: FileTree) => withSpec(kustomizationAt(tree, path, ignore), spec);
   const { inputs = [], kustomization } = source.isHere ? planOf(path, read, scope) : {};

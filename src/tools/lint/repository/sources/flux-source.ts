@@ -6,7 +6,7 @@ import type { Reference, Scope } from '../application.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { isWithin, type FileTree } from '../git/file-tree.ts';
 import { repositoryName } from '../git/remote-tree.ts';
-import { branchOf, rootedPath, type GitPlace } from '../revision.ts';
+import { branchOf, rootedPath, type GitLocation } from '../revision.ts';
 
 export const referenceOf = (field: unknown, from: KubernetesObject): Reference => ({
   kind: textAt(field, 'kind') ?? '',
@@ -57,7 +57,7 @@ export function originOf(reference: Reference, path: string, { index, tree }: Sc
   return inner === undefined || others.length > 0 ? origin : { ...origin, path: inner };
 }
 
-export interface SourcePlace {
+export interface ResolvedSource {
   /** The files are in the revision that is examined. */
   readonly isHere: boolean;
   /** Changes if other files are meant. */
@@ -75,7 +75,7 @@ export interface SourcePlace {
  * Resolves a reference to a Flux source. A source that no file defines may still be this
  * repository, because installing Flux creates that source.
  */
-export function sourcePlace(reference: Reference, path: string, scope: Scope): SourcePlace {
+export function resolveSource(reference: Reference, path: string, scope: Scope): ResolvedSource {
   const source = scope.known(reference);
   const ref = (...fields: string[]) =>
     fields.map((field) => textAt(source, 'spec', 'ref', field)).find(Boolean);
@@ -103,7 +103,9 @@ export function sourcePlace(reference: Reference, path: string, scope: Scope): S
   const tag = ref('tag');
   const revision =
     ref('commit', 'name') ?? (tag === undefined ? ref('branch') : `refs/tags/${tag}`);
-  const place: GitPlace = isGit ? { url: isInstalled ? undefined : url, revision, path } : { path };
+  const place: GitLocation = isGit
+    ? { url: isInstalled ? undefined : url, revision, path }
+    : { path };
   const isHere = scope.isHere(place);
   const branches = isHere ? [branchOf(place)] : [];
   const repositories = isHere && isGit && url !== undefined ? [repositoryName(url)] : [];

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../../../core/api/meta/object.ts';
 import { buildError } from '../../render/application-source.ts';
 import { mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
-import { readMapping, type ChartPlace } from '../render/assemble-chart.ts';
+import { readMapping, type ChartLocation } from '../render/assemble-chart.ts';
 import { lockedVersion } from '../render/chart-lock.ts';
 import type { HelmfileState } from './helmfile-state.ts';
 
@@ -16,10 +16,10 @@ export function lockFileOf({ file, content }: HelmfileState): string {
 }
 
 export function withLockedVersion(
-  place: ChartPlace,
+  place: ChartLocation,
   release: JsonObject,
   { state, tree }: { state: HelmfileState; tree: FileTree },
-): ChartPlace {
+): ChartLocation {
   const file = lockFileOf(state);
   const [repository] = textAt(release, 'chart')?.split('/') ?? [];
   const isListed = mappingsAt(state.content, 'repositories').some(

@@ -11,7 +11,7 @@ import { evaluateHelmfileTemplate } from '../render/helmfile-templates.ts';
 import type { Revision } from '../revision.ts';
 import { placeholderFor } from '../unknown-values.ts';
 
-export interface Reading {
+export interface HelmfileReadContext {
   readonly revision: Revision;
   readonly environment: string;
   /** These receive the files that were read, and the environments that they define. */
@@ -34,7 +34,10 @@ const LISTS = ['releases', 'repositories', 'helmfiles', 'values'];
  */
 const HEAD = /^(bases|environments|values):.*\n(?:(?:[ \t#-].*)?\r?\n)*/gm;
 
-export const contextOf = (values: JsonObject, { environment }: Reading): JsonObject => ({
+export const contextOf = (
+  values: JsonObject,
+  { environment }: HelmfileReadContext,
+): JsonObject => ({
   Environment: { Name: environment, Values: values, KubeContext: '' },
   Values: values,
   StateValues: values,
@@ -45,7 +48,7 @@ export const contextOf = (values: JsonObject, { environment }: Reading): JsonObj
 /** The state of the file, and those of all helmfiles that it includes. */
 export async function readStates(
   file: string,
-  reading: Reading,
+  reading: HelmfileReadContext,
   { overrides = {}, depth = 0 }: { overrides?: JsonObject; depth?: number } = {},
 ): Promise<HelmfileState[]> {
   const empty = { file, content: {}, values: overrides };
@@ -67,7 +70,7 @@ export async function readStates(
   return [state, ...(await Promise.all(inner)).flat()];
 }
 
-type Layering = Reading & { readonly overrides: JsonObject; readonly depth: number };
+type Layering = HelmfileReadContext & { readonly overrides: JsonObject; readonly depth: number };
 
 async function withFile(first: HelmfileState, file: string, layering: Layering) {
   const { revision, files } = layering;
@@ -129,7 +132,11 @@ async function withPart(
   return { file: state.file, content, values };
 }
 
-function filesAt(pattern: string, state: HelmfileState, { revision: { tree } }: Reading): string[] {
+function filesAt(
+  pattern: string,
+  state: HelmfileState,
+  { revision: { tree } }: HelmfileReadContext,
+): string[] {
   if (/:\/\/|::/.test(pattern))
     throw inputError(`${state.file} refers to a remote file, which is not read`);
   const path = pathFrom(posix.dirname(state.file), pattern);
@@ -139,12 +146,16 @@ function filesAt(pattern: string, state: HelmfileState, { revision: { tree } }: 
 
 interface ValuesReading {
   readonly state: HelmfileState;
-  readonly reading: Reading;
+  readonly reading: HelmfileReadContext;
   readonly context: JsonObject;
   readonly isOptional?: boolean;
 }
 
-export const valuesFilesOf = (entries: readonly Json[], state: HelmfileState, reading: Reading) =>
+export const valuesFilesOf = (
+  entries: readonly Json[],
+  state: HelmfileState,
+  reading: HelmfileReadContext,
+) =>
   entries.flatMap((one) =>
     typeof one === 'string' && !/:\/\/|::/.test(one) ? filesAt(one, state, reading) : [],
   );

@@ -15,7 +15,7 @@ import {
   textsAt,
 } from '../fields.ts';
 import { pathFrom } from '../git/file-tree.ts';
-import { assembleChart, chartInputs, type ChartPlace } from '../render/assemble-chart.ts';
+import { assembleChart, chartInputs, type ChartLocation } from '../render/assemble-chart.ts';
 import { chartSourceOf } from '../render/helm-release.ts';
 import { evaluateHelmfileTemplate } from '../render/helmfile-templates.ts';
 import type { Revision } from '../revision.ts';
@@ -28,7 +28,7 @@ import {
   releasesOf,
   valuesFilesOf,
   type HelmfileState,
-  type Reading,
+  type HelmfileReadContext,
 } from './helmfile-state.ts';
 
 export const helmfile: FileSource = {
@@ -68,7 +68,7 @@ const UNSUPPORTED = [
   'dependencies',
 ];
 
-async function variantOf(file: string, reading: Reading): Promise<Variant> {
+async function variantOf(file: string, reading: HelmfileReadContext): Promise<Variant> {
   const name = reading.environment === 'default' ? undefined : reading.environment;
   try {
     const states = await readStates(file, reading);
@@ -103,7 +103,11 @@ function isEnabled(release: JsonObject, { values }: HelmfileState): boolean {
   return condition === undefined || at(values, ...condition.split('.')) === true;
 }
 
-const releaseContext = (release: JsonObject, state: HelmfileState, reading: Reading) => ({
+const releaseContext = (
+  release: JsonObject,
+  state: HelmfileState,
+  reading: HelmfileReadContext,
+) => ({
   ...contextOf(state.values, reading),
   Namespace: textAt(release, 'namespace') ?? '',
   Release: {
@@ -120,7 +124,7 @@ const releaseContext = (release: JsonObject, state: HelmfileState, reading: Read
 async function filled(
   release: JsonObject,
   state: HelmfileState,
-  reading: Reading,
+  reading: HelmfileReadContext,
 ): Promise<JsonObject> {
   let result = release;
   for (const fields of [
@@ -148,13 +152,13 @@ async function filled(
   return result;
 }
 
-interface Surroundings {
+interface ReleaseContext {
   readonly state: HelmfileState;
-  readonly reading: Reading;
+  readonly reading: HelmfileReadContext;
   readonly repositories: readonly JsonObject[];
 }
 
-function applicationOf(release: JsonObject, surroundings: Surroundings): Application {
+function applicationOf(release: JsonObject, surroundings: ReleaseContext): Application {
   const { state, reading } = surroundings;
   const { tree, workspace } = reading.revision;
   const name = textAt(release, 'name') ?? '';
@@ -225,9 +229,9 @@ function applicationOf(release: JsonObject, surroundings: Surroundings): Applica
 
 function chartPlaceOf(
   release: JsonObject,
-  { state, repositories }: Surroundings,
+  { state, repositories }: ReleaseContext,
   { tree }: Revision,
-): ChartPlace {
+): ChartLocation {
   const [chart = '', version] = ['chart', 'version'].map((field) => textAt(release, field));
   const path = pathFrom(posix.dirname(state.file), chart);
   const [, first = '', rest = ''] = /^(\w+:\/\/.*|[^/]+)\/(.+)$/.exec(chart) ?? [];
@@ -244,7 +248,7 @@ function chartPlaceOf(
   return { repository: isRegistry ? `oci://${url}` : url, name: rest, version };
 }
 
-function settingsOf(release: JsonObject, { state, reading }: Surroundings) {
+function settingsOf(release: JsonObject, { state, reading }: ReleaseContext) {
   const escaped = (text = '') => text.replaceAll(/[\\,{}]/g, '\\$&');
   const settingOf = (entry: JsonObject) => {
     const [name, file] = [textAt(entry, 'name'), textAt(entry, 'file')];

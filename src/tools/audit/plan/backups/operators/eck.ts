@@ -1,9 +1,9 @@
 // ECK has no object for a backup. Elasticsearch takes snapshots by itself.
 import { OPERATED_KINDS } from '../../../../catalog/plan/operated-volumes.ts';
-import type { Doubt } from '../source.ts';
+import type { DoubtfulBackup } from '../source.ts';
 import { operatorSource } from './operator-source.ts';
 
-const INVISIBLE: Doubt = {
+const INVISIBLE: DoubtfulBackup = {
   doubt: 'Elasticsearch may take snapshots, which only its own API shows (GET _slm/policy).',
   proof: 'absent',
 };

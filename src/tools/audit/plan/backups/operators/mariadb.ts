@@ -13,7 +13,7 @@ import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { conditionOf, listOf, objectsOf, timeOf } from '../../inventory.ts';
 import { lastRunOf } from '../cron-jobs.ts';
 import { intervalOf } from '../interval.ts';
-import { Traces, type Copy, type Doubt } from '../source.ts';
+import { EvidenceByClaim, type Copy, type DoubtfulBackup } from '../source.ts';
 import { operatorSource, type DatabaseBackup } from './operator-source.ts';
 
 const BACKUPS = ['backups.k8s.mariadb.com', 'physicalbackups.k8s.mariadb.com'];
@@ -25,7 +25,10 @@ export const mariaDb = operatorSource({
     const cronJobs = new Map(
       listOf<CronJob>(inventory, 'cronjobs.batch').map((one) => [keyOf(one), one]),
     );
-    const [traces, repositories] = [new Traces<DatabaseBackup | Doubt>(), new Set<string>()];
+    const [traces, repositories] = [
+      new EvidenceByClaim<DatabaseBackup | DoubtfulBackup>(),
+      new Set<string>(),
+    ];
     for (const backup of objectsOf(inventory, ...BACKUPS)) {
       const cronJob = backup.kind === 'Backup' ? cronJobs.get(keyOf(backup)) : undefined;
       const run = cronJob ? lastRunOf(cronJob) : runOf(backup);
@@ -42,7 +45,7 @@ export const mariaDb = operatorSource({
  * Reads the result of a Backup's last run from its `Complete` condition, which is also true after a
  * failed Job.
  */
-function runOf(backup: KubernetesObject): Copy | Doubt {
+function runOf(backup: KubernetesObject): Copy | DoubtfulBackup {
   const { status, reason, lastTransitionTime } = conditionOf(backup, 'Complete') ?? {};
   const atMs = timeOf(lastTransitionTime);
   if (status === 'True' && reason !== 'JobFailed' && atMs !== undefined) {

@@ -5,12 +5,12 @@ import {
   isOperatorRepository,
   type OperatedKind,
 } from '../../../../catalog/plan/operated-volumes.ts';
-import { lacksAny, timeOf, type Inventory } from '../../inventory.ts';
-import { operatedKindsIn, type Operated } from '../../operators.ts';
+import { isAnyUnread, timeOf, type Inventory } from '../../inventory.ts';
+import { operatedKindsIn, type OperatorResource } from '../../operators.ts';
 import type { Volume } from '../../volume.ts';
-import { doubtOfClaim } from '../ordinal/targets.ts';
-import { traceOfSnapshot } from '../snapshots.ts';
-import type { BackupSource, Copy, Doubt, Trace } from '../source.ts';
+import { backupClaimObjection } from '../ordinal/targets.ts';
+import { evidenceOfSnapshot } from '../snapshots.ts';
+import type { BackupSource, Copy, DoubtfulBackup, BackupEvidence } from '../source.ts';
 
 export interface DatabaseBackup extends Copy {
   /** The name of the PVC that stores the backup. */
@@ -21,7 +21,7 @@ export interface DatabaseBackup extends Copy {
 export interface OperatorBackups {
   /** The `NAMESPACE/NAME` of the PVCs to which the operator writes backups. */
   readonly repositories?: ReadonlySet<string>;
-  of(database: Operated, volume: Volume): readonly (DatabaseBackup | Doubt)[];
+  of(database: OperatorResource, volume: Volume): readonly (DatabaseBackup | DoubtfulBackup)[];
 }
 
 interface Reader {
@@ -49,11 +49,15 @@ export function operatorSource(reader: Reader): BackupSource {
     index(inventory, { volumes }) {
       const backups = reader.index(inventory);
       const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
-      const traceOf = (backup: DatabaseBackup, { object }: Operated, volume: Volume): Trace => {
+      const traceOf = (
+        backup: DatabaseBackup,
+        { object }: OperatorResource,
+        volume: Volume,
+      ): BackupEvidence => {
         const { claim, isSnapshot, ...rest } = backup;
         const copy = { ...rest, dataSinceMs: timeOf(object?.metadata.creationTimestamp) };
         if (isSnapshot)
-          return traceOfSnapshot(copy, `${name} took volume snapshots`, volume.persistent);
+          return evidenceOfSnapshot(copy, `${name} took volume snapshots`, volume.persistent);
         if (claim === undefined) return copy;
         const target = byKey.get(`${namespaceOf(volume.claim)}/${claim}`);
         const written = {
@@ -62,7 +66,7 @@ export function operatorSource(reader: Reader): BackupSource {
           target,
           atMs: copy.atMs,
         };
-        return doubtOfClaim(written, volume) ?? { ...copy, target };
+        return backupClaimObjection(written, volume) ?? { ...copy, target };
       };
       return (volume) => {
         const databases = volume.operators.filter(({ of }) => kinds.includes(of));
@@ -70,11 +74,11 @@ export function operatorSource(reader: Reader): BackupSource {
           (databases.length > 0 && isOperatorRepository(volume.claim)) ||
           (backups.repositories?.has(keyOf(volume.claim)) === true && !hasServer(volume));
         if (isRepository) return [{ isTarget: true }];
-        return databases.flatMap((database): Trace[] => [
+        return databases.flatMap((database): BackupEvidence[] => [
           ...backups
             .of(database, volume)
             .map((one) => ('doubt' in one ? one : traceOf(one, database, volume))),
-          ...(lacksAny(inventory, resourcesOf(database.of))
+          ...(isAnyUnread(inventory, resourcesOf(database.of))
             ? [{ doubt: `The objects of ${name} could not be read.`, proof: 'unread' as const }]
             : []),
         ]);

@@ -3,9 +3,9 @@ import { namespaceOf, type KubernetesObject } from '../../../../../core/api/meta
 import { OPERATED_KINDS, type OperatedKind } from '../../../../catalog/plan/operated-volumes.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../../inventory.ts';
-import type { Operated } from '../../operators.ts';
+import type { OperatorResource } from '../../operators.ts';
 import { intervalOf } from '../interval.ts';
-import { Traces } from '../source.ts';
+import { EvidenceByClaim } from '../source.ts';
 import { operatorSource, type DatabaseBackup } from './operator-source.ts';
 import { repositoryOf } from './pgbackrest.ts';
 
@@ -18,7 +18,7 @@ const claimOf = (backup: KubernetesObject) =>
 export const percona = operatorSource({
   kinds: KINDS,
   index(inventory) {
-    const [byDatabase, repositories] = [new Traces<KubernetesObject>(), new Set<string>()];
+    const [byDatabase, repositories] = [new EvidenceByClaim<KubernetesObject>(), new Set<string>()];
     const keyOf = ({ kind }: OperatedKind, name: unknown) => `${kind}/${String(name)}`;
     for (const kind of KINDS) {
       for (const backup of objectsOf(inventory, kind.backups.resource)) {
@@ -44,7 +44,7 @@ export const percona = operatorSource({
 
 function backupOf(
   backup: KubernetesObject,
-  { of: { backups }, object }: Operated,
+  { of: { backups }, object }: OperatorResource,
 ): DatabaseBackup[] {
   const atMs = timeOf(fieldOf(backup, 'status.completed'));
   if (atMs === undefined || fieldOf(backup, 'status.state') !== backups?.success) return [];

@@ -4,10 +4,10 @@ import { OPERATED_KINDS } from '../../../../catalog/plan/operated-volumes.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { timeOf } from '../../inventory.ts';
 import { intervalOf } from '../interval.ts';
-import type { Doubt } from '../source.ts';
+import type { DoubtfulBackup } from '../source.ts';
 import { operatorSource, type DatabaseBackup } from './operator-source.ts';
 
-const ONLY_FIRST: Doubt = {
+const ONLY_FIRST: DoubtfulBackup = {
   doubt:
     'pgBackRest took a backup when the database was created, and the cluster does not show whether its WAL archive is complete.',
   proof: 'absent',
@@ -31,7 +31,7 @@ export function repositoryOf(cluster: KubernetesObject | undefined, name: unknow
   };
 }
 
-function backupsOf(cluster: KubernetesObject | undefined): (DatabaseBackup | Doubt)[] {
+function backupsOf(cluster: KubernetesObject | undefined): (DatabaseBackup | DoubtfulBackup)[] {
   const status = fieldOf(cluster, 'status.pgbackrest');
   const jobs = [
     ...listAt(status, 'scheduledBackups').map((job) => [job, fieldOf(job, 'repo')]),

@@ -7,12 +7,12 @@ import { podSpecOf } from '../../content.ts';
 import { listOf } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
 import { lastRunOf } from '../cron-jobs.ts';
-import { Traces, type Doubt } from '../source.ts';
+import { EvidenceByClaim, type DoubtfulBackup } from '../source.ts';
 import { operatorSource } from './operator-source.ts';
 
 const KIND = OPERATED_KINDS.zalando;
 const ARCHIVE = /^WAL[EG]?_\w+_(BUCKET|PREFIX)$/;
-const ARCHIVED: Doubt = {
+const ARCHIVED: DoubtfulBackup = {
   doubt:
     'Its pods are set up to archive WAL and base backups, and no object shows whether that succeeds.',
   proof: 'absent',
@@ -28,7 +28,7 @@ const archives = ({ pods, workloads }: Volume) =>
 export const zalando = operatorSource({
   kinds: [KIND],
   index(inventory) {
-    const cronJobs = new Traces<CronJob>();
+    const cronJobs = new EvidenceByClaim<CronJob>();
     for (const one of listOf<CronJob>(inventory, 'cronjobs.batch')) {
       const { name = '', labels } = one.metadata;
       const ofLabels = labels?.['application']?.startsWith('spilo')

@@ -4,9 +4,9 @@ import { namespaceOf } from '../../../../../core/api/meta/object.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { timeOf } from '../../inventory.ts';
 import { isUnchangedSince } from '../edits.ts';
-import type { Doubt } from '../source.ts';
+import type { DoubtfulBackup } from '../source.ts';
 import { backupCallsOf, type BackupCall } from './calls.ts';
-import { keyOfUid, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
+import { shortClaimKey, storedClaimsOf } from '../../../../backup/plan/stored-claims.ts';
 
 export interface Run extends BackupCall {
   readonly cronJob: CronJob;
@@ -15,7 +15,7 @@ export interface Run extends BackupCall {
   readonly outcomeOf?: (uid: string) => Outcome;
 }
 
-type Outcome = { readonly atMs: number; readonly startMs: number } | Doubt;
+type Outcome = { readonly atMs: number; readonly startMs: number } | DoubtfulBackup;
 
 export const callsOfCronJob = (cronJob: CronJob) =>
   backupCallsOf(cronJob.spec?.jobTemplate.spec?.template.spec, namespaceOf(cronJob));
@@ -55,7 +55,7 @@ function recordedRun(cronJob: CronJob, call: BackupCall): Run {
   const stored = storedClaimsOf(cronJob);
   const outcome = { doubt: `No run of ${labelOf(cronJob)} has stored it.`, untried: cronJob };
   const outcomeOf = (uid: string): Outcome => {
-    const seconds = stored.get(keyOfUid(uid));
+    const seconds = stored.get(shortClaimKey(uid));
     return seconds === undefined ? outcome : { atMs: seconds * 1000, startMs: seconds * 1000 };
   };
   return { ...call, cronJob, outcome, outcomeOf };

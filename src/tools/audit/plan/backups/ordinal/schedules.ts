@@ -7,17 +7,22 @@ import { append } from '../../../../../core/base/pure/lists.ts';
 import { databaseOf } from '../../../../catalog/plan/catalog.ts';
 import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
-import { lacksAny, listOf, objectsOf, type Inventory } from '../../inventory.ts';
+import { isAnyUnread, listOf, objectsOf, type Inventory } from '../../inventory.ts';
 import { claimNamesOf, type Volume } from '../../volume.ts';
 import { intervalOf } from '../interval.ts';
 import { hostsIn, TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
 import { ALL_RBAC, permissionsOf } from '../permissions.ts';
-import { Traces, type BackupSource, type Doubt, type Trace } from '../source.ts';
+import {
+  EvidenceByClaim,
+  type BackupSource,
+  type DoubtfulBackup,
+  type BackupEvidence,
+} from '../source.ts';
 import { hasHook } from '../velero/scope.ts';
 import { EVERYTHING, type BackupCall } from './calls.ts';
 import { callsOfCronJob, runsOf, type Run } from './runs.ts';
 import { mountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
-import { doubtOfTarget, targetVolumeOf, traceOfTarget } from './targets.ts';
+import { targetObjection, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
 import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 
 const [CRON_JOBS, JOBS] = ['cronjobs.batch', 'jobs.batch'];
@@ -44,7 +49,7 @@ export const ordinalSchedules: BackupSource = {
     const { runs, targets } = schedulesIn(inventory);
     const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
     const [doubtOfAccess, doubtOfMount] = [accessChecker(inventory), mountChecker(inventory)];
-    const traceOf = (run: Run, volume: Volume, { through }: Subject): Trace => {
+    const traceOf = (run: Run, volume: Volume, { through }: Subject): BackupEvidence => {
       const { cronJob } = run;
       if (isExcluded(volume.claim))
         return { doubt: `Its annotation ${EXCLUDE} keeps it out of ${labelOf(cronJob)}.` };
@@ -58,7 +63,7 @@ export const ordinalSchedules: BackupSource = {
       const target = claim && byKey.get(`${namespaceOf(cronJob)}/${claim.claimName}`);
       return (
         ofAccess ??
-        doubtOfTarget({ ...run, atMs: outcome.atMs }, volume, byKey) ??
+        targetObjection({ ...run, atMs: outcome.atMs }, volume, byKey) ??
         (through && doubtOfMount(through, volume, outcome.startMs)) ?? {
           ...outcome,
           cronJob,
@@ -70,7 +75,7 @@ export const ordinalSchedules: BackupSource = {
       );
     };
     return (volume) => [
-      ...(targets.has(keyOf(volume.claim)) ? [traceOfTarget(volume, inventory)] : []),
+      ...(targets.has(keyOf(volume.claim)) ? [evidenceOfTargetVolume(volume, inventory)] : []),
       ...[namespaceOf(volume.claim), EVERYTHING].flatMap((namespace) =>
         subjectsOf(volume).flatMap((subject) =>
           runs.of(namespace, subject.name).map((run) => traceOf(run, volume, subject)),
@@ -97,7 +102,7 @@ function schedulesIn(inventory: Inventory) {
   for (const job of objectsOf<Job>(inventory, JOBS)) {
     append(jobs, `${namespaceOf(job)}/${controllerOf(job)?.uid}`, job);
   }
-  const [runs, targets] = [new Traces<Run>(), new Set<string>()];
+  const [runs, targets] = [new EvidenceByClaim<Run>(), new Set<string>()];
   for (const cronJob of objectsOf<CronJob>(inventory, CRON_JOBS)) {
     const namespace = namespaceOf(cronJob);
     for (const run of runsOf(cronJob, jobs.get(`${namespace}/${uidOf(cronJob)}`) ?? [])) {
@@ -118,7 +123,7 @@ function schedulesIn(inventory: Inventory) {
  */
 function accessChecker(inventory: Inventory) {
   const known = new Map<string, ReturnType<typeof permissionsOf>>();
-  return ({ cronJob, pod, hasKubeconfig }: Run, namespace: string): Doubt | undefined => {
+  return ({ cronJob, pod, hasKubeconfig }: Run, namespace: string): DoubtfulBackup | undefined => {
     const label = labelOf(cronJob);
     if (hasKubeconfig) {
       return {
@@ -133,7 +138,7 @@ function accessChecker(inventory: Inventory) {
     known.set(key, isAllowed);
     if (isAllowed(TO_READ_VOLUMES, namespace)) return undefined;
     const claim = `${label} in ${account.namespace} names this volume, but`;
-    return lacksAny(inventory, ALL_RBAC)
+    return isAnyUnread(inventory, ALL_RBAC)
       ? { doubt: `${claim} it is unknown whether it may read it.`, proof: 'unread' }
       : { doubt: `${claim} no role allows its ServiceAccount ${account.name} to read it.` };
   };

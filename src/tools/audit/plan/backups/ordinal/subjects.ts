@@ -11,10 +11,10 @@ import {
 import { append } from '../../../../../core/base/pure/lists.ts';
 import { fieldOf, listAt } from '../../../../lint/plan/effect/fields.ts';
 import { labelOf } from '../../../../lint/plan/object-names.ts';
-import { createdMsOf, lacksAny, objectsOf, type Inventory } from '../../inventory.ts';
+import { createdMsOf, isAnyUnread, objectsOf, type Inventory } from '../../inventory.ts';
 import type { Volume } from '../../volume.ts';
 import { isUnchangedSince } from '../edits.ts';
-import type { Doubt } from '../source.ts';
+import type { DoubtfulBackup } from '../source.ts';
 import { EVERYTHING } from './calls.ts';
 
 export const REVISIONS = ['replicasets.apps', 'controllerrevisions.apps'];
@@ -63,7 +63,11 @@ export function mountChecker(inventory: Inventory) {
   for (const one of objectsOf(inventory, ...REVISIONS)) {
     append(revisions, controllerOf(one)?.uid ?? '', one);
   }
-  return (workload: KubernetesObject, { claim }: Volume, startMs: number): Doubt | undefined => {
+  return (
+    workload: KubernetesObject,
+    { claim }: Volume,
+    startMs: number,
+  ): DoubtfulBackup | undefined => {
     const existed = (one: KubernetesObject) => createdMsOf(one) <= startMs;
     if (existed(workload) && isUnchangedSince(workload, VOLUMES, startMs)) return undefined;
     const then = (revisions.get(uidOf(workload)) ?? [])
@@ -76,7 +80,7 @@ export function mountChecker(inventory: Inventory) {
     if (isMounted) return undefined;
     return {
       doubt: `${labelOf(workload)} was changed after its backup, and may not have had this PVC then.`,
-      proof: lacksAny(inventory, REVISIONS) ? 'unread' : 'absent',
+      proof: isAnyUnread(inventory, REVISIONS) ? 'unread' : 'absent',
     };
   };
 }

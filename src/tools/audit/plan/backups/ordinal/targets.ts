@@ -4,9 +4,9 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../../core/
 import { labelOf, listText } from '../../../../lint/plan/object-names.ts';
 import { nodeOf } from '../../../../owners/plan/deleters.ts';
 import { podSpecOf } from '../../content.ts';
-import { lacksAny, type Inventory } from '../../inventory.ts';
+import { isAnyUnread, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, POSSIBLE_USERS, type Volume } from '../../volume.ts';
-import type { Doubt, Trace } from '../source.ts';
+import type { DoubtfulBackup, BackupEvidence } from '../source.ts';
 import { handlesBackups, type BackupCall } from './calls.ts';
 import type { Run } from './runs.ts';
 import { isRestic } from '../../../../backup/plan/restic-names.ts';
@@ -32,11 +32,11 @@ export function targetVolumeOf({ pod, container, target }: BackupCall): PodVolum
  * Explains why the run's target does not hold a copy that would survive the loss of `volume`.
  * `volumes` is keyed by `NAMESPACE/NAME`.
  */
-export function doubtOfTarget(
+export function targetObjection(
   run: Run & { readonly atMs: number },
   volume: Volume,
   volumes: ReadonlyMap<string, Volume>,
-): Doubt | undefined {
+): DoubtfulBackup | undefined {
   if (isBucket(run.target)) return undefined;
   const writes = `${labelOf(run.cronJob)} writes to`;
   const source = targetVolumeOf(run);
@@ -53,7 +53,7 @@ export function doubtOfTarget(
     return doubtOfDisks(`${writes} ${run.target}`, machine, volume);
   }
   const target = volumes.get(`${namespaceOf(run.cronJob)}/${name}`);
-  return doubtOfClaim({ writes, name, target, atMs: run.atMs }, volume);
+  return backupClaimObjection({ writes, name, target, atMs: run.atMs }, volume);
 }
 
 interface OnClaim {
@@ -65,10 +65,10 @@ interface OnClaim {
 }
 
 /** Explains why a backup that was written to a PVC may not survive the loss of `volume`. */
-export function doubtOfClaim(
+export function backupClaimObjection(
   { writes, name, target, atMs }: OnClaim,
   volume: Volume,
-): Doubt | undefined {
+): DoubtfulBackup | undefined {
   if (target?.claim === volume.claim) return { doubt: `${writes} this same PVC.` };
   if (!target || dataSinceMsOf(target) > atMs) {
     return { doubt: `${writes} pvc/${name}, which was deleted after the backup.` };
@@ -80,7 +80,7 @@ export function doubtOfClaim(
   return one && other && one !== other ? undefined : unreadDisks(`${writes} pvc/${name}`);
 }
 
-const unreadDisks = (writes: string): Doubt => ({
+const unreadDisks = (writes: string): DoubtfulBackup => ({
   doubt: `${writes}, and only the PersistentVolumes tell whether that is on the same disks.`,
   proof: 'unread',
 });
@@ -89,7 +89,7 @@ function doubtOfDisks(
   writes: string,
   machine: string | undefined,
   volume: Volume,
-): Doubt | undefined {
+): DoubtfulBackup | undefined {
   if (machine === undefined) return undefined;
   if (!volume.persistent) return unreadDisks(writes);
   const own = machineOf(volume) ?? '';
@@ -114,7 +114,7 @@ function machineOf({ persistent, pods }: Volume): string | undefined {
 }
 
 /** A PVC to which a schedule writes needs no backup, unless it also has other data. */
-export function traceOfTarget(volume: Volume, inventory: Inventory): Trace {
+export function evidenceOfTargetVolume(volume: Volume, inventory: Inventory): BackupEvidence {
   const writers = (users: readonly KubernetesObject[]) =>
     users.filter((user) => writesOtherData(user, nameOf(volume.claim)));
   const workloads = volume.set ? [volume.set] : writers(volume.workloads);
@@ -122,7 +122,7 @@ export function traceOfTarget(volume: Volume, inventory: Inventory): Trace {
   if (others.length > 0) {
     return { doubt: `It holds backups, but also the data of ${listText(others.map(labelOf))}.` };
   }
-  return lacksAny(inventory, POSSIBLE_USERS)
+  return isAnyUnread(inventory, POSSIBLE_USERS)
     ? { doubt: 'It holds backups, and it is unknown what else writes to it.', proof: 'unread' }
     : { isTarget: true };
 }

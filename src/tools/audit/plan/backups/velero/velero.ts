@@ -10,13 +10,20 @@ import {
 import { fieldOf } from '../../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, isBound, isTemporary, type Volume } from '../../volume.ts';
-import { placeChecker, resourcesToLocate } from '../central-tool.ts';
+import { toolNamespaceChecker, resourcesToLocateTool } from '../central-tool.ts';
 import { intervalOf } from '../interval.ts';
 import { TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
-import { snapshotPlaceOf, traceOfSnapshot } from '../snapshots.ts';
-import { copyAt, Traces, type BackupSource, type Copy, type Doubt, type Trace } from '../source.ts';
+import { snapshotPlaceOf, evidenceOfSnapshot } from '../snapshots.ts';
+import {
+  copyEvidenceAt,
+  EvidenceByClaim,
+  type BackupSource,
+  type Copy,
+  type DoubtfulBackup,
+  type BackupEvidence,
+} from '../source.ts';
 import { hasHook, includesNamespace, selectsVolume, snapshotsSeparately } from './scope.ts';
-import { hasCompanion } from '../../companions.ts';
+import { hasFilesOnOtherClaim } from '../../companions.ts';
 
 const BACKUPS = 'backups.velero.io';
 const COPIES = ['podvolumebackups.velero.io', 'datauploads.velero.io'];
@@ -29,7 +36,7 @@ interface Backup {
   readonly startMs: number | undefined;
   /** Why nothing can be restored from the Backup, now or after the next garbage collection. */
   readonly flaw: string | undefined;
-  readonly unavailable: Doubt | undefined;
+  readonly unavailable: DoubtfulBackup | undefined;
   /** The fields that all copies of this Backup share. */
   readonly common: Pick<Copy, 'intervalMs' | 'addresses'>;
 }
@@ -39,18 +46,18 @@ export const velero: BackupSource = {
   resources: [BACKUPS, ...COPIES],
   isCentral: true,
   furtherResources: (inventory) => [
-    ...resourcesToLocate(TOOL, inventory),
+    ...resourcesToLocateTool(TOOL, inventory),
     ...(objectsOf(inventory, BACKUPS).length > 0
       ? [SCHEDULES, LOCATIONS, ...TO_RESOLVE_ADDRESSES]
       : []),
   ],
   index(inventory, { nowMs, volumes }) {
-    const doubtOfPlace = placeChecker(TOOL, inventory);
+    const doubtOfPlace = toolNamespaceChecker(TOOL, inventory);
     const all = backupsIn(inventory, nowMs);
     const sound = [...all.values()]
       .filter(({ flaw, object }) => flaw === undefined && !doubtOfPlace(object))
       .toSorted((left, right) => (right.startMs ?? 0) - (left.startMs ?? 0));
-    const copies = new Traces<{ copy: KubernetesObject; backup: Backup }>();
+    const copies = new EvidenceByClaim<{ copy: KubernetesObject; backup: Backup }>();
     for (const copy of objectsOf(inventory, ...COPIES)) {
       const backup = all.get(backupOf(copy));
       const { annotations, labels } = copy.metadata;
@@ -66,13 +73,17 @@ export const velero: BackupSource = {
       copiesOf(volume).some((one) => one.backup === backup),
     );
     return (volume) => {
-      const found = copiesOf(volume).flatMap(({ copy, backup }): Trace[] => {
+      const found = copiesOf(volume).flatMap(({ copy, backup }): BackupEvidence[] => {
         const doubt = backup.flaw ?? flawOfCopy(copy);
         const flaw = doubt === undefined ? (doubtOfPlace(copy) ?? backup.unavailable) : { doubt };
         if (flaw) return [flaw];
         const isOfLiveFiles = copy.kind === 'PodVolumeBackup' && !hasHook(backup.spec, volume);
         const isSeparateSnapshot = snapshotsSeparately(backup.spec, volume);
-        return copyAt(startOf(copy), { ...backup.common, isOfLiveFiles, isSeparateSnapshot });
+        return copyEvidenceAt(startOf(copy), {
+          ...backup.common,
+          isOfLiveFiles,
+          isSeparateSnapshot,
+        });
       });
       found.push(...snapshotsOf(volume));
       const latest =
@@ -113,7 +124,7 @@ function backupsIn(inventory: Inventory, nowMs: number): Map<string, Backup> {
   );
 }
 
-function doubtOfLocation(location: KubernetesObject): Doubt | undefined {
+function doubtOfLocation(location: KubernetesObject): DoubtfulBackup | undefined {
   if (fieldOf(location, 'status.phase') !== 'Unavailable') return undefined;
   return {
     doubt: `Velero's storage location ${nameOf(location)} is unavailable, so its backups cannot be restored.`,
@@ -149,8 +160,8 @@ function snapshotFinder(
     countOf(backup, 'Completed') >= countOf(backup, 'Attempted') &&
     countOf(backup, 'Completed') >=
       volumes.filter((one) => isBound(one) && !isTemporary(one) && isDue(one, backup)).length;
-  return (volume: Volume): Trace[] => {
-    const traces: Trace[] = [];
+  return (volume: Volume): BackupEvidence[] => {
+    const traces: BackupEvidence[] = [];
     for (const backup of candidates) {
       if (!isDue(volume, backup)) continue;
       const isComplete = complete.get(backup) ?? hasAll(backup);
@@ -168,9 +179,9 @@ function snapshotFinder(
         isSeparateSnapshot: snapshotsSeparately(backup.spec, volume),
       };
       if (isComplete || traces.length === 0) {
-        traces.push(backup.unavailable ?? traceOfSnapshot(copy, took, volume.persistent));
+        traces.push(backup.unavailable ?? evidenceOfSnapshot(copy, took, volume.persistent));
       }
-      const mayNotMatch = copy.isSeparateSnapshot && hasCompanion(volume);
+      const mayNotMatch = copy.isSeparateSnapshot && hasFilesOnOtherClaim(volume);
       if (isComplete && !backup.unavailable && !mayNotMatch) break;
     }
     return traces;
@@ -204,7 +215,7 @@ function backupOf({ metadata }: KubernetesObject): string {
   return `${metadata.namespace}/${owner?.name ?? metadata.labels?.['velero.io/backup-name']}`;
 }
 
-function withoutData(backup: Backup, volume: Volume): Doubt {
+function withoutData(backup: Backup, volume: Volume): DoubtfulBackup {
   const title = `Velero's backup ${nameOf(backup.object)}`;
   if (countOf(backup, 'Completed') === 0) {
     return { doubt: `${title} stored objects, but not the data of this volume.` };

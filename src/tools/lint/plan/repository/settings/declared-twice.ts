@@ -3,7 +3,7 @@ import { jsonEqual } from '../../../../../core/api/meta/json-equal.ts';
 import { nameOf } from '../../../../../core/api/meta/object.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
-import { isOfDeployer } from '../case.ts';
+import { isDeployerResource } from '../case.ts';
 import type { Pair } from '../pairs.ts';
 import { changesOf, declarationPlace } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
@@ -31,7 +31,7 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
     // The new declaration replaces both the source and the pruning setting, so its setting decides
     // what is deleted.
     const overwritten = { ...present, declaration: next.declaration };
-    const lost = [...objectsWithData(present), ...present.objects.filter(isOfDeployer)]
+    const lost = [...objectsWithData(present), ...present.objects.filter(isDeployerResource)]
       .filter((one) => workloads.get(identityOf(one))?.deletesClaims !== false)
       .filter((one) => !objects.has(identityOf(one)))
       .filter((one) => fateOnPrune(one, overwritten, next).is === 'deleted');
@@ -49,7 +49,9 @@ export function declaredTwice(pairs: readonly Pair[]): SettingCheck {
 export const shadowedDeclaration: SettingCheck = (pair) => {
   const { old, next } = pair;
   const known = new Set(old?.shadowed?.map(identityOf));
-  const object = next?.shadowed?.find((one) => isOfDeployer(one) && !known.has(identityOf(one)));
+  const object = next?.shadowed?.find(
+    (one) => isDeployerResource(one) && !known.has(identityOf(one)),
+  );
   if (!next || !object) return undefined;
   const hasIt = ({ objects }: RenderedApplication) => objects.some((one) => jsonEqual(one, object));
   if (hasIt(next)) return undefined;

@@ -5,7 +5,7 @@ import { changesOf } from '../places.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
 import { objectsWithData, type SettingCheck } from './setting-check.ts';
 import { titleOf } from '../tools.ts';
-import { standsIn } from '../unknown-values.ts';
+import { containsPlaceholder } from '../unknown-values.ts';
 
 export function movedCluster(pairs: readonly Pair[]): SettingCheck {
   // If the cluster is part of the `id`, a moved application appears as one removal and one
@@ -51,7 +51,7 @@ function clusterText({ deployer, destination }: RenderedApplication): string {
 
 function mayBeSame(...both: [RenderedApplication, RenderedApplication]): boolean {
   const isUnknown = ({ unknown = [], destination = '' }: RenderedApplication) =>
-    unknown.some((one) => standsIn(one, destination));
+    unknown.some((one) => containsPlaceholder(one, destination));
   if (both.some(isUnknown)) return true;
   const named = both.flatMap(({ destination }) => destination ?? []);
   switch (both[0].deployer) {

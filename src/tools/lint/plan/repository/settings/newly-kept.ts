@@ -5,17 +5,20 @@ import { fluxFate } from '../../../../owners/plan/deployers.ts';
 import { applicationOf } from '../../application.ts';
 import { identityOf, labelOf, listText } from '../../object-names.ts';
 import type { RenderedApplication } from '../rendered-application.ts';
-import { engineOf, fateOnUninstall } from '../tools.ts';
+import { applyingToolOf, fateOnUninstall } from '../tools.ts';
 import { objectsWithData } from './setting-check.ts';
 
 /**
  * Returns the new manifests of the objects that the change protects from deletion, in an
  * application that Flux deploys.
  */
-export function newlyKept(old: RenderedApplication, next: RenderedApplication): KubernetesObject[] {
+export function newlyProtectedObjects(
+  old: RenderedApplication,
+  next: RenderedApplication,
+): KubernetesObject[] {
   const [before, after] = [applicationOf(old.objects), applicationOf(next.objects)];
   const isKept = (object: KubernetesObject) =>
-    (engineOf(next) === 'helm' ? fateOnUninstall(object) : fluxFate(object, next.declaration))
+    (applyingToolOf(next) === 'helm' ? fateOnUninstall(object) : fluxFate(object, next.declaration))
       .is === 'kept';
   const namespaces = old.objects.filter(({ kind }) => kind === 'Namespace');
   return [...objectsWithData(old), ...namespaces].flatMap((object) => {

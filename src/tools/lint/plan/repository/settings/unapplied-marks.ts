@@ -6,14 +6,14 @@ import { isNeverUpdated, isSuspended } from '../../effect/flux.ts';
 import { labelOf, listText } from '../../object-names.ts';
 import type { Pair } from '../pairs.ts';
 import { declarationPlace, documentOf } from '../places.ts';
-import { engineOf, titleOf } from '../tools.ts';
-import { newlyKept, unprotectedText } from './newly-kept.ts';
+import { applyingToolOf, titleOf } from '../tools.ts';
+import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
 
 export const unappliedMarks: SettingCheck = (pair) => {
   const { old, next } = pair;
   if (!old || next?.deployer !== 'flux') return undefined;
-  const marked = [...newlyKept(old, next), ...newlyOrphaning(pair)];
+  const marked = [...newlyProtectedObjects(old, next), ...newlyOrphaning(pair)];
   const [first] = marked;
   const suspended = suspendedAbove(pair)?.application;
   const finding = { rule: 'upgrade-rejected', severity: 'error' } as const;
@@ -28,7 +28,7 @@ export const unappliedMarks: SettingCheck = (pair) => {
   }
   const skipped = marked.filter((one) => isNeverUpdated(one, next.declaration));
   const [object] = skipped;
-  if (!object || engineOf(next) === 'helm') return undefined;
+  if (!object || applyingToolOf(next) === 'helm') return undefined;
   return {
     ...finding,
     object,

@@ -5,7 +5,7 @@ import { changesKnownValues } from '../changed-values.ts';
 import type { Pair } from '../pairs.ts';
 import { changesOf, filesOf } from '../places.ts';
 import { titleOf } from '../tools.ts';
-import { newlyKept, unprotectedText } from './newly-kept.ts';
+import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
 
 export const undeployedChart: SettingCheck = (pair) => {
@@ -18,7 +18,7 @@ export const undeployedChart: SettingCheck = (pair) => {
   const isOfChart =
     writesMark(pair, to.file) ||
     (!changesKnownValues(pair) && jsonEqual(old.declaration, next.declaration));
-  const marked = isOfChart ? newlyKept(old, next) : [];
+  const marked = isOfChart ? newlyProtectedObjects(old, next) : [];
   const danger = marked.length > 0 ? ` ${unprotectedText(marked)}` : '';
   const text = filesOf(next).find(({ path }) => path === to.file)?.text ?? '';
   const index = linesOf(text).findIndex((line) => line.startsWith('version:'));
