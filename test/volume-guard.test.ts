@@ -43,10 +43,10 @@ const RULES: readonly Rule[] = [
   {
     does: 'runs a kubectl command that deletes PVCs',
     isBrokenBy: (code) =>
-      /kubectl\w*\('delete'/.test(code) &&
+      /[kK]ubectl\w*\('delete'/.test(code) &&
       /['`]pvc\b/.test(code) &&
       !/\bdiscarded\(|\bdeleteClaim\(/.test(code),
-    example: "kubectlWords('delete', `pvc/${name}`)",
+    example: "plainKubectl('delete', `pvc/${name}`)",
     except: {
       'src/tools/lesson/bench.ts': 'it only shows the command; stage.ts deletes through the guard',
     },
@@ -98,7 +98,7 @@ const RULES: readonly Rule[] = [
         .some(
           (part) =>
             /\brm -r|\bcp -a|\$\{TAR_EXTRACT\}|\bof=\$|blkdiscard|'--delete'/.test(part) &&
-            !/WritablePath|Writing<|\bwritable\(/.test(part),
+            !/WritablePath|\bwritable\(/.test(part),
         ),
     example: 'const wipe = (path: string) => `rm -rf ${path}/*`;',
     except: {
@@ -109,7 +109,7 @@ const RULES: readonly Rule[] = [
   },
   {
     does: 'makes up a reason or a path',
-    isBrokenBy: (code) => /\bas (SeenEmpty|WritablePath|LossReason)\b/.test(code),
+    isBrokenBy: (code) => /\bas (EmptinessProof|WritablePath|LossReason)\b/.test(code),
     example: 'path as WritablePath',
   },
 ];

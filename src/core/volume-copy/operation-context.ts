@@ -18,7 +18,7 @@ export interface OperationContext {
   readonly minReadyMs?: number | undefined;
   /** Called while the data of a volume is transferred, and with undefined when that has ended. */
   readonly onProgress?: ((progress: Progress | undefined) => void) | undefined;
-  /** Set by `startingAgain`, not by callers: a leased Job has expired, or its pod has ended. */
+  /** Set by `retryIfHelperLost`, not by callers: a leased Job has expired, or its pod has ended. */
   readonly onHelperLost?: ((message: string) => void) | undefined;
 }
 

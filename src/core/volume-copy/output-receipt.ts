@@ -1,4 +1,4 @@
-// Decides when a script of `untilReceived` may exit: when all of its output has arrived here.
+// Decides when a script of `withBoundedInput` may exit: when all of its output has arrived here.
 import { systemClock, type Timer } from '../base/clock.ts';
 import { DIGEST, ENDED } from './archive-scripts.ts';
 

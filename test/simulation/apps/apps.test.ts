@@ -103,7 +103,7 @@ describe('beside a database', () => {
       'job/plan/job-outcome.ts',
       [['failed > backoffLimit ||', 'failed > backoffLimit + 2 ||']],
     ],
-  ])('%s: that is noticed', async (_fault, invariant, seed, steps, file, changes) => {
+  ])('the simulation detects that %s', async (_fault, invariant, seed, steps, file, changes) => {
     const scenario = quiet(databaseScenario(seed), steps);
     expect((await run(scenario)).violation).toBeUndefined();
     const broken = await simulationWith(planted(file, changes));

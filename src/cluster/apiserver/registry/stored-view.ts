@@ -85,8 +85,8 @@ function refuseSize(bytes: number): void {
 }
 
 /**
- * The smallest request body that `assertStorableSize` checks. A shorter body cannot make an object too
- * large by itself.
+ * The smallest request body that `assertStorableSize` checks. A shorter body cannot make an object
+ * too large by itself.
  */
 const BODY_BYTES_MIN = 512 * 1024;
 

@@ -100,8 +100,8 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
 export const isPartial = ({ leftOut = [] }: BackupInfo) => leftOut.length > 0;
 
 /**
- * Returns the last failed verification. To check only one application, pass the backup's `viewOf`
- * that application.
+ * Returns the last failed verification. To check only one application, pass the result of
+ * `backupViewForScope` for that application.
  */
 export const failureOf = ({ verifications = [] }: DescribedBackup) =>
   verifications.findLast(({ failure }) => failure !== undefined);

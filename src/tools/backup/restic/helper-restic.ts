@@ -59,7 +59,7 @@ export interface HelperCall {
    * other errors out of the output.
    */
   readonly expected?: readonly string[];
-  /** See `behindGate`. */
+  /** See `runWithDelayedRead`. */
   readonly gate?: string | undefined;
 }
 

@@ -34,7 +34,8 @@ export function resolveValuesFile(path: string, folder: string): string {
 }
 
 /**
- * Like `resolveValuesFile`, for the files in `--set-file a=FILE,b=FILE`. Their content is not validated.
+ * Like `resolveValuesFile`, for the files in `--set-file a=FILE,b=FILE`. Their content is not
+ * validated.
  */
 export function resolveSetFile(setting: string, folder: string): string {
   const pairs = setting.split(/(?<!\\),/).map((pair) => {
