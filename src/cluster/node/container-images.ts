@@ -128,10 +128,7 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
 
     rootWithout(container) {
       const hasRun = options.isStrict || service?.hasRun(container.image ?? '') === true;
-      const choice = fallBackToHost(
-        { container, hasRun },
-        `it has no program ${container.command?.[0]}`,
-      );
+      const choice = fallBackToHost({ container, hasRun }, noProgramText(container));
       return choice?.from === 'machine' ? { image: undefined, because: choice.because } : undefined;
     },
 
@@ -157,6 +154,8 @@ export function createContainerImages(options: ContainerImagesOptions): Containe
     },
   };
 }
+
+const noProgramText = ({ command }: Container) => `it has no program ${command?.[0]}`;
 
 /** Throws ContainerStartError. */
 function rootOf(

@@ -102,11 +102,8 @@ export async function stoppableDeployments(
           deployments.every((one) => readyCount(one, pods) >= readyCount(one, present)) || undefined
         );
       };
-      await pollUntilDefined(isBack, {
-        ...waiting,
-        signal,
-        what: `the pods of ${title} are ready again`,
-      });
+      const what = `the pods of ${title} are ready again`;
+      await pollUntilDefined(isBack, { ...waiting, signal, what });
     },
   };
 }

@@ -145,11 +145,8 @@ export function stoppableMember(
         }
         return pod && isUp(pod) ? true : undefined;
       };
-      await pollUntilDefined(isBack, {
-        ...waiting,
-        signal,
-        what: `pod ${member.name} is ready again`,
-      });
+      const what = `pod ${member.name} is ready again`;
+      await pollUntilDefined(isBack, { ...waiting, signal, what });
     },
   };
 }
