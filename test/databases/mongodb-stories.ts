@@ -1,6 +1,7 @@
 // What the guide of MongoDB promises of TLS and restores. It needs real members, on any cluster.
 import { connectToPod, persistentVolumeClaims, pods, secrets } from 'ordinalset';
 import { expect } from 'vitest';
+import { readReport } from '../../operators/mongodb/member-report.ts';
 import { OWNER_LABEL, PORT } from '../../operators/mongodb/names.ts';
 import { logIn } from '../../operators/mongodb/session.ts';
 import { until } from '../e2e/until.ts';
@@ -144,6 +145,17 @@ async function startApplication(db: Database, site: Site) {
   };
 }
 
+/** Takes the term beyond the one that the first backup reaches with its own next elections. */
+async function holdElections(db: Database): Promise<void> {
+  const isHighEnough = async () => {
+    const secondary = (await db.ready()).primary === 'shop-0' ? 'shop-1' : 'shop-0';
+    // A secondary that is behind loses the election.
+    await db.at(secondary, (run) => run({ replSetStepUp: 1 })).catch(() => {});
+    return ((await db.at(secondary, readReport)).term ?? 0) >= 6;
+  };
+  await until('there were five elections', isHighEnough, SLOWLY);
+}
+
 /** Restores in place across a recreation, a change of the size and a change of the password. */
 export async function recoverMongodb(db: Database, site: Site, directory: string): Promise<void> {
   const backups = backupsOf(site, 'mongodb/shop', directory);
@@ -159,8 +171,7 @@ export async function recoverMongodb(db: Database, site: Site, directory: string
   await insert(2);
   await insert(3);
   const expectRows = await startApplication(db, site);
-  // An election after the backup.
-  await db.at((await db.ready()).primary, (run) => run({ replSetStepDown: 15 }));
+  await holdElections(db);
   await expectRows([2, 3], 3);
   const ofThree = await backups.restoreInPlace(ofOne);
   await expectRows([1], 3);
