@@ -132,7 +132,7 @@ async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
   await second.script('start-apiserver');
   const oldPod = () =>
     b.kubectl('get', 'pod', 'etcd-2', '-o=jsonpath={..deletionTimestamp}').catch(() => '');
-  await a.until('the old pod is terminating', async () => await oldPod());
+  await a.until('the old pod is terminating', async () => (await oldPod()) !== '');
   await second.script('start-kubelet', 'node-1');
   await b.until('the old pod is gone', () => !b.pod('etcd-2'));
   const failedOver = a.pod('etcd-2')?.metadata.uid;
