@@ -316,7 +316,7 @@ test('OS-709: a drain gets its turn in each cluster, and never both at once', as
   expect(granted.size).toBe(2);
 });
 
-test('OS-712: what pods need is brought and kept up to date, but for what a cluster has', async () => {
+test('OS-712: the ConfigMaps and Secrets of the pods are copied and updated, unless a cluster has its own', async () => {
   await start();
   const config = (value: string) => ({
     apiVersion: 'v1',

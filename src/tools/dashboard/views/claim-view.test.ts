@@ -24,7 +24,7 @@ test.each([
   { what: 'growth that is cleaned up', disk: [100, 110, 120, 130, 100], fullInMs: undefined },
   { what: 'a time without a pod', disk: [100, 110, NaN, 130, 140, 150], fullInMs: 85_000 },
   { what: 'a volume that is full', disk: [970, 980, 990, 1000], fullInMs: undefined },
-])('the forecast of $what', ({ disk, fullInMs }) => {
+])('the time until a volume is full is forecast for $what', ({ disk, fullInMs }) => {
   expect(claimView(claim, usageOf(disk)).fullInMs).toBe(fullInMs);
 });
 

@@ -21,13 +21,13 @@ test('replica cards show gaps, offline members, terminating members and leftover
   ]);
 });
 
-test('a gap of a hundred million ordinals is a few boxes', () => {
+test('a gap of a hundred million ordinals is shown as a few cards', () => {
   const spec = { replicas: 1, ordinals: { removed: ['1-100000000'] } };
   const { page } = workloadView(workloadOf(spec, { pods: [0], claims: [0] }), tools);
   expect(page.total).toBe(4);
 });
 
-test('of many members, the page and the minis have the one that is missing', () => {
+test('with many members, the page and the overview show the missing one', () => {
   const pods = upTo(100).filter((ordinal) => ordinal !== 47);
   const workload = workloadOf({ replicas: 100 }, { pods, claims: upTo(100) });
   expect(workloadView(workload, tools).page).toEqual({ from: 40, size: 20, total: 100 });

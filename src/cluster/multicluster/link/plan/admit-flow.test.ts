@@ -30,7 +30,7 @@ test.each([
   expect(admitFlow({ ...flow, ...asked }, [endpointOf(endpoint)], [])).toBe(admission);
 });
 
-test('policies know who asks by the stand-in, where they are enforced', () => {
+test('NetworkPolicies match a remote pod by its NAT address, where they are enforced', () => {
   const under = (from: object, annotations = {}) => {
     const spec = { podSelector: {}, ingress: [{ from: [from] }] };
     const policy = { metadata: { ...metadata, annotations }, spec } as NetworkPolicy;
@@ -42,7 +42,7 @@ test('policies know who asks by the stand-in, where they are enforced', () => {
   expect(under({ podSelector: {} }, { 'ordinal.dev/not-enforced': 'no nft' })).toBe('admitted');
 });
 
-test('a peer gives names to its own pods only, and nonsense is left out', () => {
+test('a linked cluster can export only addresses of its own pods, and invalid data is ignored', () => {
   const endpoints = ['10.244.3.7', '10.96.0.1', '192.0.2.1'].map((one) => ({ addresses: [one] }));
   const slices = [{ name: 'x', ports: [], endpoints }];
   const told = { ...metadata, since: '', spec: { ports: [] }, labels: {}, annotations: {}, slices };

@@ -70,7 +70,7 @@ async function startPair(more: Partial<TunnelOptions> = {}) {
   return { far, near, areUp };
 }
 
-test('flows and news go both ways over the one port, and again after the connections drop', async () => {
+test('connections and state updates go both ways over one port, also after a reconnect', async () => {
   const pod = await startPod((client) => client.pipe(client));
   const { far, near, areUp } = await startPair();
   const echoes = () =>
@@ -91,7 +91,7 @@ test.each([
   ['no certificate', {}],
   ['that of another link', keysOf('near', makeAuthority(0, 'link'))],
   ["the listener's own", keysOf('far')],
-])('who comes with %s hears nothing', async (_what, stranger) => {
+])('a client with %s is refused', async (_what, stranger) => {
   const { dial } = await startListener();
   const askAs = ({ certificate: cert, key }: { certificate?: string; key?: string }) => {
     const peer = { ca: authority.certificate, servername: 'far', cert, key };
@@ -108,7 +108,7 @@ test.each([
   expect(await askAs(keysOf('near'))).toContain('"news":"far"');
 });
 
-test('who dials trusts nobody else at the port, and says so', async () => {
+test('the dialling side refuses a server with a certificate of another CA, and reports it', async () => {
   const { dial } = await startListener();
   const ca = makeAuthority(0, 'link').certificate;
   const near = startEnd(['near', 'far'], { dial, ca });
@@ -116,7 +116,7 @@ test('who dials trusts nobody else at the port, and says so', async () => {
   expect(near.heard).toEqual([]);
 });
 
-test('what is not admitted reaches no pod, and fails as it would within a cluster', async () => {
+test('a connection that is not admitted reaches no pod, and fails as it would locally', async () => {
   let clients = 0;
   const pod = await startPod(() => clients++);
   const admit = ({ source }: Flow) => (source === pod.source ? 'unknown' : 'stopped');
@@ -127,7 +127,7 @@ test('what is not admitted reaches no pod, and fails as it would within a cluste
   expect(clients).toBe(0);
 });
 
-test('a break is passed on as a break, not as an end', async () => {
+test('a broken connection arrives as a reset, not as a clean end', async () => {
   const clients: Socket[] = [];
   const pod = await startPod((client) => clients.push(client));
   const { near } = await startPair();
@@ -162,7 +162,7 @@ test('more connections are broken off than HTTP/2 lets a client reset, and other
   expect(await readToEnd(lasting.end('still here'))).toBe('still here');
 });
 
-test('a peer that falls silent is given up', async () => {
+test('a linked cluster that stops responding is marked as down', async () => {
   const { dial } = await startListener();
   const ways: [Socket, Socket][] = [];
   const { port } = await startPod((client) => {

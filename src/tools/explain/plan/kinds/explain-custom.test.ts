@@ -52,7 +52,7 @@ test('other conditions are notes, unless false is good', () => {
   expect(told({ conditions })).toEqual(['well', 'not Repaired: due']);
 });
 
-test('a status that is missing or old says that no operator has looked; any other is borne', () => {
+test('a missing or outdated status is reported as not seen by an operator', () => {
   const unseen = expect.stringContaining('no operator');
   expect(told(undefined)).toEqual(['down', unseen]);
   expect(told({ observedGeneration: 1 })).toEqual(['down', unseen]);
