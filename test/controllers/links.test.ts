@@ -18,7 +18,7 @@ import { createLinks } from '../../src/cluster/embedded/links.ts';
 import { removeLink } from '../../src/cluster/multicluster/link/link-account.ts';
 import { listLinks } from '../../src/cluster/multicluster/link/list-links.ts';
 import { createLink } from '../../src/cluster/multicluster/link/create-link.ts';
-import { createLinkCarrier } from '../../src/cluster/multicluster/link/tunnel/tunnel-carrier.ts';
+import { createLinkTransport } from '../../src/cluster/multicluster/link/tunnel/tunnel-carrier.ts';
 import { startControlPlane } from '../../src/testing.ts';
 
 async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean }) {
@@ -29,7 +29,7 @@ async function startCluster(name: string, { hasTunnels }: { hasTunnels: boolean 
   }
   const tools = { client, clock: systemClock, random: systemRandom, logger: silentLogger };
   const informers = createInformerFactory(tools);
-  const tunnels = { name, loadCarrier: async () => createLinkCarrier(undefined, silentLogger) };
+  const tunnels = { name, loadCarrier: async () => createLinkTransport(undefined, silentLogger) };
   const { links, parts } = createLinks(
     { tunnels, controllers: new Set(hasTunnels ? ['serviceimport'] : []) },
     { ...tools, informers },

@@ -1,5 +1,5 @@
 // The simulated machines and what runs on them: one place that joins them.
-import { loadEngines } from '../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../src/cluster/apiserver/custom-resources/load-engines.ts';
 import { uidOf } from '../../src/core/api/meta/object.ts';
 import { seededRandom, type Random } from '../../src/core/base/random.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../../src/statefulset/controller/set-kind.ts';
@@ -123,7 +123,7 @@ export class Cluster {
   async start(): Promise<void> {
     const { world } = this;
     // Modules are loaded in real time, which nobody waits for later.
-    await loadEngines();
+    await loadSchemaCompilers();
     await withWorld(world, this.server.start());
     await withWorld(world, this.users.prepare());
     for (const node of this.nodes) node.start();

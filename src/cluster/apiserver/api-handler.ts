@@ -38,7 +38,7 @@ import type { TokenReviewer } from './identity/authentication.ts';
 import { requestAttributes } from './authorization/attributes.ts';
 import { createAuthorizer, requireAllowed, type Authorizer } from './authorization/authorizer.ts';
 import { createCustomResources, type CustomResources } from './custom-resources/custom-registry.ts';
-import { loadEngines } from './custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from './custom-resources/load-engines.ts';
 import { endWatchOnCrdChange } from './custom-resources/until-redefined.ts';
 import { retryWithConversion } from './custom-resources/webhook-store.ts';
 import { createCrdReconciler, type ReconcileCrds } from './custom-resources/settle-definitions.ts';
@@ -221,7 +221,7 @@ async function handle(
   // Outside the built-in groups, an unserved resource is a plain unknown path.
   if (!isBuiltin && !isServed(info, table)) return unknownPath();
   const resource = findResource(info, table);
-  if (needsEngines(resource, info)) await loadEngines();
+  if (needsEngines(resource, info)) await loadSchemaCompilers();
   requireName(info);
   const rules = present(rulesFor(resource), `rules of ${resource.resource}`);
   const target: ResourceRequest = { request, info, resource, rules };

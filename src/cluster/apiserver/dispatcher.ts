@@ -23,7 +23,7 @@ import type { Route } from './wire/negotiation.ts';
 import { builtinTable } from './registry/resource-table.ts';
 import { sendStatus } from './wire/reply.ts';
 import { readBody } from './wire/request-body.ts';
-import { requestLimit } from './wire/request-limit.ts';
+import { requestTimeoutMs } from './wire/request-limit.ts';
 import { firstSegment, parseRequestInfo, type RequestInfo } from './request-info.ts';
 import { wantsPretty, writeResponse } from './wire/response-writer.ts';
 import { serveSystemPath, type SystemPathsOptions } from './system-paths.ts';
@@ -43,13 +43,13 @@ export interface DispatcherOptions extends SystemPathsOptions {
 /**
  * A response that continues after its headers, such as a watch or a log. `stop` ends it gracefully.
  */
-export interface LongRunning {
+export interface LongRunningResponse {
   stop(): void;
 }
 
 export interface Dispatcher {
   /** Answers a request. Never throws. `track` is called for long-running responses. */
-  handle(exchange: Exchange, track: (running: LongRunning) => void): Promise<void>;
+  handle(exchange: Exchange, track: (running: LongRunningResponse) => void): Promise<void>;
   /**
    * Authenticates an upgrade request, and returns the handler's response without sending it. Throws
    * StatusError.
@@ -161,7 +161,7 @@ interface ResourceCall {
   readonly user: UserInfo;
   readonly info: RequestInfo;
   readonly audited: AuditedRequest;
-  readonly track: (running: LongRunning) => void;
+  readonly track: (running: LongRunningResponse) => void;
 }
 
 /** The API groups of reviews, whose objects are never stored. */
@@ -182,14 +182,14 @@ async function serveResource(
 ): Promise<void> {
   const { headers, query } = exchange;
   const stream = info.verb === 'watch';
-  const limitMs = isLongRunning(info) ? undefined : requestLimit(query);
+  const limitMs = isLongRunning(info) ? undefined : requestTimeoutMs(query);
   const accept = isOpaque(info) ? undefined : headers.accept;
   const representation = negotiate(accept, { route: routeOf(info), stream });
   const work = apiRequest(exchange, user, { audited, info }).then(handler);
   const response = await (limitMs === undefined ? work : withinLimit(clock, limitMs, work));
   audited.response = response;
   const pretty = wantsPretty(query, headers['user-agent'] ?? '');
-  const onLongRunning = (running: LongRunning) => {
+  const onLongRunning = (running: LongRunningResponse) => {
     exchange.onClose(metrics.longRunning());
     auditor?.started(exchange, audited);
     track(running);
@@ -215,7 +215,7 @@ async function serveRemote(
 ): Promise<void> {
   requireAllowed(authorizer, user, attributes);
   const isLong = info !== undefined && isLongRunning(info);
-  const limitMs = isLong ? undefined : requestLimit(exchange.query);
+  const limitMs = isLong ? undefined : requestTimeoutMs(exchange.query);
   const work = forwardToRemote(client, { exchange, api, user, sourceIP: audited.sourceIP });
   const answer = await (limitMs === undefined ? work : withinLimit(clock, limitMs, work));
   if (!answer) return;
@@ -274,7 +274,7 @@ async function route(
     await serveResource(tools, exchange, { user, info, audited, track });
   } else {
     // System paths need no timeout, but an invalid one is still rejected.
-    requestLimit(exchange.query);
+    requestTimeoutMs(exchange.query);
     await serveSystemPath(exchange, { user, attributes, options: tools });
   }
   return info;

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
-import type { Dispatcher, LongRunning } from './dispatcher.ts';
+import type { Dispatcher, LongRunningResponse } from './dispatcher.ts';
 import { handleUpgrade } from './streaming/upgrade.ts';
 import { drainCancellingClients } from './wire/cancelled-requests.ts';
 import { createExchange, type Exchange } from './wire/exchange.ts';
@@ -121,7 +121,7 @@ interface Open {
   readonly connections: Set<Socket>;
   readonly sockets: Set<TLSSocket>;
   readonly sessions: Set<ServerHttp2Session>;
-  readonly running: Set<LongRunning>;
+  readonly running: Set<LongRunningResponse>;
   readonly replies: Set<Reply>;
 }
 
@@ -150,7 +150,7 @@ function serveHttp(
   http: Http2SecureServer,
   { dispatcher, clock, open }: { dispatcher: Dispatcher; clock: Clock; open: Open },
 ): void {
-  const track = (exchange: Exchange) => (long: LongRunning) => {
+  const track = (exchange: Exchange) => (long: LongRunningResponse) => {
     open.running.add(long);
     exchange.onClose(() => open.running.delete(long));
   };

@@ -78,7 +78,7 @@ import { podGraceSeconds } from './handlers/deletion.ts';
 import {
   beginCrdDeletion,
   beginNamespaceDeletion,
-  JOBS_ORPHAN,
+  JOB_ORPHAN_WARNING,
   refuseSystemPriority,
   type KindBehaviour,
 } from './handlers/kind-behaviour.ts';
@@ -197,7 +197,7 @@ export const servedKinds: readonly ServedKind[] = [
   kind(others.jobs, jobRules, {
     table: batch.jobTable,
     deletion: { orphansByDefault: true },
-    deletionWarning: JOBS_ORPHAN,
+    deletionWarning: JOB_ORPHAN_WARNING,
   }),
   kind(others.cronJobs, cronJobRules, { table: batch.cronJobTable }),
   kind(others.horizontalPodAutoscalers, horizontalPodAutoscalerRules, {

@@ -12,13 +12,16 @@ export interface PeriodicTask {
   run(): Promise<void>;
 }
 
-export interface UpkeepOptions {
+export interface PeriodicTasksOptions {
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** Runs each task periodically. A failed task, as on a full disk, is retried at its next run. */
-export function createUpkeep(tasks: readonly PeriodicTask[], options: UpkeepOptions): Runnable {
+export function createPeriodicTasks(
+  tasks: readonly PeriodicTask[],
+  options: PeriodicTasksOptions,
+): Runnable {
   const runners = tasks.map((task) => new TaskRunner(task, options));
   return {
     async start() {
@@ -32,12 +35,12 @@ export function createUpkeep(tasks: readonly PeriodicTask[], options: UpkeepOpti
 
 class TaskRunner {
   readonly #task: PeriodicTask;
-  readonly #options: UpkeepOptions;
+  readonly #options: PeriodicTasksOptions;
   #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  constructor(task: PeriodicTask, options: UpkeepOptions) {
+  constructor(task: PeriodicTask, options: PeriodicTasksOptions) {
     this.#task = task;
     this.#options = options;
   }

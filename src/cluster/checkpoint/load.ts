@@ -43,7 +43,7 @@ export interface LoadOptions {
  * Loads a checkpoint into the data directory of a new cluster, which `up` then starts. Throws
  * OrdinalError.
  */
-export async function seedCluster(file: string, asked: UpOptions & LoadOptions): Promise<void> {
+export async function loadCheckpoint(file: string, asked: UpOptions & LoadOptions): Promise<void> {
   const { dataDir, warn, given } = asked;
   const checkpoint = openCheckpoint(resolve(file));
   if (asked.durability === 'memory') throw memoryStoreError();

@@ -6,7 +6,7 @@ import {
   registerBuiltinServices,
   registerCustomServices,
 } from '../apiserver/api-services/register-services.ts';
-import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../apiserver/custom-resources/load-engines.ts';
 import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
 import { bootstrapObjects, type BootstrapOptions } from '../apiserver/bootstrap.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';
@@ -177,7 +177,7 @@ function createComponents(
         const { kindSchema } = await import('../apiserver/openapi/kind-schemas.ts');
         return kindSchema(resource);
       },
-      loadExpressions: loadEngines,
+      loadExpressions: loadSchemaCompilers,
     },
   });
   return [aggregation, availability, ...parts, ...controllers];

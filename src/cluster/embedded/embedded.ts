@@ -12,7 +12,7 @@ import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { expireEvents } from '../apiserver/registry/expire-events.ts';
 import { expirePages } from '../apiserver/registry/expire-pages.ts';
 import type { ApiServer } from '../apiserver/server.ts';
-import { createUpkeep } from '../apiserver/upkeep.ts';
+import { createPeriodicTasks } from '../apiserver/upkeep.ts';
 import { versionInfo, type VersionInfo } from '../apiserver/version.ts';
 import { MetricRegistry } from '../../core/base/metric-registry.ts';
 import { stopAll, type Runnable } from '../../core/base/runnable.ts';
@@ -111,7 +111,7 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const edge = { api, certificates, healthChecks, metrics, beforeServing };
   const server = await start(createApiServer(options, edge));
   if (options.podListen) await listenToPods(server, options.podListen);
-  await start(createUpkeep([expireEvents(options), pages], options));
+  await start(createPeriodicTasks([expireEvents(options), pages], options));
 
   const version = versionInfo(options.emulatedVersion);
   const admin = clientFor(api.handler, { name: 'kubernetes-admin', agent: OUR_AGENT, version });

@@ -6,7 +6,7 @@ import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
 import { OWN_CLASS } from '../../core/api/networking/own-classes.ts';
 import { ingresses } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
-import { loadEngines } from '../apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../apiserver/custom-resources/load-engines.ts';
 import { issueServer, type KeyedCertificate } from '../../core/pki/certificate-authority.ts';
 import type { Certificates } from '../apiserver/identity/certificates.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
@@ -42,7 +42,7 @@ export function createIngress(
     const [{ createHttpRouting }, front] = await Promise.all([
       import('../net/ingress/http-routing.ts'),
       http.loadFront(issue),
-      loadEngines(),
+      loadSchemaCompilers(),
     ]);
     return createHttpRouting(context, { ...http, front, servesIngresses, servesGateways });
   };

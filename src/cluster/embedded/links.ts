@@ -14,7 +14,7 @@ import {
   type LinkedClusters,
 } from '../../core/client/linked-clusters.ts';
 import { loadWhenNeeded, lazyRunnable } from '../../core/client/load-when-needed.ts';
-import type { LinkCarrier } from '../multicluster/link/carrier.ts';
+import type { LinkTransport } from '../multicluster/link/carrier.ts';
 import type {
   LinkController,
   LinkControllerOptions,
@@ -26,7 +26,7 @@ export interface LinkSettings {
   /**
    * The tunnels to linked clusters. If absent, links have no tunnels and no Services are shared.
    */
-  readonly tunnels?: { readonly name: string; loadCarrier(): Promise<LinkCarrier> } | undefined;
+  readonly tunnels?: { readonly name: string; loadCarrier(): Promise<LinkTransport> } | undefined;
 }
 
 /** `api` is where this process reaches its own API server. */

@@ -11,7 +11,7 @@ import type { ContainerRuntime } from './runtime/runtime.ts';
 import { decidePod, type PodView } from './plan/decide-pod.ts';
 import type { PodAdmission } from './plan/grant-pod.ts';
 import { EVICTED, evictionOf } from './plan/storage-limits.ts';
-import { podText } from './plan/pod-snapshot.ts';
+import { podLogName } from './plan/pod-snapshot.ts';
 import type { PodVerdict } from './plan/pod-snapshot.ts';
 import { earliest } from './plan/pod-actions.ts';
 import type { ContainerWait } from './plan/pod-actions.ts';
@@ -176,7 +176,7 @@ export class PodWorker {
       try {
         await this.#sync();
       } catch (error) {
-        const pod = podText(this.#pod);
+        const pod = podLogName(this.#pod);
         this.#options.logger.warn('cannot sync the pod', { pod, error: errorMessage(error) });
         this.#wakeAt(steadyMs(this.#options.clock) + RETRY_MS);
       }
@@ -236,7 +236,7 @@ export class PodWorker {
       if (this.#told.has(containerId)) continue;
       this.#told.add(containerId);
       const { name } = container;
-      const message = `Back-off restarting failed container ${name} in pod ${podText(pod)}`;
+      const message = `Back-off restarting failed container ${name} in pod ${podLogName(pod)}`;
       this.#options.events.about(pod, name).warning('BackOff', message);
     }
   }

@@ -9,7 +9,7 @@ export interface ListableState {
 }
 
 /** See Store.list(). */
-export function listAt(
+export function listAtRevision(
   { index, history }: ListableState,
   prefix: string,
   { revision = history.revision, after, limit }: ListOptions,

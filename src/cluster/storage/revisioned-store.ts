@@ -9,7 +9,7 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { CommitQueue, nextEventLoopTurn } from './commit-queue.ts';
 import { History, HISTORY_LIMIT_DEFAULT } from './history.ts';
 import { KeyIndex } from './key-index.ts';
-import { listAt } from './list-at.ts';
+import { listAtRevision } from './list-at.ts';
 import type { PlannedCommit } from './plan-commit.ts';
 import { planCommit } from './plan-commit.ts';
 import { replay } from './replay.ts';
@@ -141,7 +141,7 @@ export class RevisionedStore implements Store {
   }
 
   list(prefix: string, options: ListOptions = {}): ListResult {
-    return listAt({ index: this.#index, history: this.#history }, prefix, options);
+    return listAtRevision({ index: this.#index, history: this.#history }, prefix, options);
   }
 
   count(prefix: string): number {

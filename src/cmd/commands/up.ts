@@ -71,8 +71,8 @@ export function upCommand(): Command {
 
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {
   if (asked.output !== 'json') printFirstLine(`unpacking the checkpoint ${file}`);
-  const { seedCluster } = await import('../../cluster/checkpoint/load.ts');
-  await seedCluster(file, { ...asked, warn });
+  const { loadCheckpoint } = await import('../../cluster/checkpoint/load.ts');
+  await loadCheckpoint(file, { ...asked, warn });
 }
 
 /** The options for paths and network addresses. */

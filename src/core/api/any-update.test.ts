@@ -1,7 +1,7 @@
 // Runs random objects of every kind through its rules, which must never throw.
 import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
-import { loadEngines } from '../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-engines.ts';
 import { present } from '../base/pure/assert.ts';
 import { objectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';
@@ -13,7 +13,7 @@ import { builtinResources } from './resources.ts';
 
 const RUNS = 150;
 
-beforeAll(loadEngines);
+beforeAll(loadSchemaCompilers);
 
 /** As it would be stored; undefined for what cannot be decoded. */
 function decoded(value: Json, model: string): KubernetesObject | undefined {

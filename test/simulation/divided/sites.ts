@@ -9,7 +9,7 @@ import {
   ordinalSets,
 } from '../../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../../src/core/api/resources.ts';
-import { loadEngines } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
 import { seededRandom } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
 import { isNewer } from '../../../src/statefulset/controller/plan/divided/division.ts';
@@ -90,7 +90,7 @@ export class Sites {
   }
 
   async start(): Promise<void> {
-    await loadEngines();
+    await loadSchemaCompilers();
     for (const site of this.all) {
       await this.during(site.server.start());
       await this.during(site.users.prepare());

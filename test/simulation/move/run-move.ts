@@ -10,7 +10,7 @@ import {
   persistentVolumeClaims,
   persistentVolumes,
 } from '../../../src/core/api/resources.ts';
-import { loadEngines } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../src/cluster/apiserver/custom-resources/load-engines.ts';
 import { errorMessage, OrdinalError } from '../../../src/core/base/errors.ts';
 import { seededRandom, type Random } from '../../../src/core/base/random.ts';
 import { createClient } from '../../../src/core/client/create-client.ts';
@@ -61,7 +61,7 @@ const COMMANDS_MAX = 12;
 const PATIENCE_MS = 600_000;
 
 export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
-  await loadEngines();
+  await loadSchemaCompilers();
   const run = new Run(seed, bug);
   await run.play();
   return {
@@ -73,7 +73,7 @@ export async function runMove(seed: number, bug?: MoveBug): Promise<MoveRun> {
 
 /** Injects no other fault than one kill, as the command sends its write of this number. */
 export async function runKilledMove(seed: number, write: number, isBack: boolean) {
-  await loadEngines();
+  await loadSchemaCompilers();
   const run = new Run(seed, undefined);
   await run.playKill(write, isBack);
   return { violation: run.world.violation, wasKilled: run.interruptions > 0 };

@@ -36,7 +36,7 @@ export interface AdmissionRequest<T extends KubernetesObject = KubernetesObject>
 }
 
 /** The operation and objects of a write. */
-export type Admitted = Pick<
+export type AdmittedWrite = Pick<
   AdmissionRequest,
   'operation' | 'object' | 'old' | 'dryRun' | 'kind' | 'face'
 >;
@@ -45,7 +45,7 @@ export type Admitted = Pick<
 export function admissionRequest(
   context: HandlerContext,
   target: ResourceRequest,
-  { operation, kind, face, object, old, dryRun }: Admitted,
+  { operation, kind, face, object, old, dryRun }: AdmittedWrite,
 ): AdmissionRequest {
   const audit = (key: string, value: string) => target.request.annotate?.(key, value);
   const warnings: string[] = [];

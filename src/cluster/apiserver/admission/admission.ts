@@ -11,10 +11,10 @@ import { claimResize } from './claim-resize.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultStorageClass } from './default-storage-class.ts';
 import { defaultTolerations } from './default-tolerations.ts';
-import { deviceRights } from './device-rights.ts';
+import { checkDevicePermissions } from './device-rights.ts';
 import { checkSelectors } from './device-selectors.ts';
 import { limitBounds, limitDefaults } from './limit-ranger.ts';
-import { immortalNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
+import { protectSystemNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { nodeTaint } from './node-taint.ts';
 import { ownerPermissions } from './owner-permissions.ts';
@@ -65,7 +65,7 @@ const mutatingSteps: readonly AdmissionStep[] = [
 ];
 
 const validatingSteps: readonly AdmissionStep[] = [
-  plugin('NamespaceLifecycle', immortalNamespaces),
+  plugin('NamespaceLifecycle', protectSystemNamespaces),
   plugin('LimitRanger', limitBounds),
   plugin('ServiceAccount', secretLimits),
   plugin('PodSecurity', podSecurity),
@@ -76,7 +76,7 @@ const validatingSteps: readonly AdmissionStep[] = [
   plugin('CertificateSubjectRestriction', certificateSubject),
   plugin('CertificateApproval', certificateApproval),
   plugin('CertificateSigning', certificateSigning),
-  deviceRights,
+  checkDevicePermissions,
 ];
 
 /**

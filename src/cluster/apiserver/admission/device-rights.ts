@@ -26,7 +26,7 @@ const ADMIN_LABEL = 'resource.kubernetes.io/admin-access';
 const NODE_NAME = 'authentication.kubernetes.io/node-name';
 
 /** Throws 422. */
-export const deviceRights: AdmissionStep = (request) => {
+export const checkDevicePermissions: AdmissionStep = (request) => {
   const { resource } = request.target;
   if (resource.group !== 'resource.k8s.io') return;
   const causes = causesOf(request);

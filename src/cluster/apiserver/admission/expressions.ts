@@ -21,7 +21,7 @@ import { dynamicValue, unescapedName } from '../../../core/api/cel/schema-types.
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { namespaces } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { loadEngines } from '../custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../custom-resources/load-engines.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { matchedRequest } from './webhooks/review.ts';
@@ -70,7 +70,7 @@ let isLoaded = false;
 /** Returns a promise while the CEL engine is loading, and undefined once it is loaded. */
 export function whenExpressionsLoad(): undefined | Promise<void> {
   if (isLoaded) return undefined;
-  return loadEngines().then(() => void (isLoaded = true));
+  return loadSchemaCompilers().then(() => void (isLoaded = true));
 }
 
 function compiledFor(text: string): Compilation {
@@ -104,7 +104,10 @@ function evaluated(expression: CompiledExpression, scope: ExpressionScope, text:
 }
 
 /** The CEL variables of a request, in the API version that was matched. */
-export function scopeOf(request: AdmissionRequest, matched: ConvertedRequest): ExpressionScope {
+export function expressionScopeOf(
+  request: AdmissionRequest,
+  matched: ConvertedRequest,
+): ExpressionScope {
   const { object, oldObject } = matched;
   const values = {
     object: object ? celValue(object) : null,
@@ -122,7 +125,7 @@ export function scopeOf(request: AdmissionRequest, matched: ConvertedRequest): E
  * Adds a policy's `params` and `variables` to the scope. Each variable is an expression that is
  * evaluated on first use.
  */
-export function withVariables(
+export function withPolicyVariables(
   scope: ExpressionScope,
   params: KubernetesObject | undefined,
   definitions: readonly { readonly name: string; readonly expression: string }[],

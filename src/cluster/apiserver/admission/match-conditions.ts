@@ -2,7 +2,12 @@
 import type { MatchCondition } from '../../../core/api/generated/types.ts';
 import { forbidden } from '../../../core/api/meta/status-error.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { conditionScope, evaluateInScope, ExpressionError, scopeOf } from './expressions.ts';
+import {
+  conditionScope,
+  evaluateInScope,
+  ExpressionError,
+  expressionScopeOf,
+} from './expressions.ts';
 import type { ExpressionScope } from './expressions.ts';
 import type { ConvertedRequest } from './match-request.ts';
 
@@ -21,7 +26,7 @@ export function meetsConditions(
 ): boolean {
   if ((conditional.matchConditions ?? []).length === 0) return true;
   try {
-    return conditionsHold(scopeOf(request, matched), conditional);
+    return conditionsHold(expressionScopeOf(request, matched), conditional);
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     throw forbidden(request.target.resource, matched.subject.name, error.message);

@@ -86,7 +86,7 @@ export function convertMatched(
 /**
  * Admission configuration is exempt, because a broken webhook could otherwise block its own repair.
  */
-export function isExempt({ target }: AdmissionRequest): boolean {
+export function isExemptFromAdmission({ target }: AdmissionRequest): boolean {
   return target.resource.group === CONFIGURATION;
 }
 

@@ -30,7 +30,7 @@ export function namespaceLifecycle(request: AdmissionRequest): void {
 }
 
 /** Refuses the deletion of the namespaces that the system needs. */
-export function immortalNamespaces(request: AdmissionRequest): void {
+export function protectSystemNamespaces(request: AdmissionRequest): void {
   const { resource, info } = request.target;
   if (request.operation !== 'delete' || resource !== namespaces) return;
   if (IMMORTAL.includes(info.name)) throw refuse(request, 'this namespace may not be deleted');

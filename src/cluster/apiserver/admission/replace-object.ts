@@ -13,7 +13,7 @@ import type { ResourceVersionForm } from './object-forms.ts';
  * Replaces the request's object with `body`, converted from `form`, and returns whether it changed.
  * Mutates in place, because callers keep a reference. Throws 500.
  */
-export async function replaceWith(
+export async function replaceRequestObject(
   request: AdmissionRequest,
   body: Json,
   form: ResourceVersionForm,

@@ -12,7 +12,7 @@ import { asSynthesizedObject } from '../api-request.ts';
 import type { ApiRequest, ApiResponse, ApiWatchEvent, WatchResponse } from '../api-request.ts';
 import { failureText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
-import { requestLimit } from '../wire/request-limit.ts';
+import { requestTimeoutMs } from '../wire/request-limit.ts';
 import type { RequestInfo } from '../request-info.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import type { RemoteCall, RemoteClient } from './remote-client.ts';
@@ -46,7 +46,7 @@ export async function requestRemoteObject(
     return { kind: 'object', code, resource: undefined, subresource: '', stored, warnings: [] };
   };
   try {
-    const limitMs = requestLimit(request.query);
+    const limitMs = requestTimeoutMs(request.query);
     return await withDeadline({ clock, limitMs, signal: request.signal() }, ask);
   } catch (error) {
     if (error instanceof StatusError) throw error;

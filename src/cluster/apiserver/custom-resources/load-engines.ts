@@ -4,7 +4,7 @@ import { provideRegexEngine } from '../../../core/api/meta/pattern.ts';
 let loading: Promise<void> | undefined;
 
 /** Resolves when schemas and expressions can be compiled; loads once. */
-export function loadEngines(): Promise<void> {
+export function loadSchemaCompilers(): Promise<void> {
   return (loading ??= load());
 }
 

@@ -20,7 +20,7 @@ import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { customProtobufError, parseBody, PROTOBUF } from './body-text.ts';
 import type { KindName } from './body-error.ts';
 import type { ParsedBody } from './body-text.ts';
-import { keepEmptyOwners } from './field-tracking.ts';
+import { keepEmptyManagedFields } from './field-tracking.ts';
 import type { ResourceRequest } from './handler-context.ts';
 import type { FieldValidation } from './write-options.ts';
 
@@ -145,7 +145,7 @@ function decodeAs(
   const own = { text: wantsText ? text : undefined, style: 'json' } as const;
   const decoded = decodeResourceObject(value, resource, { header, ...own });
   const { object } = decoded;
-  keepEmptyOwners(object, value);
+  keepEmptyManagedFields(object, value);
   if (fieldValidation === 'Ignore') return { object, warnings: [], value };
   const problems = [...duplicates, ...decoded.problems];
   if (fieldValidation === 'Strict' && problems.length > 0) {
@@ -219,7 +219,7 @@ function modelOf(header: KindName, resource: ResourceDefinition): string {
   const other = builtinTable.findKind({ group, version, kind });
   if (other) return other.model;
   const isMeta = META_KINDS.has(header.kind) && builtinTable.hasGroupVersion({ group, version });
-  if (!isMeta) throw new DecodeError(notRegistered(header, SCHEME));
+  if (!isMeta) throw new DecodeError(notRegisteredMessage(header, SCHEME));
   return header.kind;
 }
 
@@ -240,7 +240,7 @@ const META_KINDS = new Set([
 ]);
 
 /** The message for an unknown kind. */
-export function notRegistered({ apiVersion, kind }: KindName, scheme: string): string {
+export function notRegisteredMessage({ apiVersion, kind }: KindName, scheme: string): string {
   const quoted = [kind, apiVersion, scheme].map((text) => JSON.stringify(text));
   return `no kind ${quoted[0]} is registered for version ${quoted[1]} in scheme ${quoted[2]}`;
 }

@@ -15,7 +15,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ApiRequest } from '../api-request.ts';
 import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { parseBody } from './body-text.ts';
-import { typeMetaError, notAnObject, notRegistered } from './body.ts';
+import { typeMetaError, notAnObject, notRegisteredMessage } from './body.ts';
 import { parseInteger } from './list-options.ts';
 import { isTrue } from '../request-info.ts';
 import { checkDryRun, invalidOptions } from './write-options.ts';
@@ -161,7 +161,7 @@ function checkBody(value: Json): JsonObject {
 function checkKind({ kind, apiVersion }: JsonObject): void {
   if (typeof kind === 'string' && kind !== '' && kind !== 'DeleteOptions') {
     const version = typeof apiVersion === 'string' && apiVersion !== '' ? apiVersion : 'v1';
-    throw badRequest(notRegistered({ apiVersion: version, kind }, SCHEME));
+    throw badRequest(notRegisteredMessage({ apiVersion: version, kind }, SCHEME));
   }
 }
 

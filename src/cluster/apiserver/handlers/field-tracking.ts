@@ -118,14 +118,14 @@ export function setManagedFields(
  * Preserves an empty managedFields list in the request, which decoding would drop. Clients send it
  * to clear all field owners (API-647).
  */
-export function keepEmptyOwners({ metadata }: KubernetesObject, sent: Json): void {
+export function keepEmptyManagedFields({ metadata }: KubernetesObject, sent: Json): void {
   const own = isJsonObject(sent) ? sent['metadata'] : undefined;
   const entries = isJsonObject(own) ? own['managedFields'] : undefined;
   if (Array.isArray(entries) && entries.length === 0) metadata.managedFields = [];
 }
 
 /** API-305: keeps the old managedFields if only their timestamps would change. */
-export function keepOwnerTimes(object: KubernetesObject, old: KubernetesObject): void {
+export function keepManagedFieldsTimes(object: KubernetesObject, old: KubernetesObject): void {
   const { managedFields } = object.metadata;
   const before = old.metadata.managedFields;
   if (managedFields === before || !sameOwners(managedFields, before)) return;

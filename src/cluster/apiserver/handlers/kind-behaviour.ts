@@ -54,7 +54,7 @@ export interface KindBehaviour {
   readonly returnsDeleted?: boolean;
 }
 
-export const JOBS_ORPHAN =
+export const JOB_ORPHAN_WARNING =
   'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background ' +
   'to remove them or set propagationPolicy=Orphan to suppress this warning';
 

@@ -30,7 +30,7 @@ import {
   redactIfSensitive,
 } from './body.ts';
 import type { DecodedObject, DecodedResourceObject } from './body.ts';
-import { keepEmptyOwners } from './field-tracking.ts';
+import { keepEmptyManagedFields } from './field-tracking.ts';
 import type { FieldValidation } from './write-options.ts';
 
 export interface Patch {
@@ -160,7 +160,7 @@ function decodePatched(
 ): DecodedObject {
   const decoded = decodeResult(json, resource, type.style);
   const { object } = decoded;
-  keepEmptyOwners(object, json);
+  keepEmptyManagedFields(object, json);
   if (fieldValidation === 'Ignore') return { object, warnings: [] };
   const problems = [...duplicates, ...decoded.problems];
   if (fieldValidation === 'Strict' && problems.length > 0) {

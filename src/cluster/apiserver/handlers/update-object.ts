@@ -22,7 +22,7 @@ import type { Change } from '../registry/object-store.ts';
 import { withResourceVersion } from '../registry/stored-view.ts';
 import { throwCauses } from './create-object.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
-import { keepOwnerTimes, trackFields } from './field-tracking.ts';
+import { keepManagedFieldsTimes, trackFields } from './field-tracking.ts';
 import { targetOf } from './get.ts';
 import { ruleContextAt } from './handler-context.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
@@ -170,7 +170,7 @@ function checkMutated(
   const repeated = dropDuplicateOwners(object, 'after mutation');
   strategy.prepare(object, current, ruleContext);
   // Compare only after system metadata is restored: Go clients send `creationTimestamp: null`.
-  keepOwnerTimes(object, current);
+  keepManagedFieldsTimes(object, current);
   throwCauses(target, object, strategy.validate(object, current, ruleContext));
   const { checkEncoding } = behaviourOf(target.resource);
   if (checkEncoding) throwCauses(target, object, checkEncoding(object, current, target.request));

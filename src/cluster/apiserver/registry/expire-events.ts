@@ -5,7 +5,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import type { Store, StoredEntry } from '../../storage/store.ts';
 import type { PeriodicTask } from '../upkeep.ts';
 import { collectionPrefix } from './object-keys.ts';
-import { encodeObject, forgetView, storedObjectOf } from './stored-view.ts';
+import { encodeObject, dropDecodedObject, storedObjectOf } from './stored-view.ts';
 
 const EVENT_LIFE_MS = 60 * 60 * 1000;
 /** The most events that are kept. A busy cluster can produce ten times as many in an hour. */
@@ -64,6 +64,6 @@ async function removeAll(store: Store, entries: readonly StoredEntry[]): Promise
 async function remove(store: Store, entry: StoredEntry): Promise<void> {
   const { object } = storedObjectOf(entry);
   const encode = (revision: number) => encodeObject(object, revision);
-  forgetView(await store.delete(entry.key, encode, { ifRevision: entry.revision }));
-  forgetView(entry);
+  dropDecodedObject(await store.delete(entry.key, encode, { ifRevision: entry.revision }));
+  dropDecodedObject(entry);
 }

@@ -17,7 +17,12 @@ import type { Store, StoredEntry } from '../../storage/store.ts';
 import type { StoredObject } from '../api-request.ts';
 import { collectionPrefix, objectKey } from './object-keys.ts';
 import type { NamespacedName } from './object-keys.ts';
-import { encodeObject, encodeStorable, forgetView, withResourceVersion } from './stored-view.ts';
+import {
+  encodeObject,
+  encodeStorable,
+  dropDecodedObject,
+  withResourceVersion,
+} from './stored-view.ts';
 import { storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
 export interface Target extends NamespacedName {
@@ -174,8 +179,8 @@ async function write(store: Store, entry: StoredEntry, change: Change): Promise<
     const encode = (revision: number) => encodeObject(current.object, revision);
     const gone = await store.delete(entry.key, encode, condition);
     const stored = writtenObjectOf(gone);
-    forgetView(entry);
-    forgetView(gone);
+    dropDecodedObject(entry);
+    dropDecodedObject(gone);
     return { stored, deleted: true };
   }
   const object = change.action === 'keep' ? current.object : change.object;
@@ -185,7 +190,7 @@ async function write(store: Store, entry: StoredEntry, change: Change): Promise<
   if (isPublished && jsonEqual(object, current.object)) return { stored: current, deleted: false };
   const encode = (revision: number) => encodeStorable(object, revision);
   const written = await store.put(entry.key, encode, condition);
-  forgetView(entry);
+  dropDecodedObject(entry);
   return { stored: writtenObjectOf(written), deleted: false };
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { encodeObject, forgetView, storedObjectOf, writtenObjectOf } from './stored-view.ts';
+import { encodeObject, dropDecodedObject, storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
 const given = () => ({
   apiVersion: 'v1',
@@ -22,7 +22,7 @@ it('every view of a stored entry is equal and frozen, whenever it is created', (
   const reply = writtenObjectOf(entry);
   const early = storedObjectOf(entry);
   const answered = reply.object;
-  forgetView(entry);
+  dropDecodedObject(entry);
   const late = storedObjectOf(entry).object;
   for (const object of [answered, early.object, late]) {
     expect(object).toEqual(JSON.parse(entry.value.toString()));

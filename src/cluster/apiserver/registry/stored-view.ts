@@ -35,7 +35,7 @@ export function writtenObjectOf(entry: StoredEntry): StoredObject {
  * Drops the decoded object of a superseded entry, because it takes ten times as much memory as the
  * entry's bytes.
  */
-export function forgetView({ value }: StoredEntry): void {
+export function dropDecodedObject({ value }: StoredEntry): void {
   views.delete(value);
 }
 

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { badRequest, type StatusError } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
-import type { LongRunning } from '../dispatcher.ts';
+import type { LongRunningResponse } from '../dispatcher.ts';
 import { asksForWebSocket, type Exchange } from '../wire/exchange.ts';
 
 /** Largest WebSocket message in bytes. */
@@ -19,7 +19,7 @@ const GONE = 'the client has gone';
 export interface StreamingContext {
   readonly clock: Clock;
   /** Called for every stream that is open. */
-  readonly track: (running: LongRunning) => void;
+  readonly track: (running: LongRunningResponse) => void;
 }
 
 /** An upgrade request, before the protocol switch. */

@@ -7,7 +7,7 @@ import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import { WEBHOOK_TUNNEL_PROTOCOL } from '../../../core/base/webhook-line.ts';
 import type { WebhookTunnelResponse } from '../api-request.ts';
-import type { Dispatcher, LongRunning } from '../dispatcher.ts';
+import type { Dispatcher, LongRunningResponse } from '../dispatcher.ts';
 import { createExchange, type Exchange } from '../wire/exchange.ts';
 import { send } from '../wire/reply.ts';
 import {
@@ -33,7 +33,7 @@ export interface UpgradeContext {
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   /** Tracks a long-running response until the exchange is over. */
-  readonly track: (exchange: Exchange) => (running: LongRunning) => void;
+  readonly track: (exchange: Exchange) => (running: LongRunningResponse) => void;
 }
 
 async function serve(

@@ -10,7 +10,7 @@ const REQUEST_MS_MAX = 60_000;
  * The request's time limit in milliseconds, from its `timeout` parameter, such as `1m30s`. Throws
  * 400.
  */
-export function requestLimit(query: URLSearchParams): number {
+export function requestTimeoutMs(query: URLSearchParams): number {
   const text = query.get('timeout');
   if (text === null || text === '') return REQUEST_MS_MAX;
   const wanted = parseDuration(text);

@@ -6,7 +6,7 @@ import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
-import { join } from '../../net/transport/flow.ts';
+import { pipeBothWays } from '../../net/transport/flow.ts';
 import { connectSession, openStream, serveSession } from '../../net/transport/multiplexer.ts';
 
 const POLL_MS = 250;
@@ -36,7 +36,7 @@ export function servePortTunnel(
   serveSession(wire, (stream, headers) => {
     if (headers[':method'] === 'CONNECT') {
       const at = splitAddress(headers[':authority'] ?? '');
-      return join(stream, connect({ ...at, allowHalfOpen: true, noDelay: true }));
+      return pipeBothWays(stream, connect({ ...at, allowHalfOpen: true, noDelay: true }));
     }
     const tell = (before: string) => {
       if (stream.destroyed) return;
@@ -77,7 +77,7 @@ export function openTunnel(wire: Duplex, onPorts: (ports: PortAddress[]) => void
   return {
     carry(client, to) {
       if (session.destroyed || session.closed) return void client.destroy();
-      join(openStream(session, { ':method': 'CONNECT', ':authority': to }), client);
+      pipeBothWays(openStream(session, { ':method': 'CONNECT', ':authority': to }), client);
     },
     close: () => session.destroy(),
   };

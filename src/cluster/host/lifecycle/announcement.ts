@@ -25,4 +25,4 @@ export interface Announcement {
   readonly isOld: boolean;
 }
 
-export type Announce = (announcement: Announcement) => void;
+export type AnnounceReady = (announcement: Announcement) => void;

@@ -57,7 +57,7 @@ export function withLastOptions<T extends Asked>(asked: T, directory: DataDirect
  * Saves the options from an earlier release's server record, before that record is overwritten. The
  * caller must own the directory.
  */
-export function keepLastStart(directory: DataDirectory, last: LastStart): void {
+export function migrateLastStart(directory: DataDirectory, last: LastStart): void {
   const isNews = Object.keys(last.options).length > 0 && !existsSync(directory.lastFile);
   if (isNews) writeRecord(directory.lastFile, last);
 }
@@ -114,7 +114,7 @@ export function rememberOptions(directory: DataDirectory, options: LastStart['op
 }
 
 /** For a copied directory, drops the ports and `atLogin`, which stay with the original. */
-export function rememberForCopy(directory: DataDirectory, { options }: LastStart): void {
+export function rememberOptionsForCopy(directory: DataDirectory, { options }: LastStart): void {
   const { atLogin: _, ...others } = options;
   writeRecord(directory.lastFile, { options: others });
 }

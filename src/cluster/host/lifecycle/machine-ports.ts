@@ -4,9 +4,9 @@ import type { Layout } from '../../embedded/layout.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { HttpPorts } from '../network/http-settings.ts';
-import { isFree, preferredPort } from '../network/preferred-port.ts';
+import { isPortFree, preferredPort } from '../network/preferred-port.ts';
 import type { ServeOptions } from './serve-options.ts';
-import { SCHEMES, usualPorts, type Scheme } from '../../net/ingress/plan/routes.ts';
+import { SCHEMES, candidatePorts, type Scheme } from '../../net/ingress/plan/routes.ts';
 import { readLastStart } from './last-options.ts';
 
 export interface PortOptions extends HttpPorts {
@@ -56,15 +56,15 @@ export function registryPorts(
 export async function takenPortArguments(options: PortOptions): Promise<string[]> {
   for (const name of ['http', 'https', 'registry'] as const) {
     const port = options[`${name}Port`];
-    if (!port || port === 'none' || (await isFree(LOOPBACK, port))) continue;
+    if (!port || port === 'none' || (await isPortFree(LOOPBACK, port))) continue;
     throw new OrdinalError('ORD_LISTEN', `${LOOPBACK}:${port} is in use or requires root`, {
       action: `choose another --${name}-port; 0 picks a free port`,
     });
   }
-  const usual = SCHEMES.flatMap((scheme) => usualPorts(scheme, options.layout?.ports));
+  const usual = SCHEMES.flatMap((scheme) => candidatePorts(scheme, options.layout?.ports));
   const taken: number[] = [];
   for (const port of [...usual, REGISTRY_PORT])
-    if (!(await isFree(LOOPBACK, port))) taken.push(port);
+    if (!(await isPortFree(LOOPBACK, port))) taken.push(port);
   return taken.length > 0 ? [`--taken-ports=${taken.join(',')}`] : [];
 }
 
@@ -75,7 +75,7 @@ export async function takenPortArguments(options: PortOptions): Promise<string[]
 export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord) {
   const mappings = (options?.['layout'] as Layout | null | undefined)?.ports;
   const next = (scheme: Scheme) =>
-    preferredPort([...usualPorts(scheme, mappings), 0], { host: LOOPBACK, last: undefined });
+    preferredPort([...candidatePorts(scheme, mappings), 0], { host: LOOPBACK, last: undefined });
   return {
     httpPort: httpPort ?? (await next('http')),
     httpsPort: httpsPort ?? (await next('https')),

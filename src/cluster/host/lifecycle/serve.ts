@@ -28,7 +28,7 @@ import { connectTo } from '../../node/runtime/connect-to.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import { endClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { createMachineHttp, type MachineHttp } from '../network/http-settings.ts';
-import type { createLinkCarrier } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
+import type { createLinkTransport } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import {
   createProcessNodePorts,
   NO_POLICY_ENFORCER,
@@ -161,11 +161,11 @@ function publishRegistry(client: Client, registry: LocalRegistry | undefined, lo
 
 function tunnelsOf(
   { name }: ServeOptions,
-  inside: Parameters<typeof createLinkCarrier>[0],
+  inside: Parameters<typeof createLinkTransport>[0],
   logger: Logger,
 ) {
   const loadCarrier = async () =>
-    (await import('../../multicluster/link/tunnel/tunnel-carrier.ts')).createLinkCarrier(
+    (await import('../../multicluster/link/tunnel/tunnel-carrier.ts')).createLinkTransport(
       inside,
       logger,
     );

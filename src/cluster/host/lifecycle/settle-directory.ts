@@ -5,7 +5,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { endAtLogin } from './at-login.ts';
 import { forgetCopiedProcesses } from '../directory/copied-process-records.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { keepLastStart, readLastStart, rememberForCopy } from './last-options.ts';
+import { migrateLastStart, readLastStart, rememberOptionsForCopy } from './last-options.ts';
 import { relocateRecords } from '../directory/moved-records.ts';
 
 /** Call this after acquiring the directory and before trusting any record in it. */
@@ -19,9 +19,9 @@ export function adaptMovedDirectory(directory: DataDirectory): void {
   // copy must not remove them from the user's kubeconfigs.
   if (!isCopy) {
     if (former !== undefined) endAtLogin(dataDirectory(former));
-    keepLastStart(directory, last);
+    migrateLastStart(directory, last);
     return;
   }
   rmSync(directory.contextsFile, { force: true });
-  rememberForCopy(directory, last);
+  rememberOptionsForCopy(directory, last);
 }

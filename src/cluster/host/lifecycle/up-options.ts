@@ -2,7 +2,7 @@
 import type { EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import type { LogLevel } from '../../../core/base/console-logger.ts';
 import type { Access } from '../../net/egress/plan/access.ts';
-import type { Announce } from './announcement.ts';
+import type { AnnounceReady } from './announcement.ts';
 import type { PortOptions } from './machine-ports.ts';
 
 export const NODES_MAX = 64;
@@ -46,7 +46,7 @@ export interface UpOptions extends PortOptions {
   readonly output: 'text' | 'json';
   readonly logLevel: LogLevel;
   /** Called once, when the cluster is ready. */
-  readonly announce: Announce;
+  readonly announce: AnnounceReady;
   /** Names of the options that the user gave. */
   readonly given: ReadonlySet<string>;
 }

@@ -16,7 +16,7 @@ import {
   createKernelTraffic,
   type KernelTrafficOptions,
 } from '../../net/services/kernel-traffic.ts';
-import type { CarriedPods } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
+import type { LinkedPodNetwork } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 import { createNetworkProcessClient } from './network-process-client.ts';
 import { watchNetworkRequests } from './network-request.ts';
@@ -26,7 +26,7 @@ import type { HostNetworkAccess, ServeOptions } from '../lifecycle/serve-options
 export interface PodNetworking extends Pick<EmbeddedOptions, 'traffic' | 'policies'> {
   readonly dns: Pick<EmbeddedOptions['dns'], 'hostAddress' | 'follower' | 'machine'>;
   /** The interface through which the tunnels to linked clusters use the pod network. */
-  readonly pods: CarriedPods;
+  readonly pods: LinkedPodNetwork;
   /** Called when no pod is left. */
   end(): Promise<void>;
 }

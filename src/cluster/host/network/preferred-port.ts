@@ -13,7 +13,8 @@ export async function preferredPort(
 ): Promise<number> {
   const ports = wanted.flatMap((port) => (port === 0 && last !== undefined ? [last, 0] : [port]));
   for (const port of ports.slice(0, -1)) {
-    if ((await isFree(host, port)) && (!udpToo || (await isFreeForUdp(host, port)))) return port;
+    if ((await isPortFree(host, port)) && (!udpToo || (await isFreeForUdp(host, port))))
+      return port;
   }
   return ports.at(-1) ?? 0;
 }
@@ -30,7 +31,7 @@ export function resolveZeroPort(port: number): Promise<number> {
   });
 }
 
-export function isFree(host: string, port: number): Promise<boolean> {
+export function isPortFree(host: string, port: number): Promise<boolean> {
   const server = createServer();
   return new Promise((resolve) => {
     server.once('error', () => resolve(false));

@@ -33,7 +33,7 @@ export interface Tunnel {
   close(): void;
 }
 
-export interface LinkCarrier {
+export interface LinkTransport {
   /**
    * The CIDR of the local pods. Undefined if pods have no network of their own, in which case a
    * tunnel carries only API connections.

@@ -27,12 +27,16 @@ import { createController } from '../../../core/client/controller.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 import { watchObjects } from '../../../core/client/watches.ts';
 import type { Flow } from '../../net/transport/flow.ts';
-import { exportsHere, readPeerNews, type PeerNews } from './plan/peer-exports.ts';
-import type { Admission, LinkCarrier, Tunnel, TunnelOptions } from './carrier.ts';
+import {
+  translatePeerExports,
+  readPeerAnnouncement,
+  type PeerAnnouncement,
+} from './plan/peer-exports.ts';
+import type { Admission, LinkTransport, Tunnel, TunnelOptions } from './carrier.ts';
 import { createFlowAdmission } from './flow-admission.ts';
 
 export interface LinkControllerOptions extends Pick<TunnelOptions, 'api'> {
-  readonly carrier: LinkCarrier;
+  readonly carrier: LinkTransport;
   /** The name of this cluster while it has no link. */
   readonly name: string;
 }
@@ -45,8 +49,8 @@ interface Kept {
    * The pod network and the exports that the other cluster has reported. The network may have been
    * reported before this server started.
    */
-  podNetwork: PeerNews['podNetwork'];
-  told?: PeerNews['exports'];
+  podNetwork: PeerAnnouncement['podNetwork'];
+  told?: PeerAnnouncement['exports'];
   /** The other cluster's pod network, and the addresses that represent it in this cluster. */
   pods?: LinkedPods | undefined;
   exports?: ClusterSetPeer['exports'];
@@ -176,11 +180,11 @@ export class LinkController implements ClusterSet, Runnable {
       settings,
       last,
       api,
-      news: (): PeerNews => ({
+      news: (): PeerAnnouncement => ({
         podNetwork: carrier.podNetwork,
         exports: [...this.#published.values()],
       }),
-      onNews: (news) => this.#heard(kept, readPeerNews(news)),
+      onNews: (news) => this.#heard(kept, readPeerAnnouncement(news)),
       onState: () => {
         this.#controller.enqueue(key);
         this.#watchSilence(kept);
@@ -204,7 +208,7 @@ export class LinkController implements ClusterSet, Runnable {
     });
   }
 
-  #heard(kept: Kept, { podNetwork, exports }: PeerNews): void {
+  #heard(kept: Kept, { podNetwork, exports }: PeerAnnouncement): void {
     kept.forgetting?.cancel();
     kept.forgetting = undefined;
     const hasMoved = kept.podNetwork !== podNetwork;
@@ -236,7 +240,7 @@ export class LinkController implements ClusterSet, Runnable {
 
   #import(kept: Kept): void {
     if (!kept.told) return;
-    const [before, exports] = [kept.exports, exportsHere(kept.told, kept.pods)];
+    const [before, exports] = [kept.exports, translatePeerExports(kept.told, kept.pods)];
     kept.exports = exports;
     if (!before) return this.#tell();
     const keys = new Set([...before.keys(), ...exports.keys()]);

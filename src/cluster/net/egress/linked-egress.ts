@@ -4,7 +4,7 @@ import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { readMessages, withLength } from '../dns/tcp-messages.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { VxlanSocket } from './packet-socket.ts';
-import { requestFlow, failure, type Flow } from '../transport/flow.ts';
+import { requestFlow, errorWithCode, type Flow } from '../transport/flow.ts';
 
 export interface LinkedEgressOptions {
   readonly clock: Clock;
@@ -41,7 +41,7 @@ export class LinkedEgress {
   /** Throws errors with the codes of Node.js. */
   async connect(flow: Flow): Promise<Socket> {
     const upstream = await this.#options.dialLinkListener().catch(() => {
-      throw failure('ENETUNREACH', 'no server has a link');
+      throw errorWithCode('ENETUNREACH', 'no server has a link');
     });
     upstream.allowHalfOpen = true;
     upstream.setNoDelay(true).on('error', () => {});

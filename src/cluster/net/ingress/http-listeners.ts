@@ -3,7 +3,7 @@
 import { errorMessage, OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import type { RequestListener } from './plan/change-request.ts';
 import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
-import { SCHEMES, usualPorts, type Scheme } from './plan/routes.ts';
+import { SCHEMES, candidatePorts, type Scheme } from './plan/routes.ts';
 import type { PortMapping } from '../services/plan/map-ports.ts';
 
 export type Ports = RequestListener['ports'];
@@ -81,7 +81,7 @@ export class HttpListeners {
       if (this.#asked[scheme] || (listener ? !this.#claimOn(listener.port) : !isNeeded)) continue;
       listener?.close();
       this.#shared.delete(scheme);
-      const usual = usualPorts(scheme, this.#mappings);
+      const usual = candidatePorts(scheme, this.#mappings);
       await this.#openFirst(scheme, [...usual.filter((port) => !this.#claimOn(port)), 0]);
     }
   }

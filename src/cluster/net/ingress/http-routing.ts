@@ -19,7 +19,7 @@ import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
 import { oldestFirst } from './plan/facts.ts';
-import { gatewayPorts, sharedSite } from './plan/plan-ports.ts';
+import { gatewayPorts, sharedPortRoutes } from './plan/plan-ports.ts';
 import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
 import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
@@ -71,7 +71,7 @@ export function createHttpRouting(
     const next = share.count(plan);
     served = undefined; // the listeners are about to change
     await listeners.settleShared(next.ingresses.length + next.gateways.length > 0);
-    share.count(() => listeners.serveShared((scheme) => sharedSite(scheme, next)));
+    share.count(() => listeners.serveShared((scheme) => sharedPortRoutes(scheme, next)));
     options.onPorts(listeners.ports);
     const areOpen = await listeners.serveOwn(
       next.gateways.flatMap((one) => gatewayPorts(one, listeners.ports)),

@@ -3,7 +3,7 @@
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import type { Target } from './plan/traffic.ts';
 import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
-import { isSame } from './service-table.ts';
+import { isSameTarget } from './service-table.ts';
 import type { VxlanSocket } from '../egress/packet-socket.ts';
 
 export interface IncomingDatagram {
@@ -66,7 +66,7 @@ export class ClusterDatagrams {
     const flow = this.#byPort.get(packet.destinationPort);
     const from = { address: packet.source, port: packet.sourcePort };
     const isAnswer = packet.destination === this.#options.address && flow;
-    if (!isAnswer || !isSame(flow.target, from)) return false;
+    if (!isAnswer || !isSameTarget(flow.target, from)) return false;
     flow.lastMs = steadyMs(this.#options.clock);
     flow.answer(datagramOf(packet));
     return true;
@@ -80,7 +80,7 @@ export class ClusterDatagrams {
 
   #flowOf({ key, targets, choose, answer }: IncomingDatagram): Flow | undefined {
     const known = this.#byKey.get(key);
-    if (known && targets.some((target) => isSame(target, known.target))) return known;
+    if (known && targets.some((target) => isSameTarget(target, known.target))) return known;
     const target = choose();
     if (!target) return undefined;
     if (known) return Object.assign(known, { target });

@@ -58,7 +58,7 @@ export class ServiceTable {
     const key = `${port.name} ${client}`;
     const known = this.#clients.get(key);
     const isKnown = known !== undefined && known.untilMs > nowMs;
-    const same = isKnown ? targets.find((target) => isSame(target, known.target)) : undefined;
+    const same = isKnown ? targets.find((target) => isSameTarget(target, known.target)) : undefined;
     const target = same ?? this.#anyOf(targets);
     this.#clients.delete(key); // marks it as most recently used
     if (target) this.#clients.set(key, { target, untilMs: nowMs + affinitySeconds * 1000 });
@@ -72,7 +72,7 @@ export class ServiceTable {
   }
 }
 
-export function isSame(one: Target, other: Target): boolean {
+export function isSameTarget(one: Target, other: Target): boolean {
   return one.address === other.address && one.port === other.port;
 }
 

@@ -26,7 +26,7 @@ const [TCP, UDP] = [6, 17];
 /** Error codes, indexed by the response byte. Any other error maps to the last entry. */
 const CODES = [undefined, 'ECONNREFUSED', 'ETIMEDOUT', 'ENETUNREACH', 'EHOSTUNREACH'];
 
-export const failure = (code: string, message: string): Error =>
+export const errorWithCode = (code: string, message: string): Error =>
   Object.assign(new Error(message), { code });
 
 /**
@@ -41,7 +41,10 @@ export async function requestFlow(stream: Duplex, flow: Flow): Promise<void> {
   const [answer = -1] = (await readBytes(stream, 1)) ?? [];
   if (answer === 0) return;
   stream.end().resume();
-  throw failure(CODES[answer] ?? 'EHOSTUNREACH', `${flow.address}:${flow.port} is unreachable`);
+  throw errorWithCode(
+    CODES[answer] ?? 'EHOSTUNREACH',
+    `${flow.address}:${flow.port} is unreachable`,
+  );
 }
 
 /** The server side of `requestFlow`. `open` returns the stream to relay to, or throws. */
@@ -59,7 +62,7 @@ export async function acceptFlow(
       port: request.readUInt16BE(9),
     });
     if (stream.writable) stream.write(Buffer.from([0]));
-    join(stream, other);
+    pipeBothWays(stream, other);
   } catch (error) {
     const known = CODES.indexOf(systemErrorCode(error) ?? '');
     stream.end(Buffer.from([known < 0 ? CODES.length - 1 : known])).resume();
@@ -84,7 +87,7 @@ function readBytes(stream: Duplex, count: number): Promise<Buffer | undefined> {
 }
 
 /** Pipes two streams into each other, propagating both clean ends and aborts. */
-export function join(one: Duplex, other: Duplex): void {
+export function pipeBothWays(one: Duplex, other: Duplex): void {
   follow(one, other);
   follow(other, one);
 }

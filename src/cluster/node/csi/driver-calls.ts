@@ -18,7 +18,7 @@ export interface CallSources {
   readonly tokens: Pick<TokenSource, 'token'>;
 }
 
-export interface Publication {
+export interface VolumePublication {
   readonly pod: Pod;
   readonly volume: CsiVolume;
   readonly driver: CsiDriver;
@@ -35,7 +35,10 @@ export interface Publication {
 }
 
 /** Called once per node, before the volume is published. */
-export async function stageVolume(sources: CallSources, publication: Publication): Promise<void> {
+export async function stageVolume(
+  sources: CallSources,
+  publication: VolumePublication,
+): Promise<void> {
   const { volume, driver, publishContext, stagingTargetPath } = publication;
   await driver.call(NODE_STAGE_VOLUME, {
     volumeId: volume.volumeHandle,
@@ -47,7 +50,10 @@ export async function stageVolume(sources: CallSources, publication: Publication
   });
 }
 
-export async function publishVolume(sources: CallSources, publication: Publication): Promise<void> {
+export async function publishVolume(
+  sources: CallSources,
+  publication: VolumePublication,
+): Promise<void> {
   const { pod, volume, about, driver } = publication;
   const { publishContext, stagingTargetPath, targetPath } = publication;
   const tokens = await serviceAccountTokens(sources, pod, about);
@@ -72,7 +78,7 @@ export async function publishVolume(sources: CallSources, publication: Publicati
 /** Asks the driver to expand the file system of a published volume to its new size. */
 export async function expandVolume(
   sources: CallSources,
-  publication: Omit<Publication, 'about' | 'publishContext'>,
+  publication: Omit<VolumePublication, 'about' | 'publishContext'>,
   requiredBytes: number,
 ): Promise<void> {
   const { volume, driver, stagingTargetPath, targetPath } = publication;
@@ -91,7 +97,7 @@ function capabilityOf({
   pod,
   volume,
   driver: { capabilities },
-}: Pick<Publication, 'pod' | 'volume' | 'driver'>): VolumeCapability {
+}: Pick<VolumePublication, 'pod' | 'volume' | 'driver'>): VolumeCapability {
   const fsGroup = pod.spec?.securityContext?.fsGroup;
   const takesGroup = capabilities.has(CAPABILITY.VOLUME_MOUNT_GROUP) && fsGroup !== undefined;
   const isExact = capabilities.has(CAPABILITY.SINGLE_NODE_MULTI_WRITER);

@@ -20,7 +20,7 @@ import { formatReference, parseImageReference } from './reference.ts';
 import { digestName } from './store/digest.ts';
 import { imageFile, imageIdOf, readImage, readNames, readRecords } from './store/image-records.ts';
 import { NAMES } from './store/store-context.ts';
-import { noteUse, registerCluster } from './store/store-users.ts';
+import { markImageInUse, registerCluster } from './store/store-users.ts';
 
 export interface StoredImagesOptions {
   readonly machine: MachineImagesOptions;
@@ -106,7 +106,7 @@ export function createStoredImages(options: StoredImagesOptions): ImageService {
     hasRun,
     noteUse({ id }) {
       touch(imageFile(options.machine, id), clock);
-      noteUse(directory, runtimeDirectory, id);
+      markImageInUse(directory, runtimeDirectory, id);
     },
     noteRun(image) {
       if (hasRun(image)) return;

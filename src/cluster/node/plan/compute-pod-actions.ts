@@ -8,7 +8,7 @@ import { planInit } from './plan-init.ts';
 import { planRunning } from './plan-running.ts';
 import { NO_ACTIONS, earliest } from './pod-actions.ts';
 import type { PodActions } from './pod-actions.ts';
-import { newestContainer, steadyTime, type ContainerView } from './pod-snapshot.ts';
+import { newestContainer, monotonicTimeOf, type ContainerView } from './pod-snapshot.ts';
 import type { PodSnapshot, SandboxView } from './pod-snapshot.ts';
 import {
   shouldRestart,
@@ -83,7 +83,7 @@ export function computePodActions(seen: PodSnapshot): PodActions {
   if (actions.ending) return actions;
   const deadlineMs = deadlineOf(snapshot.pod);
   const leftMs = deadlineMs === undefined ? undefined : deadlineMs - snapshot.nowMs;
-  const overMs = leftMs === undefined ? undefined : steadyTime(snapshot) + leftMs;
+  const overMs = leftMs === undefined ? undefined : monotonicTimeOf(snapshot) + leftMs;
   const wakeAtMs = earliest(actions.wakeAtMs, overMs);
   return withGarbage(withVolumes({ ...actions, wakeAtMs }, snapshot), snapshot);
 }
@@ -113,7 +113,7 @@ function withVolumes(actions: PodActions, snapshot: PodSnapshot): PodActions {
   if (volumes === undefined) return actions;
   // Refresh the volumes before a later start, so that the container sees current contents.
   const startsLater = volumes.mounted && actions.start.length > 0 && snapshot.containers.length > 0;
-  const isDue = volumes.isStale || startsLater || steadyTime(snapshot) >= volumes.nextMs;
+  const isDue = volumes.isStale || startsLater || monotonicTimeOf(snapshot) >= volumes.nextMs;
   // Mounted volumes are refreshed by their own timer.
   const isAwaited = !isDue && !volumes.mounted;
   const wakeAtMs = earliest(actions.wakeAtMs, isAwaited ? volumes.nextMs : undefined);

@@ -9,7 +9,7 @@ import type {
   PodStatus,
 } from '../../../core/api/generated/types.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
-import { isSidecar, newestContainer, previousContainer, steadyTime } from './pod-snapshot.ts';
+import { isSidecar, newestContainer, previousContainer, monotonicTimeOf } from './pod-snapshot.ts';
 import type { ContainerView, PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerWait } from './pod-actions.ts';
 import { RESTARTING_ALL, shouldRestart } from './restart-rules.ts';
@@ -79,7 +79,7 @@ function lostState(previous: ContainerStatus): ContainerStateTerminated {
 function waitingState({ input, container, kind }: ContainerInput): ContainerStateWaiting {
   const failure = input.snapshot.startFailures.get(container.name);
   if (failure !== undefined) {
-    const nowMs = steadyTime(input.snapshot);
+    const nowMs = monotonicTimeOf(input.snapshot);
     const isLater = failure.later !== undefined && nowMs >= failure.later.fromMs;
     const { reason, message } = isLater ? failure.later : failure;
     return { reason, message };

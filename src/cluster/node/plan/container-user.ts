@@ -1,7 +1,7 @@
 // Which user a container runs as.
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { ConfigError } from './environment.ts';
-import { podText } from './pod-snapshot.ts';
+import { podLogName } from './pod-snapshot.ts';
 
 export interface UserDefaults {
   /** The UID to use if the pod has no `runAsUser`. */
@@ -33,7 +33,7 @@ export function containerUser(
   const uid = asked ?? defaults.uid;
   if ((context.runAsNonRoot ?? podContext.runAsNonRoot) === true) {
     const fault = rootFault(asked, defaults);
-    const where = `(pod: "${podText(pod)}", container: ${container.name})`;
+    const where = `(pod: "${podLogName(pod)}", container: ${container.name})`;
     if (fault !== undefined) throw new ConfigError(`${fault} ${where}`);
   }
   const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = podContext;
@@ -62,7 +62,7 @@ function rootFault(asked: number | undefined, { uid, name }: UserDefaults): stri
  * The `runAsUser` that all containers share. Undefined if any container lacks it or has a different
  * one.
  */
-export function commonUser({ spec }: Pod): number | undefined {
+export function commonRunAsUser({ spec }: Pod): number | undefined {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = spec ?? {};
   const all = [...initContainers, ...containers, ...ephemeralContainers];
   const users = all.map(({ securityContext }) => {

@@ -10,7 +10,7 @@ import {
   type PodEvent,
 } from './grant-pod.ts';
 import { earliest, type PodActions } from './pod-actions.ts';
-import { allContainers, steadyTime, type PodSnapshot } from './pod-snapshot.ts';
+import { allContainers, monotonicTimeOf, type PodSnapshot } from './pod-snapshot.ts';
 import { podStatus } from './pod-status.ts';
 import { withAllocation } from './resize.ts';
 
@@ -52,7 +52,7 @@ export function decidePod(view: PodView): PodDecision {
   const snapshot: PodSnapshot = { ...view.snapshot, pod, verdict, resizePending };
   const planned = computePodActions(snapshot);
   const isDeferred = resizePending?.reason === 'Deferred';
-  const retryMs = isDeferred ? steadyTime(snapshot) + RESIZE_RETRY_MS : undefined;
+  const retryMs = isDeferred ? monotonicTimeOf(snapshot) + RESIZE_RETRY_MS : undefined;
   const actions = { ...planned, wakeAtMs: earliest(planned.wakeAtMs, retryMs) };
   return {
     grant,

@@ -1,7 +1,7 @@
 // Decides whether and when to start or restart a container that is not running.
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { goDurationText } from '../../../core/api/meta/go-duration.ts';
-import { newestContainer, podText, steadyTime } from './pod-snapshot.ts';
+import { newestContainer, podLogName, monotonicTimeOf } from './pod-snapshot.ts';
 import type { PodSnapshot } from './pod-snapshot.ts';
 import type { ContainerStart, ContainerWait } from './pod-actions.ts';
 import { decideRestart } from './restart-backoff.ts';
@@ -9,7 +9,7 @@ import { decideRestart } from './restart-backoff.ts';
 /** The message of a container that waits in CrashLoopBackOff. */
 function backOffMessage(pod: Pod, name: string, delayMs: number): string {
   const delay = goDurationText(delayMs);
-  return `back-off ${delay} restarting failed container=${name} pod=${podText(pod)}`;
+  return `back-off ${delay} restarting failed container=${name} pod=${podLogName(pod)}`;
 }
 
 export type StartDecision =
@@ -29,7 +29,7 @@ function lostAttempts(pod: Pod, name: string): number {
 
 /** Decides to start `container` now or after a backoff. */
 export function decideStart(snapshot: PodSnapshot, container: Container): StartDecision {
-  const nowMs = steadyTime(snapshot);
+  const nowMs = monotonicTimeOf(snapshot);
   const failure = snapshot.startFailures.get(container.name);
   if (failure !== undefined && nowMs < failure.retryAtMs) {
     const { later, retryAtMs } = failure;

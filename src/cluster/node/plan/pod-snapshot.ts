@@ -107,7 +107,7 @@ export interface PodSnapshot {
   readonly steadyMs?: number;
 }
 
-export function steadyTime({ steadyMs, nowMs }: PodSnapshot): number {
+export function monotonicTimeOf({ steadyMs, nowMs }: PodSnapshot): number {
   return steadyMs ?? nowMs;
 }
 
@@ -156,7 +156,7 @@ export function isSidecar(container: Container): boolean {
 }
 
 /** `web-0_default(uid)`: how a kubelet names a pod in its messages. */
-export function podText(pod: Pod): string {
+export function podLogName(pod: Pod): string {
   const { name, namespace, uid } = pod.metadata;
   return `${name}_${namespace}(${uid})`;
 }

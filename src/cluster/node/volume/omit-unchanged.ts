@@ -45,7 +45,7 @@ END { emit() }`;
  * nothing to omit or lacks a tool, and the caller then copies everything. A name with a line break
  * could forge a row of the table, so such a file is never omitted.
  */
-export const COPY_CHANGED = `
+export const COPY_CHANGED_SCRIPT = `
 list_ranges() {
   timeout ${SEARCH_SECONDS_MAX} find "$1" -xdev -type f -links 1 -size +${OMITTED_FILE_BYTES}c \\
     ! -newerct "@$4" ! -path '*\n*' -exec filefrag -e -b1024 {} + >"$3/files" &&

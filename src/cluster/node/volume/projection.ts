@@ -9,7 +9,7 @@ import type {
   VolumeProjection,
 } from '../../../core/api/generated/types.ts';
 import { namespaceOf } from '../../../core/api/meta/object.ts';
-import { commonUser } from '../plan/container-user.ts';
+import { commonRunAsUser } from '../plan/container-user.ts';
 import { fieldValue, resourceValue } from '../plan/field-ref.ts';
 import type { PodFacts } from '../plan/field-ref.ts';
 import type { VolumeFile } from './atomic-writer.ts';
@@ -132,7 +132,7 @@ export function downwardFiles(
  * user can read the token. Access for `fsGroup` is granted separately, for the whole volume.
  */
 function tokenAccess(pod: Pod, mode: number): Pick<VolumeFile, 'mode' | 'owner'> {
-  const owner = commonUser(pod);
+  const owner = commonRunAsUser(pod);
   const isPrivate = owner !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
   return { mode: isPrivate ? TOKEN_MODE : mode, owner };
 }

@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { exists } from '../../../core/base/path-exists.ts';
 import { runOrThrow, type CommandRunner } from '../runtime/command-runner.ts';
-import { COPY_CHANGED } from './omit-unchanged.ts';
+import { COPY_CHANGED_SCRIPT } from './omit-unchanged.ts';
 import { diskFile } from './volume-disks.ts';
 
 export interface VolumeCopy {
@@ -29,7 +29,7 @@ const COPY_SCRIPT = `
 trap '' PIPE
 unchanged_since=$1
 shift
-${COPY_CHANGED}
+${COPY_CHANGED_SCRIPT}
 each() { act=$1; shift; while [ $# -gt 0 ]; do "$act" "$1" "$2" "$3" "$4" || return 1; shift 4; done; }
 writers() { grep -lF -- "/\${1##*/}" /proc/[0-9]*/mountinfo 2>/dev/null | cut -d / -f 3; }
 stop() {

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadEngines } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
 import type { Json } from '../meta/object.ts';
 import { evaluateJsonPath } from './json-path.ts';
 import { prune } from './prune.ts';
@@ -8,7 +8,7 @@ import type { Schema } from './structural-schema.ts';
 import { validateValue } from './validate-value.ts';
 import { byVersionPriority } from './version-priority.ts';
 
-beforeAll(loadEngines);
+beforeAll(loadSchemaCompilers);
 
 function causes(schema: Schema, a: Json): string[] {
   const root: Schema = { type: 'object', properties: { a: schema } };

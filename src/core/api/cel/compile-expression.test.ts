@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadEngines } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import { CelEvaluationError, compileExpression } from './compile-expression.ts';
 
-beforeAll(loadEngines);
+beforeAll(loadSchemaCompilers);
 
 const schema: Schema = {
   type: 'object',

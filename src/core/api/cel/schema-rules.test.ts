@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { loadEngines } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import { fieldPath } from '../meta/field-errors.ts';
 import type { Json } from '../meta/object.ts';
@@ -7,7 +7,7 @@ import { checkSchemaRules } from './check-schema-rules.ts';
 import { compileRule } from './compile-rule.ts';
 import { compileSchemaRules } from './schema-rules.ts';
 
-beforeAll(loadEngines);
+beforeAll(loadSchemaCompilers);
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
 

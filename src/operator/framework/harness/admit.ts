@@ -9,7 +9,7 @@ import { DEFAULT_VERSION } from '../../../core/api/emulated-version.ts';
 import type { StatusCause } from '../../../core/api/generated/types.ts';
 import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
-import { loadEngines } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
+import { loadSchemaCompilers } from '../../../cluster/apiserver/custom-resources/load-engines.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 
 const CONTEXT = {
@@ -23,7 +23,7 @@ export async function admitObject(
   given: object,
   before: object | undefined,
 ): Promise<KubernetesObject> {
-  await loadEngines();
+  await loadSchemaCompilers();
   const definition = structuredClone(kind.definition);
   definitionRules.applyDefaults(definition, CONTEXT);
   definitionRules.prepareForCreate(definition, CONTEXT);

@@ -3,7 +3,7 @@ import type { NetworkPolicy } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import {
   judgeConnection,
-  ownAddresses,
+  alwaysAllowedAddresses,
   type Connection,
   type Direction,
   type ConnectionEnd,
@@ -88,7 +88,7 @@ function endReport(
   const name = own.pod && nameOf(own.pod);
   const message = () => {
     if (name === undefined) return `${own.address} is not a pod, so no policies apply to it`;
-    if (ownAddresses(own).includes(other.address))
+    if (alwaysAllowedAddresses(own).includes(other.address))
       return 'traffic between a pod and its own node is always allowed';
     if (policies.length === 0) return `no policy isolates ${name}`;
     const named = `the NetworkPolicy ${listed(policies)}`;

@@ -19,7 +19,7 @@ import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import type { CelType } from '../../../../core/api/cel/language/types.ts';
-import { isExempt } from '../match-request.ts';
+import { isExemptFromAdmission } from '../match-request.ts';
 import { thenOrNow } from '../when-done.ts';
 
 /** An expression with its field path and compile options. */
@@ -46,7 +46,7 @@ const BOOL: readonly string[] = ['bool'];
  */
 export function checkExpressions(request: AdmissionRequest): void | Promise<void> {
   const { operation, object, target } = request;
-  if (!isExempt(request) || operation === 'delete') return undefined;
+  if (!isExemptFromAdmission(request) || operation === 'delete') return undefined;
   const placed = expressionsOf(object);
   if (placed.length === 0) return undefined;
   return thenOrNow(whenExpressionsLoad(), () => {

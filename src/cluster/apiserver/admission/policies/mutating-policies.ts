@@ -20,8 +20,8 @@ import {
   whenExpressionsLoad,
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
-import { isExempt } from '../match-request.ts';
-import { replaceWith } from '../replace-object.ts';
+import { isExemptFromAdmission } from '../match-request.ts';
+import { replaceRequestObject } from '../replace-object.ts';
 import { thenOrNow } from '../when-done.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
@@ -40,7 +40,7 @@ export function mutateByPolicies(
   { again }: { again: boolean },
 ): boolean | Promise<boolean> {
   const isObject = request.operation === 'create' || request.operation === 'update';
-  if (isExempt(request) || !isObject || request.kind) return false;
+  if (isExemptFromAdmission(request) || !isObject || request.kind) return false;
   const meetings = policyMatchesOf(request, kinds).filter(
     ({ policy }) => !again || policy.spec?.reinvocationPolicy === 'IfNeeded',
   );
@@ -75,7 +75,7 @@ async function mutateBy(request: AdmissionRequest, meeting: MutatingMeeting): Pr
     const scope = await scopeOfPolicyMatch(request, meeting);
     const current = await matched.form.to(request.object);
     const wanted = mutated(scope, mutation, { current, resource: matched.form.resource });
-    if (wanted !== undefined) await replaceWith(request, wanted, matched.form);
+    if (wanted !== undefined) await replaceRequestObject(request, wanted, matched.form);
   }
 }
 

@@ -12,7 +12,7 @@ import type { ResourceDefinition } from '../../../../core/api/resource-definitio
 import { collectionPrefix } from '../../registry/object-keys.ts';
 import { listObjects } from '../../registry/object-store.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { ExpressionError, scopeOf, withVariables } from '../expressions.ts';
+import { ExpressionError, expressionScopeOf, withPolicyVariables } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { conditionsHold } from '../match-conditions.ts';
 import { convertMatched, matchRequest } from '../match-request.ts';
@@ -120,7 +120,7 @@ export function scopeOfPolicyMatch(
   const { paramKind, variables = [] } = policy.spec ?? {};
   const scope = thenOrNow(convertMatched(request, matched), (converted) =>
     thenOrNow(params && paramKind && convertParams(request, paramKind, params), (shown) =>
-      withVariables(scopeOf(request, converted), shown, variables),
+      withPolicyVariables(expressionScopeOf(request, converted), shown, variables),
     ),
   );
   if (!(scope instanceof Promise)) return scope;

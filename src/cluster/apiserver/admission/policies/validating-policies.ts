@@ -17,7 +17,7 @@ import {
   whenExpressionsLoad,
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
-import { isExempt, matchRequest } from '../match-request.ts';
+import { isExemptFromAdmission, matchRequest } from '../match-request.ts';
 import { allOrNow, thenOrNow } from '../when-done.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
@@ -46,7 +46,7 @@ interface Violation {
  * converted.
  */
 export function validateByPolicies(request: AdmissionRequest): void | Promise<void> {
-  if (isExempt(request)) return undefined;
+  if (isExemptFromAdmission(request)) return undefined;
   const meetings = [...builtInMeetings(request), ...policyMatchesOf(request, kinds)];
   if (meetings.length === 0) return undefined;
   return thenOrNow(whenExpressionsLoad(), () => {

@@ -5,7 +5,7 @@ import { errorMessage } from '../../../../core/base/errors.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import type { Invocation } from './invocation.ts';
 import { readAnswer, reviewOf, reviewVersionOf } from './review.ts';
-import type { Answer } from './review.ts';
+import type { WebhookResponse } from './review.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const WITHOUT_SIDE_EFFECTS: readonly string[] = ['None', 'NoneOnDryRun'];
@@ -25,7 +25,7 @@ export async function askWebhook(
   request: AdmissionRequest,
   invocation: Invocation,
   asking: WebhookCallContext,
-): Promise<Answer | undefined> {
+): Promise<WebhookResponse | undefined> {
   const { hook } = invocation;
   const { name } = hook;
   if (request.dryRun && !WITHOUT_SIDE_EFFECTS.includes(hook.sideEffects)) {
@@ -51,7 +51,7 @@ async function answerOrFailure(
   request: AdmissionRequest,
   invocation: Invocation,
   { mutating }: WebhookCallContext,
-): Promise<Answer | Error> {
+): Promise<WebhookResponse | Error> {
   const { clientConfig, admissionReviewVersions, timeoutSeconds } = invocation.hook;
   const apiVersion = reviewVersionOf(admissionReviewVersions ?? []);
   if (apiVersion === undefined) {

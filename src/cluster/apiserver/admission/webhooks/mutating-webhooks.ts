@@ -7,8 +7,8 @@ import { applyJsonPatch } from '../../../../core/api/meta/patch/json-patch.ts';
 import type { Json } from '../../../../core/api/meta/object.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
-import { isExempt } from '../match-request.ts';
-import { replaceWith } from '../replace-object.ts';
+import { isExemptFromAdmission } from '../match-request.ts';
+import { replaceRequestObject } from '../replace-object.ts';
 import { thenOrNow } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
 import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
@@ -31,7 +31,7 @@ export function mutateByWebhooks(
   request: AdmissionRequest,
   again: () => void | Promise<void>,
 ): void | Promise<void> {
-  if (isExempt(request)) return undefined;
+  if (isExemptFromAdmission(request)) return undefined;
   const hooks = hooksOf(request.context.store, 'mutating');
   if (!hooks.some((hook) => matchHook(hook, request))) return undefined;
   const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
@@ -97,7 +97,7 @@ async function mutateBy(
     throw internalError(`${what}, which is not supported for this operation`);
   }
   const before = invocation.object as unknown as Json;
-  return replaceWith(request, applyPatch(before, operations), invocation.form);
+  return replaceRequestObject(request, applyPatch(before, operations), invocation.form);
 }
 
 function parsePatch(text: string, name: string): Json[] {

@@ -11,7 +11,7 @@ const API_VERSION = 'admission.k8s.io/v1';
 const BETA_VERSION = 'admission.k8s.io/v1beta1';
 const KIND = 'AdmissionReview';
 
-export interface Answer {
+export interface WebhookResponse {
   readonly allowed: boolean;
   /** Operations of a JSON patch; undefined when nothing is to change. */
   readonly patch: string | undefined;
@@ -119,7 +119,7 @@ function optionsOf({ operation, target, dryRun }: AdmissionRequest): JsonObject 
 export function readAnswer(
   review: unknown,
   { apiVersion, uid, mutating }: ReviewHeader & { mutating: boolean },
-): Answer {
+): WebhookResponse {
   if (!isJsonObject(review)) throw new Error('webhook response was absent');
   const { response } = review;
   if (!isJsonObject(response)) throw new Error('webhook response was absent');

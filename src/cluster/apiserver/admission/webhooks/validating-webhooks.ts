@@ -1,7 +1,7 @@
 // Calls validating webhooks in parallel. The request passes if none rejects it.
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
-import { isExempt } from '../match-request.ts';
+import { isExemptFromAdmission } from '../match-request.ts';
 import { thenOrNow } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
 import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
@@ -9,7 +9,7 @@ import type { ConfiguredHook } from './invocation.ts';
 
 /** Throws the first rejection in webhook order. Returns a promise if a webhook is called. */
 export function validateByWebhooks(request: AdmissionRequest): void | Promise<void> {
-  if (isExempt(request)) return undefined;
+  if (isExemptFromAdmission(request)) return undefined;
   const hooks = hooksOf(request.context.store, 'validating').filter((hook) =>
     matchHook(hook, request),
   );

@@ -6,7 +6,7 @@ import type {
   Service,
 } from '../../../../core/api/generated/types.ts';
 import { admitFlow } from './admit-flow.ts';
-import { exportsHere, readPeerNews } from './peer-exports.ts';
+import { translatePeerExports, readPeerAnnouncement } from './peer-exports.ts';
 
 const metadata = { namespace: 'shop', name: 'web' };
 const flow = { source: '242.1.0.2', address: '10.244.0.7', port: 80, protocol: 'TCP' };
@@ -48,10 +48,11 @@ test('a linked cluster can export only addresses of its own pods, and invalid da
   const told = { ...metadata, since: '', spec: { ports: [] }, labels: {}, annotations: {}, slices };
   const nonsense = [null, 7, { ...told, name: 'a/b' }, { ...told, name: 'c', slices: [{}] }];
   const pods = { network: '10.244.0.0/16', knownAs: '242.2.0.0/16' };
-  const read = (exports: unknown) => exportsHere(readPeerNews({ exports }).exports, pods);
+  const read = (exports: unknown) =>
+    translatePeerExports(readPeerAnnouncement({ exports }).exports, pods);
   const exports = read([told, ...nonsense]);
   expect([...exports.keys()]).toEqual(['shop/web']);
   expect(exports.get('shop/web')?.slices[0]?.endpoints).toEqual([{ addresses: ['242.2.3.7'] }]);
   expect(read({}).size).toBe(0);
-  expect(readPeerNews({ podNetwork: '0.0.0.0/0' }).podNetwork).toBeUndefined();
+  expect(readPeerAnnouncement({ podNetwork: '0.0.0.0/0' }).podNetwork).toBeUndefined();
 });

@@ -19,7 +19,7 @@ export interface ExportedEndpoint {
   readonly pod: Pod | undefined;
 }
 
-export interface AskedFlow {
+export interface RequestedFlow {
   /** The source address, translated for this cluster. */
   readonly source: string;
   readonly address: string;
@@ -29,7 +29,7 @@ export interface AskedFlow {
 }
 
 export function admitFlow(
-  flow: AskedFlow,
+  flow: RequestedFlow,
   endpoints: readonly ExportedEndpoint[],
   policies: readonly NetworkPolicy[],
 ): 'admitted' | 'unknown' | 'stopped' {
@@ -41,7 +41,7 @@ export function admitFlow(
   return judgeConnection(enforced, 'Ingress', connection).isAllowed ? 'admitted' : 'stopped';
 }
 
-function leadsTo({ service, slice, pod }: ExportedEndpoint, flow: AskedFlow): boolean {
+function leadsTo({ service, slice, pod }: ExportedEndpoint, flow: RequestedFlow): boolean {
   // Check the pod's own IP, because the author of a slice could list any address.
   if (pod?.status?.podIP !== flow.address || service.spec?.type === 'ExternalName') return false;
   // The pods of a headless Service may use unlisted ports, unless they share the node's network.

@@ -7,14 +7,14 @@ import {
 } from '../../../../core/api/multicluster/exported-service.ts';
 import type { LinkedPods } from '../../../../core/api/multicluster/stand-ins.ts';
 
-export interface PeerNews {
+export interface PeerAnnouncement {
   /** Undefined if the peer's pods have no network of their own. */
   readonly podNetwork: string | undefined;
   readonly exports: readonly ExportedService[];
 }
 
 /** Parses a peer's announcement, and drops invalid entries. */
-export function readPeerNews(news: unknown): PeerNews {
+export function readPeerAnnouncement(news: unknown): PeerAnnouncement {
   const { podNetwork, exports } = isJsonObject(news) ? news : {};
   return {
     podNetwork: isPodNetwork(podNetwork) ? podNetwork : undefined,
@@ -26,7 +26,7 @@ export function readPeerNews(news: unknown): PeerNews {
  * A peer's exported Services with translated addresses, keyed by `namespace/name`. Endpoints
  * outside the pod network `pods` are left out.
  */
-export function exportsHere(
+export function translatePeerExports(
   exports: readonly ExportedService[],
   pods: LinkedPods | undefined,
 ): Map<string, ExportedService> {

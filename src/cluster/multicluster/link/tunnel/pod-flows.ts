@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
-import { failure } from '../../../net/transport/flow.ts';
+import { errorWithCode } from '../../../net/transport/flow.ts';
 
 /**
  * The connect timeout. It is needed because a partitioned pod neither accepts nor refuses
@@ -18,7 +18,7 @@ const WAITING_BYTES_MAX = 256 * 1024;
 export async function connectStream(host: string, port: number): Promise<Socket> {
   const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, timeout: CONNECT_MS });
   socket.once('timeout', () =>
-    socket.destroy(failure('ETIMEDOUT', 'the connection was not answered')),
+    socket.destroy(errorWithCode('ETIMEDOUT', 'the connection was not answered')),
   );
   await once(socket, 'connect');
   return socket.setTimeout(0).on('error', () => {});

@@ -8,7 +8,7 @@ import { machineSockets, type ListenerSockets } from '../../../net/services/list
 import { acceptFlow, LINK_LISTENER } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
-import type { LinkCarrier } from '../carrier.ts';
+import type { LinkTransport } from '../carrier.ts';
 
 const AGAIN_MS = 15_000;
 
@@ -18,7 +18,7 @@ interface Outside {
   readonly listen: ListenerSockets['listen'];
 }
 
-export interface CarriedPods {
+export interface LinkedPodNetwork {
   readonly network: string;
   /** Tells the network process which networks to forward to the server. */
   readonly setLinked: (networks: readonly string[]) => void;
@@ -28,10 +28,10 @@ export interface CarriedPods {
  * Creates the carrier of tunnels. `inside` is absent if the server runs directly in the host's
  * network.
  */
-export function createLinkCarrier(
-  inside: { readonly outside: Outside; readonly pods: CarriedPods } | undefined,
+export function createLinkTransport(
+  inside: { readonly outside: Outside; readonly pods: LinkedPodNetwork } | undefined,
   logger: Logger,
-): LinkCarrier {
+): LinkTransport {
   const { outside, pods } = inside ?? {};
   const carriesPods = pods !== undefined;
   const tools = {
@@ -50,7 +50,7 @@ export function createLinkCarrier(
 }
 
 function openLinkListener(
-  open: Parameters<LinkCarrier['takeFlows']>[0],
+  open: Parameters<LinkTransport['takeFlows']>[0],
   logger: Logger,
 ): () => void {
   const listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket: Socket) => {

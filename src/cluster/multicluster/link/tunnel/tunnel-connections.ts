@@ -32,7 +32,11 @@ function credentials({ ca, certificate: cert, key }: Settings) {
 }
 
 /** Performs the TLS handshake on an outgoing connection. Throws Error. */
-export async function secure(socket: Duplex, settings: Settings, role: Role): Promise<TLSSocket> {
+export async function tlsHandshake(
+  socket: Duplex,
+  settings: Settings,
+  role: Role,
+): Promise<TLSSocket> {
   socket.on('error', () => {});
   try {
     const peer = { servername: settings.peerName, ALPNProtocols: [PROTOCOLS[role]] };

@@ -10,7 +10,7 @@ import { systemClock, type Clock } from '../../../../core/base/clock.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
 import type { TunnelOptions } from '../carrier.ts';
 import { machineSockets } from '../../../net/services/listener-sockets.ts';
-import { join, type Flow } from '../../../net/transport/flow.ts';
+import { pipeBothWays, type Flow } from '../../../net/transport/flow.ts';
 import { connectStream } from './pod-flows.ts';
 import { LinkTunnel } from './tunnel.ts';
 
@@ -154,7 +154,7 @@ test('more connections are broken off than HTTP/2 lets a client reset, and other
     // The pod does not see the reset of a connection that it has not accepted yet.
     stream.write('hello');
     await once(stream, 'data');
-    join(local, stream);
+    pipeBothWays(local, stream);
     local.destroy(new Error('reset'));
   };
   for (let round = 0; round < 30; round++) await Promise.all(Array.from({ length: 50 }, breakOff));

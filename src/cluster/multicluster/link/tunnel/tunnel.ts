@@ -9,9 +9,15 @@ import type { Clock, Timer } from '../../../../core/base/clock.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { Tunnel, TunnelOptions } from '../carrier.ts';
 import { readLines } from '../../../net/control-channel.ts';
-import { acceptFlow, requestFlow, failure, join, type Flow } from '../../../net/transport/flow.ts';
+import {
+  acceptFlow,
+  requestFlow,
+  errorWithCode,
+  pipeBothWays,
+  type Flow,
+} from '../../../net/transport/flow.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
-import { acceptPeer, secure, type MachineSockets, type Role } from './tunnel-connections.ts';
+import { acceptPeer, tlsHandshake, type MachineSockets, type Role } from './tunnel-connections.ts';
 import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
 
 export interface TunnelTools extends MachineSockets {
@@ -98,7 +104,7 @@ export class LinkTunnel implements Tunnel {
   async open(flow: Flow | 'api'): Promise<Duplex> {
     const session = this.#asking;
     if (!session || session.closed || session.destroyed || !this.isHeard) {
-      throw failure(
+      throw errorWithCode(
         'EHOSTUNREACH',
         `the link is down: ${this.state.message ?? 'the connection was lost'}`,
       );
@@ -166,7 +172,7 @@ export class LinkTunnel implements Tunnel {
     const [host, port] = [settings.dial?.host, this.#peerPort];
     if (host === undefined || port === undefined || this.#isClosed) return;
     try {
-      this.#take(await secure(await this.#tools.dial(host, port), settings, role), role);
+      this.#take(await tlsHandshake(await this.#tools.dial(host, port), settings, role), role);
     } catch (error) {
       this.#problems.dial = `${host}:${port} is unreachable: ${errorMessage(error)}`;
     }
@@ -214,7 +220,7 @@ export class LinkTunnel implements Tunnel {
     else if (path === '/api') {
       const { host, port } = this.#options.api;
       connectStream(host, port).then(
-        (api) => join(stream, api),
+        (api) => pipeBothWays(stream, api),
         (error: unknown) => stream.destroy(error as Error),
       );
     } else if (path === '/news') {
@@ -232,8 +238,8 @@ export class LinkTunnel implements Tunnel {
     const admission = this.#options.admit(flow);
     // A denied connection times out, as it does within a cluster.
     if (admission === 'stopped')
-      throw failure('ETIMEDOUT', 'a NetworkPolicy denies the connection');
-    if (admission === 'unknown') throw failure('EHOSTUNREACH', 'the Service is not exported');
+      throw errorWithCode('ETIMEDOUT', 'a NetworkPolicy denies the connection');
+    if (admission === 'unknown') throw errorWithCode('EHOSTUNREACH', 'the Service is not exported');
     const connect = flow.protocol === 'tcp' ? connectStream : connectDatagrams;
     return await connect(flow.address, flow.port);
   }

@@ -1,7 +1,7 @@
 // Applies a rule's filters to a request: header changes, path rewrites and redirects.
 import type { HeaderModifier, UrlChange } from '../../../../core/api/gateway/gateway-resources.ts';
 import { servesHost, withoutLastSlash, type RequestFacts } from './match-request.ts';
-import { USUAL_PORT, type Changes, type Rule, type Scheme, type Site } from './routes.ts';
+import { DEFAULT_PORT, type Changes, type Rule, type Scheme, type PortRoutes } from './routes.ts';
 
 /** Keyed by lower-case header name. */
 export type Headers = Map<string, string | string[]>;
@@ -29,7 +29,7 @@ export function changedPath(change: UrlChange | undefined, { match }: Rule, path
 
 /** The listener on which a request arrived. */
 export interface RequestListener {
-  readonly site: Site;
+  readonly site: PortRoutes;
   readonly scheme: Scheme;
   readonly port: number;
   /** The ports that replace 80 and 443 on this machine. */
@@ -44,7 +44,7 @@ export function redirectLocation(
   const scheme = (redirect.scheme ?? entrance.scheme) as Scheme;
   const host = redirect.hostname ?? request.host;
   const { listenerPort = entrance.port } = rule;
-  const named = redirect.port ?? (redirect.scheme ? USUAL_PORT[scheme] : listenerPort);
+  const named = redirect.port ?? (redirect.scheme ? DEFAULT_PORT[scheme] : listenerPort);
   // Redirect to the port that the host actually serves. A client that arrived on a remapped port
   // could not follow a redirect to the Gateway's declared port.
   const isOurs =
@@ -52,8 +52,8 @@ export function redirectLocation(
     entrance.site.rules.some((other) => other.hostname !== '' && servesHost(other, host));
   const isMoved = isOurs && entrance.port !== listenerPort;
   const isNamedHere = scheme === entrance.scheme && named === listenerPort;
-  const moved = isNamedHere || named === USUAL_PORT[scheme] ? entrance.ports[scheme] : undefined;
+  const moved = isNamedHere || named === DEFAULT_PORT[scheme] ? entrance.ports[scheme] : undefined;
   const port = (isMoved ? moved : undefined) ?? named;
-  const origin = `${scheme}://${host}${port === USUAL_PORT[scheme] ? '' : `:${port}`}`;
+  const origin = `${scheme}://${host}${port === DEFAULT_PORT[scheme] ? '' : `:${port}`}`;
   return `${origin}${changedPath(redirect, rule, request.path)}${request.search}`;
 }

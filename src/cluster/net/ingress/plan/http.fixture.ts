@@ -9,7 +9,7 @@ import type { EndpointSlice, Service } from '../../../../core/api/generated/type
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Facts } from './facts.ts';
 import { findRule } from './match-request.ts';
-import type { Site } from './routes.ts';
+import type { PortRoutes } from './routes.ts';
 
 /** `key` is `name` in `shop`, or `namespace/name`. */
 export function made<T extends KubernetesObject>(kind: string, key: string, parts: object): T {
@@ -68,7 +68,7 @@ export function factsWith(grants: readonly ReferenceGrant['spec'][] = []): Facts
 
 /** The name of the Service that gets `METHOD host/path`, or the status that says why none does. */
 export function whoGets(
-  site: Site,
+  site: PortRoutes,
   line: string,
   headers: Record<string, string> = {},
 ): string | number {

@@ -2,7 +2,7 @@
 // Ingresses.
 import { compilePattern } from '../../../../core/api/meta/pattern.ts';
 import { bySpecificHost, coversHost } from './hostnames.ts';
-import type { Backend, Match, Rule, Site, ValueCheck } from './routes.ts';
+import type { Backend, Match, Rule, PortRoutes, ValueCheck } from './routes.ts';
 
 export interface RequestFacts {
   readonly method: string;
@@ -15,7 +15,7 @@ export interface RequestFacts {
 }
 
 /** Among rules of equal precedence, the earlier site's rule wins. */
-export function mergeSites(sites: readonly Site[]): Site {
+export function mergeSites(sites: readonly PortRoutes[]): PortRoutes {
   return {
     rules: sites.flatMap(({ rules }) => rules).toSorted(byPrecedence),
     certificates: sites
@@ -36,7 +36,7 @@ function meritsOf({ match, isFallback }: Rule): number[] {
   return [...kinds, path.length, Number(method !== undefined), headers.length, query.length];
 }
 
-export function findRule({ rules }: Site, request: RequestFacts): Rule | undefined {
+export function findRule({ rules }: PortRoutes, request: RequestFacts): Rule | undefined {
   return rules.find((rule) => servesHost(rule, request.host) && matches(rule.match, request));
 }
 

@@ -12,7 +12,7 @@ import { present } from '../../../../core/base/pure/assert.ts';
 import { changedPath, redirectLocation } from './change-request.ts';
 import { factsWith, gatewayWith, routeWith, to, whoGets } from './http.fixture.ts';
 import { chooseBackend } from './match-request.ts';
-import { gatewayPorts, sharedSite } from './plan-ports.ts';
+import { gatewayPorts, sharedPortRoutes } from './plan-ports.ts';
 import { planGateways } from './plan-gateways.ts';
 import { gatewayStatus, parentStatuses } from './plan-status.ts';
 import { NO_CHANGES } from './routes.ts';
@@ -25,7 +25,7 @@ function plan(gateway: Gateway, routes: Route[], facts = factsWith()) {
   const all = planGateways({ gateways: [gateway], routes }, facts);
   return {
     own: present(all.gateways[0], 'a plan'),
-    site: sharedSite('http', { ...all, ingresses: [] }),
+    site: sharedPortRoutes('http', { ...all, ingresses: [] }),
     parents: all.routes.flatMap((route) => parentStatuses(route, 'now')),
   };
 }

@@ -13,11 +13,11 @@ import { oldestFirst, type Facts, type Problem } from './facts.ts';
 import { bySpecificHost, commonHost } from './hostnames.ts';
 import { allowsRoute, planListener, type ListenerPlan } from './plan-listeners.ts';
 import { planRoute, type RoutePlan } from './plan-route.ts';
-import type { Rule, Site } from './routes.ts';
+import type { Rule, PortRoutes } from './routes.ts';
 
 export interface ServedListener extends ListenerPlan {
   readonly routes: Set<Route>;
-  readonly site: Site & { readonly rules: Rule[] };
+  readonly site: PortRoutes & { readonly rules: Rule[] };
 }
 
 export interface GatewayPlan {

@@ -7,12 +7,18 @@ import {
 } from '../../../../core/api/networking/nginx-annotations.ts';
 import type { Facts, Problem } from './facts.ts';
 import { findUpstream } from './find-upstream.ts';
-import { NO_CHANGES, type HostCertificate, type Match, type Rule, type Site } from './routes.ts';
+import {
+  NO_CHANGES,
+  type HostCertificate,
+  type Match,
+  type Rule,
+  type PortRoutes,
+} from './routes.ts';
 
 export interface IngressPlan {
   readonly ingress: Ingress;
   /** The routes, which are the same for HTTP and HTTPS. */
-  readonly site: Site;
+  readonly site: PortRoutes;
   readonly problems: readonly Problem[];
   /** The problems that concern TLS. */
   readonly tlsProblems: readonly Problem[];

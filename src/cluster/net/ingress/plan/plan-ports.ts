@@ -4,7 +4,7 @@ import type { Pod, Service } from '../../../../core/api/generated/types.ts';
 import { mergeSites } from './match-request.ts';
 import type { GatewayPlan } from './plan-gateways.ts';
 import type { IngressPlan } from './plan-ingress.ts';
-import { SCHEMES, type Scheme, type Site } from './routes.ts';
+import { SCHEMES, type Scheme, type PortRoutes } from './routes.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
@@ -12,16 +12,16 @@ export interface PortPlan {
   readonly address: string;
   readonly port: number;
   readonly scheme: Scheme;
-  readonly site: Site;
+  readonly site: PortRoutes;
 }
 
 /**
  * Merges all routes for the shared port on 127.0.0.1, where only hosts and paths distinguish them.
  */
-export function sharedSite(
+export function sharedPortRoutes(
   scheme: Scheme,
   { ingresses, gateways }: { ingresses: readonly IngressPlan[]; gateways: readonly GatewayPlan[] },
-): Site {
+): PortRoutes {
   const listeners = gateways.flatMap((one) => one.listeners).filter((one) => one.scheme === scheme);
   return mergeSites([...ingresses, ...listeners].map(({ site }) => site));
 }
@@ -35,7 +35,11 @@ export function gatewayPorts(
   shared: Readonly<Partial<Record<Scheme, number>>>,
 ): PortPlan[] {
   const byPort = new Map<number, PortPlan>();
-  const add = (port: number | undefined, scheme: Scheme, sites: readonly { site: Site }[]) => {
+  const add = (
+    port: number | undefined,
+    scheme: Scheme,
+    sites: readonly { site: PortRoutes }[],
+  ) => {
     if (port === undefined || byPort.has(port) || sites.length === 0) return;
     byPort.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
   };

@@ -10,7 +10,7 @@ import type { Target } from '../../services/plan/traffic.ts';
 
 export type Scheme = 'http' | 'https';
 export const SCHEMES: readonly Scheme[] = ['http', 'https'];
-export const USUAL_PORT: Readonly<Record<Scheme, number>> = { http: 80, https: 443 };
+export const DEFAULT_PORT: Readonly<Record<Scheme, number>> = { http: 80, https: 443 };
 /** The fallbacks for when ports 80 and 443 are unavailable. */
 const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 };
 
@@ -18,10 +18,10 @@ const SPARE_PORT: Readonly<Record<Scheme, number>> = { http: 8080, https: 8443 }
  * The host ports to try for a scheme, in order. Ports that the configuration maps to other node
  * ports are left out.
  */
-export function usualPorts(scheme: Scheme, mappings: readonly PortMapping[] = []): number[] {
-  const others = mappings.filter(({ nodePort }) => nodePort !== USUAL_PORT[scheme]);
+export function candidatePorts(scheme: Scheme, mappings: readonly PortMapping[] = []): number[] {
+  const others = mappings.filter(({ nodePort }) => nodePort !== DEFAULT_PORT[scheme]);
   const ports = [
-    mappedPort(USUAL_PORT[scheme], mappings) ?? USUAL_PORT[scheme],
+    mappedPort(DEFAULT_PORT[scheme], mappings) ?? DEFAULT_PORT[scheme],
     SPARE_PORT[scheme],
   ];
   return ports.filter((port) => !others.some(({ at }) => at.port === port));
@@ -101,10 +101,10 @@ export interface HostCertificate extends KeyPair {
 }
 
 /** The rules and certificates of one port. */
-export interface Site {
+export interface PortRoutes {
   /** The first matching rule wins. */
   readonly rules: readonly Rule[];
   readonly certificates: readonly HostCertificate[];
 }
 
-export const NO_SITE: Site = { rules: [], certificates: [] };
+export const NO_ROUTES: PortRoutes = { rules: [], certificates: [] };

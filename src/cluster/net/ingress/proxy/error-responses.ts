@@ -2,7 +2,7 @@
 import { isLoopback } from '../../../../core/api/meta/ip-address.ts';
 import type { RequestListener } from '../plan/change-request.ts';
 import type { RequestFacts } from '../plan/match-request.ts';
-import { USUAL_PORT, type Refusal } from '../plan/routes.ts';
+import { DEFAULT_PORT, type Refusal } from '../plan/routes.ts';
 import type { Exchange } from './exchange.ts';
 
 /**
@@ -52,7 +52,7 @@ export function respondNoRoute(
   if (!isLoopback(request.host) && !request.host.endsWith('.localhost')) {
     return refuse(exchange, { status: 404, message: title });
   }
-  const suffix = port === USUAL_PORT[scheme] ? '' : `:${port}`;
+  const suffix = port === DEFAULT_PORT[scheme] ? '' : `:${port}`;
   const known = new Map(
     site.rules.map(({ hostname, match, source }) => {
       const url = `${scheme}://${hostname || 'localhost'}${suffix}${match.path}`;

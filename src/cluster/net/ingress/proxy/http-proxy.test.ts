@@ -32,7 +32,7 @@ import {
   subjectName,
 } from '../../../../core/pki/certificate-builder.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import { NO_CHANGES, type Rule, type Scheme, type Site } from '../plan/routes.ts';
+import { NO_CHANGES, type Rule, type Scheme, type PortRoutes } from '../plan/routes.ts';
 import { machineSockets } from '../../services/listener-sockets.ts';
 import { createHttpProxy } from './http-proxy.ts';
 
@@ -64,7 +64,7 @@ async function portOf(server: Server): Promise<number> {
 
 interface Setting extends Partial<Rule> {
   readonly scheme?: Scheme;
-  readonly certificates?: Site['certificates'];
+  readonly certificates?: PortRoutes['certificates'];
 }
 
 /** A listener that forwards to these ports. */

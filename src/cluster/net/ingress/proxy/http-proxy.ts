@@ -6,7 +6,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { HttpListener, HttpProxy } from '../http-listeners.ts';
 import type { RequestListener } from '../plan/change-request.ts';
-import { NO_SITE } from '../plan/routes.ts';
+import { NO_ROUTES } from '../plan/routes.ts';
 import type { ListenerSockets } from '../../services/listener-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
 import { plainExchange, streamExchange, upgradeExchange, type Exchange } from './exchange.ts';
@@ -41,7 +41,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
   };
   const openListener = (server: Server, scheme: RequestListener['scheme']): HttpListener => {
     const { port } = server.address() as AddressInfo;
-    let entrance: RequestListener = { scheme, port, site: NO_SITE, ports: {} };
+    let entrance: RequestListener = { scheme, port, site: NO_ROUTES, ports: {} };
     const { speak, stop } = createHttpServers(
       (exchange) => void forwardRequest(exchange, entrance, { client, clock, turn }),
     );
@@ -67,7 +67,7 @@ export function createHttpProxy({ listen, issue, resolve, clock }: HttpProxyOpti
       port,
       serve: (content) => void (entrance = { ...entrance, ...content }),
       close() {
-        entrance = { ...entrance, site: NO_SITE };
+        entrance = { ...entrance, site: NO_ROUTES };
         server.close();
         stop();
       },

@@ -5,14 +5,14 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, createServer, TLSSocket, type Server } from 'node:tls';
 import { coversHost } from '../plan/hostnames.ts';
-import type { HostCertificate, Site } from '../plan/routes.ts';
+import type { HostCertificate, PortRoutes } from '../plan/routes.ts';
 
 export type KeyPair = Omit<HostCertificate, 'hostname'>;
 
 export interface TlsTerminationOptions {
   /** A certificate of the cluster's CA. */
   readonly issue: (names: readonly string[]) => KeyPair;
-  readonly site: () => Site;
+  readonly site: () => PortRoutes;
   readonly onSecure: (socket: TLSSocket) => void;
 }
 

@@ -10,7 +10,7 @@ import { addressNumber, blockRanges, EVERY_ADDRESS, merged, type Range } from '.
 import {
   isolates,
   isPeer,
-  ownAddresses,
+  alwaysAllowedAddresses,
   portRanges,
   rulesOf,
   type Direction,
@@ -67,7 +67,7 @@ export function planPolicies(snapshot: PolicySnapshot): PolicyPlan | undefined {
   if (isolated.length === 0) return undefined;
   const own = isolated.flatMap((member) =>
     numbersOf([member.address]).flatMap((from) =>
-      numbersOf(ownAddresses(member)).map((to) => [from, to] as const),
+      numbersOf(alwaysAllowedAddresses(member)).map((to) => [from, to] as const),
     ),
   );
   return { pods: rangesOf(snapshot.members), own, egress: egress.plan, ingress: ingress.plan };

@@ -111,7 +111,7 @@ export function coversPort(
 }
 
 /** The addresses that no policy blocks for a pod: its own and its node's. */
-export function ownAddresses({ address, nodeAddress }: ConnectionEnd): string[] {
+export function alwaysAllowedAddresses({ address, nodeAddress }: ConnectionEnd): string[] {
   return nodeAddress === undefined ? [address] : [address, nodeAddress];
 }
 
@@ -124,7 +124,8 @@ export function judgeConnection(
   const { from, to } = connection;
   const [own, other] = direction === 'Ingress' ? [to, from] : [from, to];
   const { pod } = own;
-  if (!pod || ownAddresses(own).includes(other.address)) return { isAllowed: true, policies: [] };
+  if (!pod || alwaysAllowedAddresses(own).includes(other.address))
+    return { isAllowed: true, policies: [] };
   const isolating = policies.filter((policy) => isolates(policy, direction, pod));
   const allowing = isolating.filter((policy) =>
     rulesOf(policy, direction).some(

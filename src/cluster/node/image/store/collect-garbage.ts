@@ -15,7 +15,7 @@ import {
   type StoreContext,
 } from './store-context.ts';
 import { imageUsers } from './store-users.ts';
-import { createWorkspace, namesIn, whileCollecting, type Workspace } from './workspace.ts';
+import { createWorkspace, namesIn, whileCollectingGarbage, type Workspace } from './workspace.ts';
 
 export interface CollectedGarbage {
   /** Ids of the removed images. */
@@ -42,7 +42,7 @@ export async function collectGarbage(
 ): Promise<CollectedGarbage> {
   const workspace = createWorkspace(importsOf(context));
   try {
-    return whileCollecting(workspace, (claimed) => {
+    return whileCollectingGarbage(workspace, (claimed) => {
       const names = readNames(context);
       const plan = decide(context, { claimed, names }, options);
       const { images, freedBytes, kept = [] } = plan;

@@ -8,7 +8,7 @@ import { ManualClock } from '../../../../core/base/manual-clock.ts';
 import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import { recordContainer } from './container-record.fixture.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
-import { noteUse, registerCluster } from './store-users.ts';
+import { markImageInUse, registerCluster } from './store-users.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
@@ -58,7 +58,7 @@ test('an image that is a volume of a pod stays, also if only a part is mounted',
 
 test('a cluster in another container counts for a week after its last sign of life', async () => {
   const runtime = register('elsewhere');
-  noteUse(store.directory, runtime, image);
+  markImageInUse(store.directory, runtime, image);
   const [folder = ''] = readdirSync(join(store.directory, 'users'));
   const file = join(store.directory, 'users', folder, 'cluster.json');
   writeFileSync(file, JSON.stringify({ runtimeDirectory: runtime, seenFrom: 'elsewhere' }));

@@ -50,7 +50,7 @@ export function registerCluster(store: string, runtimeDirectory: string, nowMs: 
 }
 
 /** Marks an image as in use, for clusters that cannot read this cluster's container records. */
-export function noteUse(store: string, runtimeDirectory: string, image: string): void {
+export function markImageInUse(store: string, runtimeDirectory: string, image: string): void {
   const file = join(folderOf(store, runtimeDirectory), digestName(image));
   if (!existsSync(file)) writeFileSync(file, '');
 }

@@ -2,7 +2,7 @@
 // hidden entry, so that readers of layers need only one mechanism.
 import { DirectoryNode, WHITEOUT } from './layer-tree.ts';
 
-export interface Hidden {
+export interface HiddenEntry {
   readonly path: string;
   /** Set for a parent directory that must be created to hold whiteouts. */
   readonly directory?: DirectoryNode;
@@ -13,8 +13,8 @@ export interface Hidden {
  * Returns the whiteouts and their parent directories, in the order to write them. A whiteout that
  * hides nothing is omitted, because an overlay would show it as a file.
  */
-export function listHidden(own: DirectoryNode, lower: DirectoryNode | undefined): Hidden[] {
-  const found: Hidden[] = [];
+export function listHidden(own: DirectoryNode, lower: DirectoryNode | undefined): HiddenEntry[] {
+  const found: HiddenEntry[] = [];
   if (lower) collect({ own, lower, path: '', hides: false }, found);
   return found;
 }
@@ -28,7 +28,7 @@ interface Pair {
   readonly hides: boolean;
 }
 
-function collect({ own, lower, path, hides }: Pair, found: Hidden[]): void {
+function collect({ own, lower, path, hides }: Pair, found: HiddenEntry[]): void {
   const hidesAll = hides || own.hidesLower;
   if (hidesAll) hideAll(own, lower);
   for (const [name, node] of own.entries) {

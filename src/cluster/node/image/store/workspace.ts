@@ -68,7 +68,7 @@ export async function protectFromCollection(
  * Calls the synchronous function `collect` with the names that running processes have claimed, and
  * signals meanwhile that a garbage collection is in progress.
  */
-export function whileCollecting<T>(
+export function whileCollectingGarbage<T>(
   workspace: Workspace,
   collect: (claimed: ReadonlySet<string>) => T,
 ): T {

@@ -32,7 +32,7 @@ export const SHM_MOUNT = '/run/ordinal/shm';
 /** Inside the namespace: the output of the kubelets' commands. The node number is appended. */
 export const COMMANDS_DIRECTORY = '/run/ordinal/commands';
 /** Inside the namespace: containers' writable layers, if the disk cannot hold them. */
-export const CHANGES_MOUNT = '/run/ordinal/changes';
+export const WRITABLE_LAYERS_MOUNT = '/run/ordinal/changes';
 /** Inside the namespace: one directory per pod with its uts and ipc namespaces. */
 export const PODS_MOUNT = '/run/ordinal/pod';
 
@@ -53,7 +53,7 @@ const TERMINATION_LOG = 'termination-log';
  * Service connection that it translates. So disable ICMP redirects and, if br_netfilter is loaded,
  * filtering of the same packets on the bridge.
  */
-export const ROUTE_PODS = `(
+export const POD_ROUTING_SCRIPT = `(
   cd /proc/sys/net
   echo 1 >ipv4/ip_forward
   for device in all default ${BRIDGE_NAME}; do
@@ -87,7 +87,7 @@ const NEIGHBOUR_WAIT_MS = 250;
  */
 const setUpScript = ({ gateway }: AddressPlan) => `set -e
 umask 022
-${ROUTE_PODS}
+${POD_ROUTING_SCRIPT}
 { echo 1 >${NO_IPV6}; } 2>/dev/null || :
 ip -batch - <<END &
 link set lo up

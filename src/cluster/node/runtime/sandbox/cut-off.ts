@@ -9,7 +9,7 @@ import {
   SERVICE_NETWORK,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
-import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
+import { RULES, REORDER_LOCAL_RULE } from './routing-rules.ts';
 
 const USUAL = RULES.usual;
 /** A routing table that sends packets to a nonexistent neighbour. */
@@ -27,7 +27,7 @@ export function agentAddress(plan: AddressPlan, nodeIndex: number): string {
 /** The `ip` commands for the setup that all partitioned nodes share. */
 function prepare(plan: AddressPlan): string {
   const nobody = plan.podAddress(255, 254);
-  return `${RULES_BEFORE_LOCAL}
+  return `${REORDER_LOCAL_RULE}
 neigh replace ${nobody} lladdr ${NOWHERE.mac} nud permanent dev ${BRIDGE_NAME}
 route replace default via ${nobody} dev ${BRIDGE_NAME} onlink table ${NOWHERE.table}`;
 }

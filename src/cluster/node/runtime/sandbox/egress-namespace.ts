@@ -11,7 +11,7 @@ import {
   EGRESS_ADDRESS,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
-import { ROUTE_PODS } from './cluster-namespace.ts';
+import { POD_ROUTING_SCRIPT } from './cluster-namespace.ts';
 
 /** The namespace file, as seen inside the cluster namespace. */
 export const EGRESS_NAMESPACE = '/run/ordinal/way-out';
@@ -93,7 +93,7 @@ END2
 const setUp = ({ gateway, podNetwork }: AddressPlan) => `set -e
 redirects=$(cat /proc/sys/net/ipv4/conf/all/send_redirects)
 if [ $redirects = 1 ]; then # made by an earlier release, and so are the pods
-  ${ROUTE_PODS}
+  ${POD_ROUTING_SCRIPT}
   for pod in /run/netns/*; do
     [ ! -e "$pod" ] || nsenter --net="$pod" ip -force -batch - <<END || :
 route add ${gateway} dev eth0

@@ -5,7 +5,7 @@
 import { KUBELET_PORT } from '../../../../core/base/node-connection.ts';
 import { BRIDGE_MAC, BRIDGE_NAME, gatewayOf, macOfAddress } from '../cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
-import { RULES, RULES_BEFORE_LOCAL } from './routing-rules.ts';
+import { RULES, REORDER_LOCAL_RULE } from './routing-rules.ts';
 
 const NODE_PORTS = '30000-32767';
 /** The ports that the cluster namespace serves at a node's address. */
@@ -51,7 +51,7 @@ unshare --net=${file} true
 ip link add ${link} up master ${BRIDGE_NAME} type veth peer name eth0 address ${mac} netns ${file}
 nsenter --net=${file} sh -c "$1"
 ip -force -batch - <<END 2>/dev/null || true
-${RULES_BEFORE_LOCAL}
+${REORDER_LOCAL_RULE}
 ${OF_THE_SERVER.map(toServer).join('\n')}
 END
 ip -batch - <<END

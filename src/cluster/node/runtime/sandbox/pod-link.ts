@@ -83,7 +83,7 @@ export function connectPod(
 }
 
 /** Runs inside the pod's namespace, after `connectPod`. */
-export function addressPod(list: CallList, { ip }: PodLink): void {
+export function assignPodAddress(list: CallList, { ip }: PodLink): void {
   const inside = openNetlink(list, PROTOCOL.route);
   const start = (name: string) =>
     sendMessage(list, inside, {

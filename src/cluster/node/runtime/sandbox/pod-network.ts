@@ -9,7 +9,7 @@ import { openNetlink, PROTOCOL } from '../calls/netlink.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
 import type { PodRecord } from '../records.ts';
 import { NO_IPV6, PODS_MOUNT, SHM_MOUNT } from './cluster-namespace.ts';
-import { addressPod, connectPod, disconnectPod } from './pod-link.ts';
+import { assignPodAddress, connectPod, disconnectPod } from './pod-link.ts';
 
 const podDir = ({ id }: PodRecord) => `${PODS_MOUNT}/${id}`;
 
@@ -99,7 +99,7 @@ function creation(pod: PodRecord): CallList {
     writeText(list, NO_IPV6, { text: '1', optional: true });
     const link = { name: linkName(id), ip };
     connectPod(list, link, { outside, namespace: NAMESPACE_DESCRIPTOR });
-    addressPod(list, link);
+    assignPodAddress(list, link);
     writeText(list, ANY_PORT, { text: '0', optional: true });
     // Tries ever wider ranges, because the kernel accepts only mapped GIDs, and a rootless cluster
     // has few or only one.

@@ -18,7 +18,7 @@ export const RULES = {
  * Moves the kernel's `local` rule behind ours, from priority 0 or from where earlier releases put
  * it. Input for `ip -force -batch`. Idempotent.
  */
-export const RULES_BEFORE_LOCAL = `rule add pref ${RULES.local} lookup local
+export const REORDER_LOCAL_RULE = `rule add pref ${RULES.local} lookup local
 rule add pref ${RULES.usual} nop
 rule del pref 0
 rule del pref ${RULES.usual} lookup local`;

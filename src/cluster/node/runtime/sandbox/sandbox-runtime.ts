@@ -25,7 +25,7 @@ import { capabilitiesOfMask } from './capabilities.ts';
 import { connectTo } from '../connect-to.ts';
 import { createCgroups, memoryInUse, moveIntoCgroups, oomKilled, removeCgroups } from './cgroup.ts';
 import {
-  CHANGES_MOUNT,
+  WRITABLE_LAYERS_MOUNT,
   clusterAddressPlan,
   COMMANDS_DIRECTORY,
   DEV_MOUNT,
@@ -189,7 +189,7 @@ async function setUpPod(
 const canOwnUsers = ({ rootless, rootLevel }: SandboxAbilities) =>
   !rootless && rootLevel === 'overlay';
 
-const changesInMemory = (containerId: string) => `${CHANGES_MOUNT}/${containerId}`;
+const changesInMemory = (containerId: string) => `${WRITABLE_LAYERS_MOUNT}/${containerId}`;
 
 /**
  * Adds the node's own address to the bridge. Node 0 uses the gateway's address, which already
