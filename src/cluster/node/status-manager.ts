@@ -11,7 +11,7 @@ import {
 } from '../../core/api/meta/object.ts';
 import {
   isConflict,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
   isNotFoundOrConflict,
 } from '../../core/api/meta/status-error.ts';
@@ -192,7 +192,7 @@ export class StatusManager {
       .get(name)
       .catch((error: unknown) => {
         // The API server forbids a kubelet to read pods that are not on its node.
-        if (isHidden(error)) return undefined;
+        if (isNotFoundOrForbidden(error)) return undefined;
         throw error;
       });
     if (found === undefined || uidOf(found) !== uidOf(task.pod)) task.over = true;

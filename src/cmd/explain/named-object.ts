@@ -1,9 +1,9 @@
 // Parses the object arguments of `ordinal why` and `ordinal watch`.
-import { isHidden } from '../../core/api/meta/status-error.ts';
+import { isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { isNamed } from '../../core/client/object-words.ts';
+import { namesResource } from '../../core/client/object-words.ts';
 import { findCustomKind } from '../../core/client/served-kinds.ts';
 import { EXPLAINED_KINDS, type ExplainedKind } from '../../tools/explain/plan/explain-any.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
@@ -13,7 +13,7 @@ const KINDS = Object.keys(EXPLAINED_KINDS) as ExplainedKind[];
 const NAME = /^[^.%\s][^%\s]*$/;
 
 const kindNamed = (type: string) =>
-  KINDS.find((kind) => isNamed(EXPLAINED_KINDS[kind], type.toLowerCase()));
+  KINDS.find((kind) => namesResource(EXPLAINED_KINDS[kind], type.toLowerCase()));
 
 /** A single word is returned as a string, to be resolved against the cluster. */
 export function objectOf(words: readonly string[]): WhyOptions['object'] | string {
@@ -64,7 +64,7 @@ export async function exists(
     await client.resource(resource).get({ name, ...(resource.namespaced ? { namespace } : {}) });
     return true;
   } catch (error) {
-    if (isHidden(error)) return false;
+    if (isNotFoundOrForbidden(error)) return false;
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { isDottedIpv4 } from '../../core/api/meta/ip-address.ts';
 import { pods, services } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { isNamed } from '../../core/client/object-words.ts';
+import { namesResource } from '../../core/client/object-words.ts';
 import type { ConnectionReport } from '../../tools/explain/plan/explain-connection.ts';
 import type { Destination } from '../../tools/explain/why-connection.ts';
 
@@ -27,8 +27,8 @@ export function destinationOf(text: string): Destination {
 
 function kindOf(type: string | undefined, name: string): Destination['kind'] | undefined {
   if (type === undefined) return isDottedIpv4(name) ? 'Address' : undefined;
-  if (isNamed(services, type)) return 'Service';
-  return isNamed(pods, type) ? 'Pod' : undefined;
+  if (namesResource(services, type)) return 'Service';
+  return namesResource(pods, type) ? 'Pod' : undefined;
 }
 
 const VERDICTS: Readonly<Record<ConnectionReport['verdict'], string>> = {

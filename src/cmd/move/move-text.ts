@@ -12,7 +12,7 @@ import {
   annotationOf,
   COPY_OF,
   MOVED_GATE,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
 } from '../../core/api/ordinal/move-record.ts';
 import type { Preview } from '../../tools/move/preview.ts';
 import type { MoveRequest } from '../../tools/move/situation.ts';
@@ -62,7 +62,7 @@ export function finishedMoveText(
 ): string {
   const arrived = `${name.name} runs at ${to.name}\n`;
   if (!left) return arrived;
-  const [original] = annotationOf(left.set, STANDS_FOR)?.split(' ') ?? [];
+  const [original] = annotationOf(left.set, PLACEHOLDER_FOR_ANNOTATION)?.split(' ') ?? [];
   const claims = left.claims.filter(
     (claim) => annotationOf(claim, COPY_OF) === original && !isUnexamined(claim),
   );

@@ -70,7 +70,7 @@ function preparation<T extends KubernetesObject>(kind: KindDefinition<T>) {
     },
     prepareForUpdate(object: T, old: T, context: RuleContext): void {
       keepGeneration(object, old);
-      if (kind.hasStatus) keepField(object, old, 'status');
+      if (kind.hasStatus) copyFieldFromOld(object, old, 'status');
       kind.prepareForUpdate?.(object, old, context);
       if (kind.specChanged?.(object, old) === true) {
         object.metadata.generation = (old.metadata.generation ?? 0) + 1;
@@ -79,7 +79,7 @@ function preparation<T extends KubernetesObject>(kind: KindDefinition<T>) {
     },
     prepareForStatusUpdate(object: T, old: T, context: RuleContext): void {
       keepGeneration(object, old);
-      keepField(object, old, 'spec');
+      copyFieldFromOld(object, old, 'spec');
       if (kind.statusKeepsMetadata === true) keepUserMetadata(object, old);
       kind.prepareForStatusUpdate?.(object, old, context);
       keepSystemMetadata(object, old);
@@ -119,7 +119,11 @@ function keepGeneration(object: KubernetesObject, old: KubernetesObject): void {
 }
 
 /** Copies the field from the old object by reference. */
-export function keepField(object: WithStatus, old: WithStatus, field: 'spec' | 'status'): void {
+export function copyFieldFromOld(
+  object: WithStatus,
+  old: WithStatus,
+  field: 'spec' | 'status',
+): void {
   if (old[field] === undefined) delete object[field];
   else object[field] = old[field];
 }

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from './meta/object.ts';
-import { refusalOfUnserved } from './unserved-kind.ts';
+import { unservedKindMessage } from './unserved-kind.ts';
 
 const refusal = (apiVersion: string, kind: string, served: string[], manifests: object[] = []) =>
-  refusalOfUnserved(
+  unservedKindMessage(
     { apiVersion, kind, metadata: {} },
     { served, manifests: manifests as KubernetesObject[] },
   );

@@ -20,7 +20,7 @@ const groupOf = (apiVersion: string) => (apiVersion.includes('/') ? apiVersion.s
  * Explains why a kind that the server does not serve must be a mistake. Undefined if its CRD may be
  * installed later.
  */
-export function refusalOfUnserved(
+export function unservedKindMessage(
   { apiVersion, kind }: KubernetesObject,
   { served, manifests }: KnownKinds,
 ): string | undefined {

@@ -4,7 +4,7 @@ import type { Event, EventSource, ObjectReference } from '../api/generated/types
 import { formatTime } from '../base/pure/time.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
-export interface Occurrence {
+export interface EventOccurrence {
   readonly timeMs: number;
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
@@ -51,7 +51,7 @@ export class EventCorrelator {
   }
 
   /** The event to write, or undefined when the object has had too many. */
-  correlate(occurrence: Occurrence): CorrelatedEvent | undefined {
+  correlate(occurrence: EventOccurrence): CorrelatedEvent | undefined {
     const { timeMs } = occurrence;
     this.#nowMs = timeMs;
     const { key, message } = this.#combine(occurrence);
@@ -75,7 +75,7 @@ export class EventCorrelator {
    * Returns the key under which the event is counted, and the message to record. After many similar
    * events, that is a combined message.
    */
-  #combine(occurrence: Occurrence): { key: string; message: string } {
+  #combine(occurrence: EventOccurrence): { key: string; message: string } {
     const { timeMs, type, reason, message, involvedObject } = occurrence;
     const group = keyOf(subject(occurrence), type, reason);
     const before = this.#similar.get(group);
@@ -94,7 +94,7 @@ export class EventCorrelator {
     return { key: group, message: `(combined from similar events): ${message}` };
   }
 
-  #admits(occurrence: Occurrence): boolean {
+  #admits(occurrence: EventOccurrence): boolean {
     const key = subject(occurrence);
     const clock = { now: () => this.#nowMs };
     const bucket = this.#buckets.get(key) ?? new TokenBucket({ ...OBJECT_RATE, clock });
@@ -103,7 +103,7 @@ export class EventCorrelator {
   }
 }
 
-function subject({ source, involvedObject }: Occurrence): string {
+function subject({ source, involvedObject }: EventOccurrence): string {
   const { kind, namespace, name, uid, apiVersion } = involvedObject;
   const object = [kind, namespace, name, uid, apiVersion].map((part) => part ?? '');
   return keyOf(source.component ?? '', source.host ?? '', ...object);
@@ -113,7 +113,7 @@ function keyOf(...parts: string[]): string {
   return JSON.stringify(parts);
 }
 
-function eventOf(occurrence: Occurrence, { name, count, firstTimestamp }: EventRecord): Event {
+function eventOf(occurrence: EventOccurrence, { name, count, firstTimestamp }: EventRecord): Event {
   const { involvedObject, reason, message, type, source, timeMs } = occurrence;
   return {
     apiVersion: 'v1',

@@ -15,7 +15,7 @@ import { errorMessage } from '../base/errors.ts';
 import type { Runnable } from '../base/runnable.ts';
 import type { ResourceClient } from './client.ts';
 import type { CreateEventRecorder, EventRecorder } from './controller-context.ts';
-import type { CorrelatedEvent, Occurrence } from './event-correlator.ts';
+import type { CorrelatedEvent, EventOccurrence } from './event-correlator.ts';
 import { EventCorrelator } from './event-correlator.ts';
 
 /** The same limits as in client-go. */
@@ -39,7 +39,7 @@ class QueuedRecorder implements EventRecorder, Runnable {
   readonly #options: Options;
   readonly #events: ResourceClient<Event>;
   readonly #correlator: EventCorrelator;
-  readonly #queue: Occurrence[] = [];
+  readonly #queue: EventOccurrence[] = [];
   readonly #stopping = new AbortController();
   readonly #giveUp = new AbortController();
   #started = false;

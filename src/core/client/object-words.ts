@@ -18,7 +18,7 @@ export function objectsOf(
     : names.map((name) => [first, name]);
   if (words.length > 0 && pairs.length === 0) throw unknown(first, resources);
   return pairs.map(([type = '', name = '', ...rest]) => {
-    const resource = resources.find((one) => isNamed(one, type.toLowerCase()));
+    const resource = resources.find((one) => namesResource(one, type.toLowerCase()));
     if (resource && name !== '' && rest.length === 0 && !name.includes('/')) {
       return { resource, name };
     }
@@ -39,7 +39,7 @@ function unknown(text: string, resources: readonly ResourceDefinition[]): Ordina
  * True if the word names the resource in a form that kubectl accepts: `sts`, `statefulset`,
  * `statefulsets` or `statefulsets.v1.apps`.
  */
-export function isNamed(
+export function namesResource(
   { group, version, kind, resource, shortNames }: ResourceDefinition,
   type: string,
 ): boolean {

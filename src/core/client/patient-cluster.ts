@@ -1,7 +1,12 @@
 // Wraps a cluster so that its requests are retried during an outage of the API server. Watches are
 // not retried.
 import type { Json, KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isForbidden, isHidden } from '../api/meta/status-error.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isForbidden,
+  isNotFoundOrForbidden,
+} from '../api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { createClient } from './create-client.ts';
@@ -83,7 +88,7 @@ class PatientTransport implements Transport {
       if (!mayExist || !metadata?.name) throw error;
       const live = await this.#inner
         .request({ method: 'GET', path: `${path}/${encodeURIComponent(metadata.name)}` })
-        .catch(ignoring(isHidden));
+        .catch(ignoring(isNotFoundOrForbidden));
       if (live && hasMarks(live as unknown as KubernetesObject, metadata)) return live;
       throw error;
     }

@@ -3,7 +3,7 @@ import { define } from '../api/define-resource.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import type { Client } from './client.ts';
-import { isNamed } from './object-words.ts';
+import { namesResource } from './object-words.ts';
 
 interface GroupVersion {
   readonly groupVersion: string;
@@ -97,5 +97,5 @@ export async function findCustomKind(
   const isCustom = (version: string) =>
     version !== 'v1' && !builtinResources.some(({ group }) => version.startsWith(`${group}/`));
   const { kinds } = await discoverKinds(client, isCustom);
-  return kinds.flat().find((kind) => kind.namespaced && isNamed(kind, type.toLowerCase()));
+  return kinds.flat().find((kind) => kind.namespaced && namesResource(kind, type.toLowerCase()));
 }

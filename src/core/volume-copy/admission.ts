@@ -1,7 +1,12 @@
 // Finds a form of the helper pod that the cluster admits, by server-side dry runs.
 import type { LimitRange, PodTemplateSpec } from '../api/generated/types.ts';
 import type { KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isAlreadyExists, isHidden, StatusError } from '../api/meta/status-error.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isNotFoundOrForbidden,
+  StatusError,
+} from '../api/meta/status-error.ts';
 import { limitRanges, resourceQuotas } from '../api/other-resources.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { pods, serviceAccounts, namespaces } from '../api/resources.ts';
@@ -51,7 +56,7 @@ export async function admitHelper(client: Client, request: Admission): Promise<P
   const dryRun = async (user: HelperSettings['user'], ...more: LimitRange[]) => {
     const ranges = [...settings.limitRanges, ...more];
     const pod = helperPod(request, { ...settings, limitRanges: ranges, user });
-    return { pod, refusal: await refusalOf(client, pod, request) };
+    return { pod, refusal: await podAdmissionRefusal(client, pod, request) };
   };
   const tryAs = async (user: HelperSettings['user']) => {
     const first = await dryRun(user);
@@ -84,14 +89,18 @@ async function memberUser(
 }
 
 async function assignedUser(client: Client, name: string): Promise<number | undefined> {
-  const found = await client.resource(namespaces).get({ name }).catch(ignoring(isHidden));
+  const found = await client
+    .resource(namespaces)
+    .get({ name })
+    .catch(ignoring(isNotFoundOrForbidden));
   return Number.parseInt(found?.metadata.annotations?.[UID_RANGE] ?? '', 10) || undefined;
 }
 
 /** Skips the LimitRanges and quotas that the caller may not read. The dry run still checks them. */
 export async function readLimits(client: Client, namespace: string): Promise<NamespaceLimits> {
   const list = async <T extends KubernetesObject>(kind: ResourceDefinition<T>) =>
-    (await client.resource(kind).list({ namespace }).catch(ignoring(isHidden)))?.items ?? [];
+    (await client.resource(kind).list({ namespace }).catch(ignoring(isNotFoundOrForbidden)))
+      ?.items ?? [];
   const [ranges, quotas] = await Promise.all([list(limitRanges), list(resourceQuotas)]);
   return { limitRanges: ranges, quotas };
 }
@@ -102,7 +111,10 @@ async function readSettings(
 ): Promise<Omit<HelperSettings, 'user'>> {
   const name = member.template.spec?.serviceAccountName || 'default';
   const accountNamed = (one: string) =>
-    client.resource(serviceAccounts).get({ namespace, name: one }).catch(ignoring(isHidden));
+    client
+      .resource(serviceAccounts)
+      .get({ namespace, name: one })
+      .catch(ignoring(isNotFoundOrForbidden));
   const [limits, account, own] = await Promise.all([
     readLimits(client, namespace),
     accountNamed(name),
@@ -113,7 +125,7 @@ async function readSettings(
 }
 
 /** The server's objection to a pod, or undefined if it has none. */
-export async function refusalOf(
+export async function podAdmissionRefusal(
   client: Client,
   { metadata, spec }: PodTemplateSpec,
   { namespace, name }: { namespace: string; name: string },

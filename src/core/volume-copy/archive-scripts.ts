@@ -217,7 +217,7 @@ export function inspectScript({ kind, compression }: Packing): string {
   return pipeline(withDigest(DIGEST), decompress(compression), inspect);
 }
 
-export const topLevel = (path: string) => `${dataEntries(path)} ! -name ${STAGING}`;
+export const topLevelFindExpression = (path: string) => `${dataEntries(path)} ! -name ${STAGING}`;
 
 /** Empties a volume. The script also works with the `rm` of BusyBox, which has fewer options. */
 export function emptyScript(path: WritablePath, kind: DataKind): string {
@@ -227,9 +227,9 @@ export function emptyScript(path: WritablePath, kind: DataKind): string {
     return `fallocate --punch-hole --length $(blockdev --getsize64 ${path}) ${path} 2>/dev/null ||
   blkdiscard --zeroout ${path}`;
   }
-  const remove = `${topLevel(path)} -exec rm -rf $(rm -f --one-file-system 2>/dev/null && echo --one-file-system) {} +`;
+  const remove = `${topLevelFindExpression(path)} -exec rm -rf $(rm -f --one-file-system 2>/dev/null && echo --one-file-system) {} +`;
   // If the removal fails, make the directories writable and retry. A non-root user cannot delete
   // files in read-only directories, even in its own.
-  return `${remove} 2>/dev/null || { ${topLevel(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null
+  return `${remove} 2>/dev/null || { ${topLevelFindExpression(path)} -type d -exec chmod -R u+rwX {} + 2>/dev/null
 ${remove}; }`;
 }

@@ -13,7 +13,7 @@ import {
   judgeEmptiness,
   emptinessScript,
 } from '../volume-guard/plan/look.ts';
-import { neverBound } from '../volume-guard/plan/reason.ts';
+import { emptinessIfUnbound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
 import { type DataKind, STAGING } from './archive-scripts.ts';
 import { repeatIfBroken } from './broken-script.ts';
@@ -56,7 +56,7 @@ export async function examineClaim(
   // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
   // already have a volume.
   const isItsVolume = ({ spec }: PersistentVolume) => spec?.claimRef?.uid === uidOf(claim);
-  const unbound = neverBound(claim);
+  const unbound = emptinessIfUnbound(claim);
   if (unbound && !(await listVolumes(cluster.client))?.some(isItsVolume)) return unbound;
   const request: HelperRequest = {
     ...examiner,

@@ -1,7 +1,13 @@
 // The shell scripts that replace the files of a volume with those in its staging directory.
 import { type WritablePath, writable } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
-import { emptyScript, STAGING, TAR_CREATE, TAR_EXTRACT, topLevel } from './archive-scripts.ts';
+import {
+  emptyScript,
+  STAGING,
+  TAR_CREATE,
+  TAR_EXTRACT,
+  topLevelFindExpression,
+} from './archive-scripts.ts';
 
 const OWN_COPY = { is: 'own-copy', of: 'the restore' } as const;
 
@@ -42,8 +48,8 @@ export function swapScript(path: WritablePath): string {
   return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)
 chmod u+rwx ${staged} || exit
 { ${emptyScript(path, 'tar')}; } || exit
-${topLevel(staged)} -type d ! -perm -u+w -exec sh -c ${moveLocked} ${path} {} + || exit
-${topLevel(staged)} -exec mv -t ${path} {} + || exit
+${topLevelFindExpression(staged)} -type d ! -perm -u+w -exec sh -c ${moveLocked} ${path} {} + || exit
+${topLevelFindExpression(staged)} -exec mv -t ${path} {} + || exit
 for one in ${STORAGE_ENTRIES.map((name) => `'${name}'`).join(' ')}; do
   [ -e "${path}/$one" ] && rmdir "${staged}/$one" 2>/dev/null
   [ ! -e "${staged}/$one" ] || cp -alf "${staged}/$one" ${path} || exit

@@ -81,13 +81,13 @@ export async function stage(
   work: OperationContext,
 ): Promise<boolean> {
   if (volume.kind === 'raw') return false;
-  await unstage(shell, volume);
+  await removeStagedFiles(shell, volume);
   const { path, needed } = volume;
   const free = await freeSpaceOf(shell, volume);
   const fits = (amount: number, available: number) => amount * STAGING_OVERHEAD <= available;
   if (!fits(needed.bytes, free.bytes) || !fits(needed.inodes, free.inodes)) return false;
   await repeatIfBroken(async (isRepeated) => {
-    if (isRepeated) await unstage(shell, volume);
+    if (isRepeated) await removeStagedFiles(shell, volume);
     await outputOf(shell, stageScript(path));
     await writeArchive(shell, { ...volume, path: stagedPathOf(path), data: volume.open() }, work);
   });
@@ -95,7 +95,7 @@ export async function stage(
 }
 
 /** Removes what `stage` has unpacked, also in an earlier run. */
-export async function unstage(shell: Shell, { kind, path }: Replacement): Promise<void> {
+export async function removeStagedFiles(shell: Shell, { kind, path }: Replacement): Promise<void> {
   if (kind === 'tar') await outputOf(shell, unstageScript(path));
 }
 
@@ -108,7 +108,7 @@ export async function replace(
   await repeatIfBroken(async (isRepeated) => {
     // On a retry, unpack the archive again instead of repeating the swap. A second swap would
     // delete the files that the first one has moved into place.
-    if (isRepeated) await unstage(shell, volume);
+    if (isRepeated) await removeStagedFiles(shell, volume);
     else if (volume.isStaged) return void outputOrThrow(await shell.exec(swapScript(volume.path)));
     await emptyVolume(shell, volume);
     await writeArchive(shell, { ...volume, data: volume.open() }, work);

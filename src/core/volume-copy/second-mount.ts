@@ -4,7 +4,7 @@
 import type { PersistentVolumeClaim, Pod } from '../api/generated/types.ts';
 import { keyOf } from '../api/meta/object.ts';
 import { OrdinalError } from '../base/errors.ts';
-import { isForOnePod } from './plan/helper-pod.ts';
+import { isReadWriteOncePod } from './plan/helper-pod.ts';
 
 export class SecondMountRefused extends OrdinalError {
   constructor(user: Pod, cause: string) {
@@ -19,7 +19,7 @@ const refused = new WeakSet<PersistentVolumeClaim>();
 
 /** True if the PVC is known to allow no helper beside its member. */
 export const forbidsSecondMount = (claim: PersistentVolumeClaim) =>
-  isForOnePod(claim) || refused.has(claim);
+  isReadWriteOncePod(claim) || refused.has(claim);
 
 /**
  * Runs `use`, whose first step must be to mount the PVCs while their member also has them mounted.

@@ -16,7 +16,7 @@ import { checkWritable } from './examine-volume.ts';
 import type { Shell } from './helper-job.ts';
 import type { Streams } from './helper-shell.ts';
 import { localShell, WITHOUT_CHOWN, scratch } from './local-shell.fixture.ts';
-import { checkReplacement, replace, stage, unstage } from './replace-volume.ts';
+import { checkReplacement, replace, stage, removeStagedFiles } from './replace-volume.ts';
 import { checkTools, emptyVolume, readArchive } from './volume-archive.ts';
 import { writeArchive } from './volume-archive.ts';
 import { operationContextOf } from './operation-context.ts';
@@ -99,7 +99,7 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
     await expect(replacementOf(shell, half)).rejects.toThrow('checking the backup of PVC data');
     const volume = { ...(await replacementOf(shell, archive)), open: () => Readable.from([half]) };
     await expect(stage(shell, volume, work)).rejects.toThrow('writing PVC data failed');
-    await unstage(shell, volume);
+    await removeStagedFiles(shell, volume);
     expect(readdirSync(at('to'))).toEqual(['old']);
   });
 

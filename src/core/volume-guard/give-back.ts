@@ -18,7 +18,7 @@ import {
 } from './guard.ts';
 import {
   BOUND_BY_CONTROLLER,
-  neverBound,
+  emptinessIfUnbound,
   isProvisioned,
   type LossReason,
   reclaimedBy,
@@ -69,7 +69,7 @@ export async function beginVolumeReturn(
   // any other PVC could bind to it.
   if (volume && isProvisioned(claim))
     await patchVolume(client, volume, { annotations: { [HELD]: null, [REFUSED]: keyOf(claim) } });
-  const reason = neverBound(claim) ?? { is: 'stored', at: 'its retained volume' };
+  const reason = emptinessIfUnbound(claim) ?? { is: 'stored', at: 'its retained volume' };
   await deleteClaim(client, claim, { reason });
 }
 

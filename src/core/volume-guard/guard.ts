@@ -6,7 +6,7 @@ import { ignoring, isForbidden, isNotFound } from '../api/meta/status-error.ts';
 import { persistentVolumes, namespaces, persistentVolumeClaims } from '../api/resources.ts';
 import type { Client } from '../client/client.ts';
 import { listAll } from '../client/list-all.ts';
-import { type LossReason, neverBound } from './plan/reason.ts';
+import { type LossReason, emptinessIfUnbound } from './plan/reason.ts';
 
 /**
  * Deletes the PVC with this UID. Throws a conflict if the PVC was replaced, or if it counted as
@@ -19,7 +19,7 @@ export async function deleteClaim(
 ) {
   const { uid, resourceVersion } = claim.metadata;
   const preconditions =
-    ifUnchanged || (reason.is === 'empty' && neverBound(claim))
+    ifUnchanged || (reason.is === 'empty' && emptinessIfUnbound(claim))
       ? { uid, resourceVersion }
       : { uid };
   return await client

@@ -1,7 +1,7 @@
 // Gives commands a stalled OrdinalSet with the spec that its members have (OS-109). The spec that
 // the user wrote may name other PVCs than those with the data.
 import { nameOf, namespaceOf, type KubernetesObject } from '../api/meta/object.ts';
-import { ignoring, isHidden } from '../api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../api/meta/status-error.ts';
 import { isAccepted, recordedSpec, reportedStall } from '../api/ordinal/accepted-spec.ts';
 import type { AnySet } from '../api/ordinal/any-set.ts';
 import { controllerRevisions } from '../api/resources.ts';
@@ -18,7 +18,7 @@ export async function withAcceptedSpec(
   const revision = await client
     .resource(controllerRevisions)
     .get({ namespace: namespaceOf(set), name: record.revision })
-    .catch(ignoring(isHidden));
+    .catch(ignoring(isNotFoundOrForbidden));
   const { template } = set.spec ?? {};
   const spec = revision ? recordedSpec(record, revision) : { ...record.spec, template };
   return {

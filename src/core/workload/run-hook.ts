@@ -26,7 +26,7 @@ export function hookFailure({ exitCode, output }: HookOutcome): string {
 export type RunInPod = (pod: Pod, hook: SetHook, signal: AbortSignal) => Promise<HookOutcome>;
 
 /** Runs hooks through the API of a cluster, as `kubectl exec` does. */
-export function runOver(connection: HttpConnection): RunInPod {
+export function runInPodViaApi(connection: HttpConnection): RunInPod {
   return async (pod, { command, container }, signal) => {
     const { exitCode, stdout, stderr } = await execInPod(connection, {
       namespace: namespaceOf(pod),
@@ -58,6 +58,10 @@ export async function runHook(
   // Default to the first container of the set's template, because the pod's first container may be
   // an injected sidecar.
   const { command, container = set.spec?.template.spec?.containers[0]?.name ?? '' } = hook;
-  const { exitCode, output } = await runOver(connection)(pod, { command, container }, signal);
+  const { exitCode, output } = await runInPodViaApi(connection)(
+    pod,
+    { command, container },
+    signal,
+  );
   if (exitCode !== 0) throw new Error(hookFailure({ exitCode, output }));
 }

@@ -14,7 +14,7 @@ import {
 } from '../../statefulset/controller/statefulset-controller.ts';
 import { defineOperator, type OperatorDefinition } from '../framework/define-operator.ts';
 import type { OperatorContext } from '../framework/reconcile-context.ts';
-import { runOver } from '../../core/workload/run-hook.ts';
+import { runInPodViaApi } from '../../core/workload/run-hook.ts';
 import { PERMISSIONS, type SetKindName } from './permissions.ts';
 
 export const CONTROLLER_NAME = 'ordinal-controller';
@@ -60,7 +60,7 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
     const direct = connect(link);
     return { ...direct, ...context.whileLeading?.(direct) };
   });
-  const runInPod = runOver(present(context.connection, 'the connection to the API server'));
+  const runInPod = runInPodViaApi(present(context.connection, 'the connection to the API server'));
   const options = {
     ...controllerOptions(settings),
     loadDivided: overLinks(links, { writesNames: true }),

@@ -15,7 +15,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Client, ResourceClient } from '../../core/client/client.ts';
 import { TransientError } from '../../core/client/controller-context.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
-import { neverBound } from '../../core/volume-guard/plan/reason.ts';
+import { emptinessIfUnbound } from '../../core/volume-guard/plan/reason.ts';
 import type { WriteLog } from '../../core/workload/write-log.ts';
 import { isToBeReplaced } from './plan/volumes/replacement.ts';
 import type { TrackedCache } from './set-caches.ts';
@@ -241,7 +241,7 @@ async function growClaims({ update }: ClaimChanges, context: ApplyContext): Prom
  * kept.
  */
 async function removeClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
-  const reason = neverBound(claim) ?? { is: 'asked', by: REPLACE };
+  const reason = emptinessIfUnbound(claim) ?? { is: 'asked', by: REPLACE };
   const deleted = await deleteClaim(context.client, claim, { reason, ifUnchanged: true });
   if (!deleted) return;
   if ('spec' in deleted) record(context, 'claims', deleted);

@@ -2,7 +2,7 @@
 import type { Gates } from '../../core/api/apps/statefulset-defaults.ts';
 import { type AnySet, ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
-import { faultsOf } from '../../core/api/ordinal/ordinalset-validation.ts';
+import { validationErrorsOf } from '../../core/api/ordinal/ordinalset-validation.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import type { RunInPod } from '../../core/workload/run-hook.ts';
@@ -28,7 +28,7 @@ export interface SetKind {
 export const STATEFUL_SETS: SetKind = {
   resource: statefulSets,
   read: (stored) => stored,
-  faultsOf,
+  faultsOf: validationErrorsOf,
 };
 
 export function ordinalSetKind(
@@ -36,7 +36,12 @@ export function ordinalSetKind(
   runInPod?: RunInPod,
   measureVolumes?: MeasureVolumes,
 ): SetKind {
-  const kind = { resource: ordinalSets, read: withDefaults(gates), faultsOf, hasBudgets: true };
+  const kind = {
+    resource: ordinalSets,
+    read: withDefaults(gates),
+    faultsOf: validationErrorsOf,
+    hasBudgets: true,
+  };
   return {
     ...kind,
     ...(runInPod ? { runInPod } : {}),

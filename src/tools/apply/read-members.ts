@@ -8,7 +8,7 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { pods, services } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -35,8 +35,8 @@ export async function readMembers(client: Client, owner: KubernetesObject): Prom
       );
   const [server, podList, serviceList] = await Promise.all([
     readServer(client),
-    listAll(client.resource(pods), { namespace }).catch(ignoring(isHidden)),
-    listAll(client.resource(services), { namespace }).catch(ignoring(isHidden)),
+    listAll(client.resource(pods), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
+    listAll(client.resource(services), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
   ]);
   const headless = serviceList?.items.filter(({ spec }) => spec?.clusterIP === 'None').map(nameOf);
   // The API does not tell the domain of another cluster, and pods resolve the name without it.

@@ -1,7 +1,7 @@
 // Watches several resources and reports each change, including changes that were missed while the
 // cluster was unreachable.
 import { keyOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { isForbidden, isHidden } from '../../core/api/meta/status-error.ts';
+import { isForbidden, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
@@ -46,7 +46,7 @@ export class FollowedObjects {
           .resource(resource)
           .list({ ...this.#selection(resource), limit: 1 });
       } catch (error) {
-        if (index === 0 || !isHidden(error)) throw error;
+        if (index === 0 || !isNotFoundOrForbidden(error)) throw error;
         if (isForbidden(error)) unread.push(resource.resource);
         return [];
       }

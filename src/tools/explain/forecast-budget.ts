@@ -1,7 +1,7 @@
 // Forecasts how a new or changed PodDisruptionBudget interacts with existing PDBs on the same pods.
 import type { PodDisruptionBudget } from '../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -16,9 +16,9 @@ export async function notesOnNewBudget(
 ): Promise<string[]> {
   const place = { namespace: namespaceOf(wanted) };
   const [stored, podList, sets] = await Promise.all([
-    listAll(client.resource(podDisruptionBudgets), place).catch(ignoring(isHidden)),
-    listAll(client.resource(pods), place).catch(ignoring(isHidden)),
-    listAll(client.resource(ordinalSets), place).catch(ignoring(isHidden)),
+    listAll(client.resource(podDisruptionBudgets), place).catch(ignoring(isNotFoundOrForbidden)),
+    listAll(client.resource(pods), place).catch(ignoring(isNotFoundOrForbidden)),
+    listAll(client.resource(ordinalSets), place).catch(ignoring(isNotFoundOrForbidden)),
   ]);
   const budgets = [
     wanted,

@@ -7,7 +7,7 @@ import {
   type KubernetesObject,
   controllerOf,
 } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { isDivided, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../core/api/resources.ts';
@@ -31,7 +31,7 @@ import { notesOnDivided, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
 import { immutableChanges } from './plan/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
-import { refusalOfUnserved } from '../../core/api/unserved-kind.ts';
+import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';
 import { placeManifest, tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
@@ -115,7 +115,7 @@ export async function forecast(
       continue;
     }
     const served = await kinds.kindsIn(manifest.apiVersion);
-    const refusal = refusalOfUnserved(manifest, { served, manifests });
+    const refusal = unservedKindMessage(manifest, { served, manifests });
     const untried = `the API server does not serve ${manifest.kind} in ${manifest.apiVersion} yet`;
     const verdict = refusal
       ? ({ change: 'refused', refusal } as const)
@@ -260,7 +260,7 @@ async function notesOnClaims(
   const [api, namespace] = [client.resource(persistentVolumeClaims), namespaceOf(live)];
   const names = volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []);
   const found = await Promise.all(
-    names.map((name) => api.get({ namespace, name }).catch(ignoring(isHidden))),
+    names.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFoundOrForbidden))),
   );
   return warningsOfRelease(
     found.filter((one) => one !== undefined),

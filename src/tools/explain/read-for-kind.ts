@@ -7,8 +7,8 @@ import {
   splitKey,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
-import { readKeyPair, type UnfitSecret } from '../../core/api/networking/tls-secret.ts';
+import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { readKeyPair, type UnusableSecret } from '../../core/api/networking/tls-secret.ts';
 import { isDivided, ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import * as others from '../../core/api/other-resources.ts';
@@ -118,7 +118,8 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
  */
 async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
-  const all = volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isHidden)));
+  const all =
+    volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isNotFoundOrForbidden)));
   return all?.filter(
     ({ spec, status }) =>
       status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain',
@@ -128,7 +129,7 @@ async function readReleased({ client, kind }: Question, { claims, volumes }: Fac
 /** StorageClasses show whether a full volume can be expanded. Without them, that is assumed. */
 async function readClasses(client: Client, fills: NonNullable<Facts['fills']>) {
   if (![...fills.values()].some(isFull)) return undefined;
-  return await listOf(client, storageClasses, {}).catch(ignoring(isHidden));
+  return await listOf(client, storageClasses, {}).catch(ignoring(isNotFoundOrForbidden));
 }
 
 async function allOf<T extends object>(parts: T): Promise<{ [K in keyof T]: Awaited<T[K]> }> {
@@ -168,7 +169,7 @@ async function listOrdinalSets(client: Client, selection: ListSelection): Promis
   try {
     return (await listOf(client, ordinalSets, selection)).map(withSetDefaults);
   } catch (error) {
-    if (isHidden(error)) return [];
+    if (isNotFoundOrForbidden(error)) return [];
     throw error;
   }
 }
@@ -224,13 +225,13 @@ async function readForDefinitions(question: Question): Promise<Read> {
 async function readUnfitSecrets(
   client: Client,
   ingresses: readonly Ingress[],
-): Promise<Map<string, UnfitSecret>> {
+): Promise<Map<string, UnusableSecret>> {
   const keys = ingresses.flatMap((ingress) =>
     (ingress.spec?.tls ?? []).flatMap(({ secretName }) =>
       secretName ? `${namespaceOf(ingress)}/${secretName}` : [],
     ),
   );
-  const unfit = new Map<string, UnfitSecret>();
+  const unfit = new Map<string, UnusableSecret>();
   const look = async (key: string) => {
     const name = splitKey(key);
     const secret = await client

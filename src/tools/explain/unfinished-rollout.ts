@@ -3,7 +3,7 @@
 import { findCondition } from '../../core/api/meta/conditions.ts';
 import { isStalled } from '../../core/api/meta/kstatus.ts';
 import { nameOf, namespaceOf } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -47,8 +47,9 @@ async function obstacleOf(set: AnySet, { client, clock }: Context): Promise<stri
   const kind = set.kind === 'OrdinalSet' ? 'OrdinalSet' : 'StatefulSet';
   const object = { kind, name: nameOf(set) } as const;
   const [explained] =
-    (await why(client, { clock, namespace: namespaceOf(set), object }).catch(ignoring(isHidden))) ??
-    [];
+    (await why(client, { clock, namespace: namespaceOf(set), object }).catch(
+      ignoring(isNotFoundOrForbidden),
+    )) ?? [];
   const [first] = (explained?.members ?? []).flatMap(({ object: pod, waits }) =>
     waits
       .filter((wait) => needsUser(wait, pod))

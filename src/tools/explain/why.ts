@@ -7,7 +7,7 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden, notFound } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden, notFound } from '../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -154,6 +154,6 @@ async function readOwners(
     const object = await api.get({ namespace: namespaceOf(set), name: owner.name });
     return uidOf(object) === owner.uid ? [object] : [];
   });
-  const unseen = ignoring(isHidden);
+  const unseen = ignoring(isNotFoundOrForbidden);
   return (await Promise.all(reads.map((read) => read.catch(unseen)))).flatMap((one) => one ?? []);
 }

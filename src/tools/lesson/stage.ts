@@ -24,7 +24,7 @@ import type { Client } from '../../core/client/client.ts';
 import type { HttpConnection } from '../../core/client/connection/http-transport.ts';
 import { execInPod } from '../../core/client/exec.ts';
 import { objectsOf } from '../../core/client/manifest-objects.ts';
-import { isNamed } from '../../core/client/object-words.ts';
+import { namesResource } from '../../core/client/object-words.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
 import { CLAIM_SIZE, MANIFESTS, MEMBER_COUNT, type ManifestName } from './manifests.ts';
@@ -88,7 +88,7 @@ export class LessonObjects {
   /** Resolves a target such as `statefulset/db` to its API resource and name. */
   find(target: string) {
     const [type = '', name = ''] = target.split('/');
-    const resource = RESOURCES.find((one) => isNamed(one, type.toLowerCase()));
+    const resource = RESOURCES.find((one) => namesResource(one, type.toLowerCase()));
     assert(resource !== undefined, `the lesson has no ${type}`);
     return { objects: this.cluster.client.resource(resource), name: { name, namespace } };
   }

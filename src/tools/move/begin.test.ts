@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { isConflict } from '../../core/api/meta/status-error.ts';
-import { STANDS_FOR } from '../../core/api/ordinal/move-record.ts';
+import { PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import { ManualClock } from '../../core/base/manual-clock.ts';
 import { seededRandom } from '../../core/base/random.ts';
@@ -35,7 +35,7 @@ async function withVanishingSet(annotations: Record<string, string>) {
 }
 
 test('the move continues if an outdated set is gone before it is deleted', async () => {
-  const move = await withVanishingSet({ [STANDS_FOR]: 'another-uid another-hash' });
+  const move = await withVanishingSet({ [PLACEHOLDER_FOR_ANNOTATION]: 'another-uid another-hash' });
   expect(await move.begin()).toBe(false);
   expect(move.sets()).toEqual([]);
   expect(await move.begin()).toBe(true);

@@ -13,16 +13,16 @@ import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
-  askedOf,
-  heldFieldsOf,
-  isOutdated,
+  requiredOrdinalsOf,
+  overriddenFieldsOf,
+  isOutdatedPlaceholder,
   isPlaceholderFor,
   membersOf,
 } from '../../core/api/ordinal/move-record.ts';
 import {
   MOVE,
   MOVE_OWNER_ANNOTATION,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
@@ -50,9 +50,9 @@ export async function checkAdmission(
   operations: PodOperations,
 ): Promise<void> {
   const { source, target } = survey;
-  const record = { own: heldFieldsOf(source.set), shared: sharedClaims(survey) };
+  const record = { own: overriddenFieldsOf(source.set), shared: sharedClaims(survey) };
   // The user may have prepared a set with another template there.
-  const isPrepared = target.set && !isOutdated(target.set, source.set);
+  const isPrepared = target.set && !isOutdatedPlaceholder(target.set, source.set);
   const to = { site: route.to, set: (isPrepared && target.set) || source.set };
   const from = { ...source, site: route.from };
   for (const ordinal of membersOf(record)) {
@@ -73,8 +73,8 @@ export async function beginMove(
   const there = survey.target.set;
   // A manifest that was applied in the target cluster since the last move may have changed the
   // template of the set there.
-  const isReapplied = there && askedOf(there).length > 0;
-  if (there && (isTerminating(there) || isOutdated(there, set) || isReapplied)) {
+  const isReapplied = there && requiredOrdinalsOf(there).length > 0;
+  if (there && (isTerminating(there) || isOutdatedPlaceholder(there, set) || isReapplied)) {
     // The old set is recreated, because many StatefulSet fields are immutable.
     const preconditions = { uid: uidOf(there), resourceVersion: there.metadata.resourceVersion };
     await setClientOf(to, name)
@@ -89,7 +89,7 @@ export async function beginMove(
   const record: MoveRecord = {
     to: to.name,
     awayUid: uidOf(away),
-    own: heldFieldsOf(set),
+    own: overriddenFieldsOf(set),
     heldOwners: overriddenFieldManagersOf(set),
     specs: { home: hashesOf(set), away: hashesOf(away) },
     atHome: set.spec?.replicas ?? 1,
@@ -109,11 +109,13 @@ async function makeTwin(
   settings: MoveSettings,
 ): Promise<AnySet> {
   const { set } = survey.source;
-  const shape = specForRunning(set.kind, heldFieldsOf(set), []);
+  const shape = specForRunning(set.kind, overriddenFieldsOf(set), []);
   let twin = survey.target.set;
   if (twin) {
-    const mark = isPlaceholderFor(twin, set) ? annotationOf(twin, STANDS_FOR)! : uidOf(set);
-    const annotations = { [STANDS_FOR]: mark };
+    const mark = isPlaceholderFor(twin, set)
+      ? annotationOf(twin, PLACEHOLDER_FOR_ANNOTATION)!
+      : uidOf(set);
+    const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark };
     const spec = { ...overriddenFieldsPatch(twin, shape), ...gatePatch(twin, false) };
     twin = await changeSet(to, twin, { annotations, spec });
   } else {

@@ -9,7 +9,7 @@ import {
   isInvalid,
 } from '../../core/api/meta/status-error.ts';
 import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
-import { annotationOf, STANDS_FOR } from '../../core/api/ordinal/move-record.ts';
+import { annotationOf, PLACEHOLDER_FOR_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { namespaces } from '../../core/api/resources.ts';
 import { fieldOwners, withFieldOwners } from '../backup/format/field-owners.ts';
 import { withoutClusterFields } from '../backup/objects/stored-objects.ts';
@@ -36,7 +36,8 @@ export async function createTargetObjects(route: Route, survey: Survey, warn: Wa
   const maker = objectCreator(to.client);
   const isRelease = isReleaseRecordOf(survey.source.set);
   // If the user has installed the chart at the target, the two histories must not be mixed.
-  const isOurSet = annotationOf(survey.target.set, STANDS_FOR)?.includes(' ') === true;
+  const isOurSet =
+    annotationOf(survey.target.set, PLACEHOLDER_FOR_ANNOTATION)?.includes(' ') === true;
   const hasOwnRelease = !isOurSet && survey.target.set !== undefined && present.some(isRelease);
   for (const object of restoreSteps(portableObjectsOf(survey.objects)).before) {
     const words = `${object.kind} ${nameOf(object)}`;

@@ -15,7 +15,7 @@ import {
   MOVE,
   MOVED_FROM,
   MOVE_OWNER_ANNOTATION,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
   placeholderReferenceTo,
 } from '../../core/api/ordinal/move-record.ts';
 import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
@@ -56,10 +56,10 @@ export async function finishMove(
   await markClaims(sites.home, home, { record, copyOf: uidOf(away.set) });
   await release(sites.home, home, record);
   let arrived = away.set;
-  if (annotationOf(arrived, STANDS_FOR) !== undefined) {
+  if (annotationOf(arrived, PLACEHOLDER_FOR_ANNOTATION) !== undefined) {
     const annotations = {
       [MOVE_OWNER_ANNOTATION]: null,
-      [STANDS_FOR]: null,
+      [PLACEHOLDER_FOR_ANNOTATION]: null,
       [MOVED_FROM]: sites.home.name,
     };
     const spec = overriddenFieldsPatch(arrived, record.own);
@@ -70,7 +70,7 @@ export async function finishMove(
   const annotations = {
     [MOVE]: null,
     [MOVE_OWNER_ANNOTATION]: null,
-    [STANDS_FOR]: placeholderReferenceTo(arrived),
+    [PLACEHOLDER_FOR_ANNOTATION]: placeholderReferenceTo(arrived),
   };
   await changeSet(sites.home, home.set, { annotations });
 }

@@ -28,7 +28,7 @@ import type { Transfer, Step, View } from './plan/view.ts';
 import type { MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
-  askedOf,
+  requiredOrdinalsOf,
   isOfflineMember,
   MOVE,
   MOVE_OWNER_ANNOTATION,
@@ -204,7 +204,8 @@ class Mover {
     } else if (situation.type === 'not-begun') {
       const hasBegun = await beginMove(this.#request, set, this.#options);
       if (!hasBegun) await this.#waiter.pause(`the old ${nameOf(set)} is gone`);
-    } else if ((set.status?.availableReplicas ?? 0) >= askedOf(set).length) return situation;
+    } else if ((set.status?.availableReplicas ?? 0) >= requiredOrdinalsOf(set).length)
+      return situation;
     else await this.#waiter.pause(`all members of ${nameOf(set)} are available`);
     return undefined;
   }

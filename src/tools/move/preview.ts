@@ -6,7 +6,7 @@ import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
 import { remarksOn, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
 import {
-  heldFieldsOf,
+  overriddenFieldsOf,
   membersOnSide,
   membersOf,
   otherSide,
@@ -52,7 +52,7 @@ export async function preview(
   const survey = await surveyClusters(request, set);
   refuseObstacles(survey, settings);
   await checkAdmission(request, survey, operations);
-  const own = heldFieldsOf(set);
+  const own = overriddenFieldsOf(set);
   const record = { own, shared: sharedClaims(survey), isAtOnce: settings.isAtOnce === true };
   const service = survey.canExport && set.spec?.serviceName;
   const objects = survey.objects.map((object) => `${object.kind}/${nameOf(object)}`);

@@ -2,7 +2,12 @@
 import type { ManagedFieldsEntry, Node, Pod } from '../../core/api/generated/types.ts';
 import { semanticEqual } from '../../core/api/meta/json-equal.ts';
 import { nameOf, namespacedName, namespaceOf, uidOf } from '../../core/api/meta/object.ts';
-import { conflict, ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import {
+  conflict,
+  ignoring,
+  isNotFoundOrForbidden,
+  isNotFound,
+} from '../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
@@ -108,7 +113,8 @@ export async function readSideView(
       .resource(pods)
       .get({ namespace, name: podNameOf(set, ordinal) })
       .catch(ignoring(isNotFound));
-  const nodeOf = (name: string) => client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+  const nodeOf = (name: string) =>
+    client.resource(nodes).get({ name }).catch(ignoring(isNotFoundOrForbidden));
   const [found, claims, budgets, known] = await Promise.all([
     stopped
       ? Promise.all(stopped.ordinals.map(podOf))

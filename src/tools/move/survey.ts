@@ -4,7 +4,7 @@ import { define } from '../../core/api/define-resource.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { LINK_SECRETS, readLink } from '../../core/api/multicluster/link-secret.ts';
 import { serviceExports } from '../../core/api/multicluster/service-resources.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
@@ -41,7 +41,8 @@ async function visible<T extends KubernetesObject>(
   namespace?: string,
 ): Promise<readonly T[] | undefined> {
   const selection = namespace === undefined ? {} : { namespace };
-  return (await listAll(client.resource(kind), selection).catch(ignoring(isHidden)))?.items;
+  return (await listAll(client.resource(kind), selection).catch(ignoring(isNotFoundOrForbidden)))
+    ?.items;
 }
 
 export const classesAt = async (site: MoveCluster) =>
@@ -60,7 +61,7 @@ export async function surveyClusters({ from, to, name }: Route, set: AnySet): Pr
     setClientOf(to, name)
       .list({ namespace, fieldSelector: `metadata.name=${name.name}` })
       .catch(ignoring(isNotFound)),
-    setClientOf(to, otherKind).get(objectNameOf(name)).catch(ignoring(isHidden)),
+    setClientOf(to, otherKind).get(objectNameOf(name)).catch(ignoring(isNotFoundOrForbidden)),
     readSideView(to, set),
     classesAt(to),
   ]);
@@ -110,7 +111,10 @@ async function areLinked(...sites: readonly [MoveCluster, MoveCluster]): Promise
     return true;
   const [here, there] = await Promise.all(
     sites.map(async ({ client }) => {
-      const list = await client.resource(secrets).list(LINK_SECRETS).catch(ignoring(isHidden));
+      const list = await client
+        .resource(secrets)
+        .list(LINK_SECRETS)
+        .catch(ignoring(isNotFoundOrForbidden));
       return list?.items.flatMap((secret) => readLink(secret) ?? []);
     }),
   );

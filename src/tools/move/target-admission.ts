@@ -4,7 +4,7 @@ import type { PodTemplateSpec } from '../../core/api/generated/types.ts';
 import { ignoring, isForbidden, isNotFound } from '../../core/api/meta/status-error.ts';
 import { priorityClasses } from '../../core/api/other-resources.ts';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { refusalOf } from '../../core/volume-copy/admission.ts';
+import { podAdmissionRefusal } from '../../core/volume-copy/admission.ts';
 import { planHelper, type HelperRequest } from '../../core/volume-copy/helper-job.ts';
 import { newJobName } from '../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../core/volume-copy/operation-context.ts';
@@ -44,7 +44,8 @@ export async function checkTarget(
   }
   try {
     const target = { namespace, name: newJobName() };
-    const refusal = isActive && (await refusalOf(client, withVolumes(member.template), target));
+    const refusal =
+      isActive && (await podAdmissionRefusal(client, withVolumes(member.template), target));
     if (refusal && !LACKS_ACCOUNT.test(refusal.message)) throw refuse(refusal.message, refusal);
     if (helper) await planHelper(client, helper, work);
   } catch (error) {

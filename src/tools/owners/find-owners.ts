@@ -8,7 +8,12 @@ import {
   namespaceOf,
 } from '../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isForbidden, isHidden, isNotFound } from '../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isForbidden,
+  isNotFoundOrForbidden,
+  isNotFound,
+} from '../../core/api/meta/status-error.ts';
 import { horizontalPodAutoscalers } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -85,7 +90,7 @@ export const apiOf = (client: Client, { group, version, resource, kind }: Owner)
 async function autoscalersOf(client: Client, objects: readonly KubernetesObject[]) {
   const namespace = namespaceOf(objects[0] ?? {});
   const api = client.resource(horizontalPodAutoscalers);
-  const list = await api.list({ namespace }).catch(ignoring(isHidden));
+  const list = await api.list({ namespace }).catch(ignoring(isNotFoundOrForbidden));
   return (list?.items ?? []).filter(({ spec }) =>
     objects.some(
       (one) => one.kind === spec?.scaleTargetRef.kind && nameOf(one) === spec.scaleTargetRef.name,

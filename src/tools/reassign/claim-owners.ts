@@ -4,7 +4,7 @@
 import { claimNames } from '../../core/api/core/volume/claims-of-pod.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { deployments, statefulSets } from '../../core/api/resources.ts';
@@ -36,7 +36,9 @@ export async function suspendClaimOwners(
   { client, suspend, warn = () => {} }: OwnerOptions,
 ): Promise<void> {
   const lists = await Promise.all(
-    KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
+    KINDS.map((kind) =>
+      listAll(client.resource(kind), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
+    ),
   );
   const users = lists.flatMap((list) => list?.items ?? []).filter((one) => uses(one, from));
   const { owners, absent } = await findOwners(client, [claim, ...users]);

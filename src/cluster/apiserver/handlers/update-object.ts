@@ -1,5 +1,5 @@
 // Admits, validates and stores an update, for PUT, PATCH and the subresources.
-import { keepField } from '../../../core/api/define-kind.ts';
+import { copyFieldFromOld } from '../../../core/api/define-kind.ts';
 import { fieldPath, invalidValue } from '../../../core/api/meta/field-errors.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import {
@@ -112,7 +112,7 @@ export async function updateObject(
     const object = options.want(current);
     // A status write cannot change the spec. Reusing the stored spec object makes the later
     // comparison free.
-    if (target.info.subresource === 'status') keepField(object, current, 'spec');
+    if (target.info.subresource === 'status') copyFieldFromOld(object, current, 'spec');
     wanted = object;
     before = current;
     checkPreconditions(target, { object, current, options });

@@ -16,8 +16,8 @@ import {
   clusterIdOf,
   LINK_LABEL,
   LINK_NAMESPACE as namespace,
-  LINK_RIGHTS,
-  LINK_SET_RIGHTS,
+  LINK_PERMISSIONS,
+  LINK_SET_PERMISSIONS,
   linkObjectName,
 } from '../../../core/api/multicluster/link-secret.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -95,8 +95,12 @@ export async function grantAccount(
   };
   const roleRef = (kind: string) => ({ apiGroup: RBAC, kind, name: own });
   await apply(serviceAccounts, { automountServiceAccountToken: false });
-  await apply(clusterRoles, { rules: policyRules(LINK_RIGHTS) });
-  await apply(clusterRoles, { rules: policyRules(LINK_SET_RIGHTS) }, { name: setsRoleName(own) });
+  await apply(clusterRoles, { rules: policyRules(LINK_PERMISSIONS) });
+  await apply(
+    clusterRoles,
+    { rules: policyRules(LINK_SET_PERMISSIONS) },
+    { name: setsRoleName(own) },
+  );
   const engine = await readBinding(client, ENGINE);
   // The local controller needs the same permissions, for sets that span both clusters.
   const subjects = [{ kind: 'ServiceAccount', namespace, name: own }, ...(engine?.subjects ?? [])];

@@ -1,6 +1,6 @@
 // The links of a cluster with their states, and without their keys.
 import { keyOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import { LINK_SECRETS, readLink } from '../../../core/api/multicluster/link-secret.ts';
@@ -45,7 +45,9 @@ function at(address: TunnelAddress | undefined, port = address?.port): string | 
 
 /** The OrdinalSets that need the link to a cluster, as `namespace/name`. */
 export async function setsSpanning(client: Client, name: string): Promise<string[]> {
-  const list = await listAll(client.resource(ordinalSets), {}).catch(ignoring(isHidden));
+  const list = await listAll(client.resource(ordinalSets), {}).catch(
+    ignoring(isNotFoundOrForbidden),
+  );
   const spanning = list?.items.filter(({ spec, status }) =>
     [...(spec?.clusters ?? []), ...(status?.division?.clusters ?? [])].some(
       ({ context }) => context === name,

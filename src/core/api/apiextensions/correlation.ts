@@ -9,13 +9,13 @@ import { itemsOf, memberSchema } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
 
 /** A pair of an old and a new value of one schema. */
-export interface Correlation {
+export interface OldAndNewValue {
   readonly value: Json;
   readonly old: Json;
   readonly schema: Schema;
 }
 
-export function isUnchanged({ value, old }: Correlation): boolean {
+export function isUnchanged({ value, old }: OldAndNewValue): boolean {
   return jsonEqual(value, old);
 }
 
@@ -23,7 +23,10 @@ export function isUnchanged({ value, old }: Correlation): boolean {
  * Returns the old and new value of the property `name`. Undefined if either value or the property's
  * schema is missing.
  */
-export function memberPair(pair: Correlation | undefined, name: string): Correlation | undefined {
+export function correlateProperty(
+  pair: OldAndNewValue | undefined,
+  name: string,
+): OldAndNewValue | undefined {
   if (!pair) return undefined;
   const { value, old } = pair;
   if (!isJsonObject(value) || !isJsonObject(old)) return undefined;
@@ -34,10 +37,13 @@ export function memberPair(pair: Correlation | undefined, name: string): Correla
 }
 
 /** Indexes the old items of a list by key, because linear searches can take minutes. */
-const oldItems = new WeakMap<Correlation, ReadonlyMap<string, JsonObject>>();
+const oldItems = new WeakMap<OldAndNewValue, ReadonlyMap<string, JsonObject>>();
 
 /** Correlates a list item with its old value, which is possible only for list type `map`. */
-export function itemPair(pair: Correlation | undefined, index: number): Correlation | undefined {
+export function correlateItem(
+  pair: OldAndNewValue | undefined,
+  index: number,
+): OldAndNewValue | undefined {
   if (pair?.schema['x-kubernetes-list-type'] !== 'map') return undefined;
   const { value, old } = pair;
   const schema = itemsOf(pair.schema);

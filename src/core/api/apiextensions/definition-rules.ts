@@ -4,7 +4,7 @@ import type {
   CustomResourceDefinitionStatus,
 } from '../generated/types.ts';
 import { isKnownFormat } from './formats.ts';
-import { schemaHas } from './structural-schema.ts';
+import { someNestedSchema } from './structural-schema.ts';
 import { pathSegmentName } from '../core/object-meta-validation.ts';
 import { defineKind, specDiffers } from '../define-kind.ts';
 import {
@@ -85,7 +85,7 @@ function formatWarnings(
 function unknownFormats({ spec }: CustomResourceDefinition): string[] {
   const found = new Set<string>();
   for (const { schema } of spec.versions) {
-    schemaHas(schema?.openAPIV3Schema, ({ format = '', type = '' }) => {
+    someNestedSchema(schema?.openAPIV3Schema, ({ format = '', type = '' }) => {
       if (format !== '' && !isKnownFormat(format, type)) found.add(format);
       return false;
     });

@@ -8,7 +8,7 @@ import { checkOpenApi } from './openapi-checks.ts';
 import { checkSchemaRules } from '../cel/check-schema-rules.ts';
 import { compileSchemaRules } from '../cel/schema-rules.ts';
 import { validateStructural } from './structural-checks.ts';
-import { schemaHas } from './structural-schema.ts';
+import { someNestedSchema } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
 
 // The keywords allowed at the root with a status subresource, which is validated separately.
@@ -33,7 +33,7 @@ const PATTERNS_SIZE_MAX = 300_000;
 
 function hasLargePatterns(schema: Schema): boolean {
   let size = 0;
-  return schemaHas(schema, ({ pattern = '' }) => {
+  return someNestedSchema(schema, ({ pattern = '' }) => {
     size += patternSize(pattern);
     return size > PATTERNS_SIZE_MAX;
   });
@@ -56,7 +56,7 @@ export function checkSchema(
     causes.push(forbidden(path.child('nullable'), 'nullable cannot be true at the root'));
   }
   // Unsupported keywords are reported below, and prevent the structural checks.
-  const structural = schemaHas(schema, isUnsupported)
+  const structural = someNestedSchema(schema, isUnsupported)
     ? []
     : firstCauses(validateStructural(schema, path));
   const defaults =
@@ -65,7 +65,7 @@ export function checkSchema(
   const openApi = firstCauses(checkOpenApi(schema, path));
   causes.push(...openApi);
   // `$schema` is the only unsupported keyword without an error of its own.
-  if (openApi.length === 0 && schemaHas(schema, ({ $schema = '' }) => $schema !== '')) {
+  if (openApi.length === 0 && someNestedSchema(schema, ({ $schema = '' }) => $schema !== '')) {
     causes.push(invalidValue(path, '', "OpenAPIV3Schema 'schema' is not supported"));
   }
   if (structural.length + defaults.length > 0) return causes;

@@ -52,12 +52,15 @@ export function isIntOrString(schema: Schema): boolean {
  * True if `test` holds for the schema or any nested schema, including those in allOf, anyOf, oneOf
  * and not.
  */
-export function schemaHas(schema: Schema | undefined, test: (schema: Schema) => boolean): boolean {
+export function someNestedSchema(
+  schema: Schema | undefined,
+  test: (schema: Schema) => boolean,
+): boolean {
   if (schema === undefined) return false;
   if (test(schema)) return true;
   // Avoid building a list of all children, because this search runs over the schemas of all CRDs at
   // every start.
-  const has = (child: Schema | undefined) => schemaHas(child, test);
+  const has = (child: Schema | undefined) => someNestedSchema(child, test);
   const { not, allOf, anyOf, oneOf, properties } = schema;
   if (has(itemsOf(schema)) || has(additionalSchema(schema)) || has(not)) return true;
   if (allOf?.some(has) || anyOf?.some(has) || oneOf?.some(has)) return true;

@@ -3,8 +3,8 @@
 import type { StatusCause } from '../generated/types.ts';
 import { isJsonObject, isNumber } from '../meta/object.ts';
 import type { Json, JsonObject } from '../meta/object.ts';
-import { isUnchanged, itemPair, memberPair } from './correlation.ts';
-import type { Correlation } from './correlation.ts';
+import { isUnchanged, correlateItem, correlateProperty } from './correlation.ts';
+import type { OldAndNewValue } from './correlation.ts';
 import { invalidValue } from '../meta/field-errors.ts';
 import {
   fieldOf,
@@ -25,7 +25,7 @@ export interface ValueValidation {
   /** A prefix for all field paths in errors, such as `status`. Default: none. */
   readonly base?: string;
   /** On an update, the pair of the old and the new value. */
-  readonly pair?: Correlation | undefined;
+  readonly pair?: OldAndNewValue | undefined;
 }
 
 /**
@@ -62,7 +62,7 @@ export function validateValue(
 }
 
 interface Place extends ValueLocation {
-  readonly pair: Correlation | undefined;
+  readonly pair: OldAndNewValue | undefined;
   readonly work: StepBudget;
 }
 
@@ -135,7 +135,7 @@ function checkItems(findings: Findings, place: Place, { value, schema }: Check<J
   const items = itemsOf(schema);
   const { path, base, pair, work } = place;
   for (const [index, item] of items ? value.entries() : []) {
-    const below = { path: `${path}[${index}]`, base, work, pair: itemPair(pair, index) };
+    const below = { path: `${path}[${index}]`, base, work, pair: correlateItem(pair, index) };
     findings.merge(validateAt(item, items ?? {}, below));
   }
   const { minItems, maxItems } = schema;
@@ -205,7 +205,7 @@ function checkMember(
 ): void {
   // The root's apiVersion and kind are never ratcheted.
   const isTypeMeta = parent === '' && base === '' && (name === 'apiVersion' || name === 'kind');
-  const below = { path, base, work, pair: isTypeMeta ? undefined : memberPair(pair, name) };
+  const below = { path, base, work, pair: isTypeMeta ? undefined : correlateProperty(pair, name) };
   findings.merge(validateAt(value[name] ?? null, schema, below));
 }
 

@@ -1,15 +1,15 @@
 // Evaluates the x-kubernetes-validations rules of a schema (API-1010) for a value and everything
 // nested in it. One cost budget covers the whole object.
 import type { StatusCause, ValidationRule } from '../generated/types.ts';
-import { isUnchanged, itemPair, memberPair } from '../apiextensions/correlation.ts';
-import type { Correlation } from '../apiextensions/correlation.ts';
+import { isUnchanged, correlateItem, correlateProperty } from '../apiextensions/correlation.ts';
+import type { OldAndNewValue } from '../apiextensions/correlation.ts';
 import type { SchemaRules } from '../apiextensions/schema-rules.ts';
 import {
   isEmbedded,
   itemsOf,
   memberSchema,
   propertyOf,
-  schemaHas,
+  someNestedSchema,
 } from '../apiextensions/structural-schema.ts';
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import { invalidValue } from '../meta/field-errors.ts';
@@ -25,7 +25,7 @@ const OBJECT_COST_MAX = 10_000_000;
 
 /** True when a schema, or one in it, has rules. */
 function hasRules(schema: Schema): boolean {
-  return schemaHas(schema, (one) => (one['x-kubernetes-validations'] ?? []).length > 0);
+  return someNestedSchema(schema, (one) => (one['x-kubernetes-validations'] ?? []).length > 0);
 }
 
 /** The rules in a root schema; undefined when there are none. */
@@ -56,9 +56,9 @@ interface Place {
   /** Path to the value; the empty string for the whole object. */
   readonly field: string;
   /** The pair of the new and the old value, if the two can be correlated. */
-  readonly pair: Correlation | undefined;
+  readonly pair: OldAndNewValue | undefined;
   /** The pair of the nearest correlated ancestor. */
-  readonly outer: Correlation | undefined;
+  readonly outer: OldAndNewValue | undefined;
 }
 
 const OUT_OF_BUDGET =
@@ -80,12 +80,12 @@ class RuleRun {
     const outer = place.pair ?? place.outer;
     if (Array.isArray(value)) {
       for (const [index, item] of value.entries()) {
-        const pair = itemPair(place.pair, index);
+        const pair = correlateItem(place.pair, index);
         this.visit(item, itemsOf(schema), { field: `${place.field}[${index}]`, pair, outer });
       }
     } else if (isJsonObject(value)) {
       for (const [name, member] of Object.entries(value)) {
-        const pair = memberPair(place.pair, name);
+        const pair = correlateProperty(place.pair, name);
         const field = memberField(place.field, name, propertyOf(schema, name) !== undefined);
         this.visit(member, memberSchema(schema, name), { field, pair, outer });
       }

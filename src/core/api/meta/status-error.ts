@@ -203,7 +203,8 @@ export const isNotFoundOrConflict = (error: unknown): boolean =>
 export const isInvalid = (error: unknown): boolean => hasReason(error, 'Invalid');
 export const isForbidden = (error: unknown): boolean => hasReason(error, 'Forbidden');
 /** True when the object does not exist, or this client may not see it. */
-export const isHidden = (error: unknown): boolean => hasReason(error, 'NotFound', 'Forbidden');
+export const isNotFoundOrForbidden = (error: unknown): boolean =>
+  hasReason(error, 'NotFound', 'Forbidden');
 /** True for 429, which an eviction gets if it would violate a PodDisruptionBudget. */
 export const isTooManyRequests = (error: unknown): boolean => hasReason(error, 'TooManyRequests');
 /** True for a 410 with the reason `Expired` or `Gone`. The reader must then list again. */

@@ -24,12 +24,12 @@ export const LINK_LABEL = 'ordinal.dev/link';
 export const LINK_SECRETS = { namespace: LINK_NAMESPACE, labelSelector: LINK_LABEL } as const;
 
 /** What a linked cluster may do cluster-wide. */
-export const LINK_RIGHTS: readonly Right[] = [may(namespaces, 'get')];
+export const LINK_PERMISSIONS: readonly Right[] = [may(namespaces, 'get')];
 
 /**
  * What a linked cluster may do in the namespaces of its scope, to run sets that span both clusters.
  */
-export const LINK_SET_RIGHTS: readonly Right[] = [
+export const LINK_SET_PERMISSIONS: readonly Right[] = [
   may(ordinalSets, 'get', 'create', 'update', 'delete'),
   may([ordinalSets, 'status'], 'update'),
   may([ordinalSets, 'finalizers'], 'update'),

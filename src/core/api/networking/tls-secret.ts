@@ -9,7 +9,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
-export interface UnfitSecret {
+export interface UnusableSecret {
   readonly reason: 'SecretNotFound' | 'InvalidCertificate';
   readonly message: string;
 }
@@ -18,7 +18,7 @@ export interface UnfitSecret {
  * Reads the key pair from a TLS Secret, or explains why it cannot be used. `name` appears only in
  * that message.
  */
-export function readKeyPair(name: string, secret: Secret | undefined): KeyPair | UnfitSecret {
+export function readKeyPair(name: string, secret: Secret | undefined): KeyPair | UnusableSecret {
   if (!secret) return { reason: 'SecretNotFound', message: `the Secret ${name} does not exist` };
   const fault = keyPairFault(secret);
   if (fault !== undefined) {

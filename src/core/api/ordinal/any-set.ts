@@ -76,7 +76,7 @@ export const ORDINAL_GROUP = 'apps.ordinal.dev';
  * The annotation on a leader's pod that records when it handed over its leadership so that it can
  * be evicted (OS-329).
  */
-export const HANDED_OVER = `${ORDINAL_GROUP}/handed-over`;
+export const HANDED_OVER_ANNOTATION = `${ORDINAL_GROUP}/handed-over`;
 
 /**
  * The annotation on a restored set that keeps its members in other clusters from starting until

@@ -18,7 +18,7 @@ export const MOVE_OWNER_ANNOTATION = 'ordinal.dev/mover';
  * The annotation on an empty placeholder set. It holds the UID of the set that runs the members,
  * and a hash of that set's spec.
  */
-export const STANDS_FOR = 'ordinal.dev/stands-for';
+export const PLACEHOLDER_FOR_ANNOTATION = 'ordinal.dev/stands-for';
 /** On a moved set: the context that it came from. */
 export const MOVED_FROM = 'ordinal.dev/moved-from';
 /**
@@ -107,7 +107,7 @@ export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | u
   }
 }
 
-export function heldFieldsOf({ spec }: AnySet): OverriddenFields {
+export function overriddenFieldsOf({ spec }: AnySet): OverriddenFields {
   const given = OVERRIDDEN_FIELDS.filter((field) => spec?.[field] !== undefined);
   return Object.fromEntries(given.map((field) => [field, spec?.[field]]));
 }
@@ -137,8 +137,10 @@ export function runningOnSide(record: MoveRecord, side: Side): number[] {
 }
 
 /** The ordinals for which the set's spec requires a pod. */
-export function askedOf(set: AnySet): number[] {
-  return ordinalsOf(set).filter((ordinal) => !isOfflineMember({ own: heldFieldsOf(set) }, ordinal));
+export function requiredOrdinalsOf(set: AnySet): number[] {
+  return ordinalsOf(set).filter(
+    (ordinal) => !isOfflineMember({ own: overriddenFieldsOf(set) }, ordinal),
+  );
 }
 
 export const podNameOf = (set: AnySet, ordinal: number) => `${nameOf(set)}-${ordinal}`;
@@ -154,7 +156,7 @@ export function claimNamesOf(
   return [...new Set([...own, ...shared])];
 }
 
-/** The value of the STANDS_FOR annotation that refers to this set. */
+/** The value of the PLACEHOLDER_FOR_ANNOTATION annotation that refers to this set. */
 export function placeholderReferenceTo(set: AnySet): string {
   const isHeld = (field: string) => (OVERRIDDEN_FIELDS as readonly string[]).includes(field);
   const rest = Object.entries(set.spec ?? {}).filter(([field]) => !isHeld(field));
@@ -162,13 +164,13 @@ export function placeholderReferenceTo(set: AnySet): string {
 }
 
 export const isPlaceholderFor = (empty: AnySet | undefined, set: AnySet) =>
-  annotationOf(empty, STANDS_FOR)?.split(' ')[0] === uidOf(set);
+  annotationOf(empty, PLACEHOLDER_FOR_ANNOTATION)?.split(' ')[0] === uidOf(set);
 
 /**
  * True if a move left this empty placeholder for a different set, or for an older spec of `set`. A
  * placeholder that a user created has no spec hash, and is never outdated.
  */
-export function isOutdated(empty: AnySet, set: AnySet): boolean {
-  const mark = annotationOf(empty, STANDS_FOR) ?? '';
+export function isOutdatedPlaceholder(empty: AnySet, set: AnySet): boolean {
+  const mark = annotationOf(empty, PLACEHOLDER_FOR_ANNOTATION) ?? '';
   return mark.includes(' ') && mark !== placeholderReferenceTo(set);
 }

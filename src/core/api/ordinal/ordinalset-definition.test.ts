@@ -5,7 +5,7 @@ import type { Json } from '../meta/object.ts';
 import type { AnySet } from './any-set.ts';
 import { withDefaults } from './ordinalset-defaults.ts';
 import { ordinalSetDefinition } from './ordinalset-definition.ts';
-import { ownFieldsInUse, ownSpec } from './ordinalset-fields.ts';
+import { ordinalSetFieldsInUse, ownSpec } from './ordinalset-fields.ts';
 
 const definition = ordinalSetDefinition();
 const schema = definition.spec.versions[0]?.schema?.openAPIV3Schema ?? {};
@@ -83,9 +83,9 @@ it('OS-503: every field of our own reaches the controller, and is known to adopt
   const spec = Object.fromEntries(Object.keys(ownSpec).map((name) => [name, name]));
   const set = read(setOf({ ...spec, template: {} }));
   expect(set.spec).toMatchObject(spec);
-  expect(ownFieldsInUse(set.spec)).toEqual(Object.keys(spec).map((name) => `spec.${name}`));
+  expect(ordinalSetFieldsInUse(set.spec)).toEqual(Object.keys(spec).map((name) => `spec.${name}`));
   const rollingUpdate = { onFailure: 'Wait', podUpdatePolicy: 'InPlaceIfPossible', maxSurge: 0 };
-  expect(ownFieldsInUse({ ordinals: { removed: [] }, updateStrategy: { rollingUpdate } })).toEqual([
-    'spec.updateStrategy.rollingUpdate.podUpdatePolicy',
-  ]);
+  expect(
+    ordinalSetFieldsInUse({ ordinals: { removed: [] }, updateStrategy: { rollingUpdate } }),
+  ).toEqual(['spec.updateStrategy.rollingUpdate.podUpdatePolicy']);
 });

@@ -4,7 +4,7 @@ import type { CustomResourceDefinition, JSONSchemaProps } from '../generated/typ
 import { pendingCondition, pendingConditions } from '../meta/kstatus.ts';
 import { ordinalSets } from './any-set.ts';
 import {
-  about,
+  describedOptional,
   count,
   int32,
   labelSelector,
@@ -48,7 +48,7 @@ function specField(): Field {
         ['RollingUpdate', 'OnDelete', 'Recreate'],
         'Pods are replaced in order, only when you delete them, or all at once.',
       ),
-      rollingUpdate: object(rollingUpdate, about('The settings of a rolling update.')),
+      rollingUpdate: object(rollingUpdate, describedOptional('The settings of a rolling update.')),
     },
     { description: 'How pods are replaced when the template changes.' },
   );
@@ -82,7 +82,7 @@ function specField(): Field {
     revisionHistoryLimit: defaulted(int32('How many old revisions are kept.'), 10),
     ordinals: object(
       { start: defaulted(count('The first ordinal.'), 0), ...ownOrdinals },
-      about('Which ordinals have members.'),
+      describedOptional('Which ordinals have members.'),
     ),
     updateStrategy: defaulted(updateStrategy, {
       type: 'RollingUpdate',
@@ -118,7 +118,10 @@ function statusField(): Field {
     currentRevision: text('The revision of the last completed rollout.'),
     updateRevision: text('The revision that pods are being updated to.'),
     collisionCount: count('The number of hash collisions between revision names.'),
-    conditions: array(condition, about('Progressing, Ready, Reconciling, Stalled and others.')),
+    conditions: array(
+      condition,
+      describedOptional('Progressing, Ready, Reconciling, Stalled and others.'),
+    ),
     ...ownStatus,
   });
   const conditions = [pendingCondition('Progressing', 'Unknown'), ...pendingConditions()];

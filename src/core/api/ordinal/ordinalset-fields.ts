@@ -24,7 +24,8 @@ const required = <T>({ schema }: Field<T, T>): Field<T, T, 'required'> => ({
   presence: 'required',
 });
 
-export const about = (description: string) => ({ description, optional: true }) as const;
+export const describedOptional = (description: string) =>
+  ({ description, optional: true }) as const;
 
 export const text = optional<string>({ type: 'string' });
 const flag = optional<boolean>({ type: 'boolean' });
@@ -70,7 +71,7 @@ const call = {
   command: array(text(), { minItems: 1, description: 'The program and its arguments.' }),
   container: text('The container to run in. Defaults to the first one of the template.'),
 };
-const hook = (description: string) => object(call, about(description));
+const hook = (description: string) => object(call, describedOptional(description));
 
 const hooks = {
   join: hook(
@@ -94,7 +95,7 @@ const hooks = {
       ...call,
       afterSeconds: atLeast(1)('How long a cluster must be unreachable. Defaults to 60.'),
     },
-    about(
+    describedOptional(
       'Runs in a ready member when a cluster has been unreachable for afterSeconds, with its name as ' +
         'the last argument. It must succeed only when no member runs there any more.',
     ),
@@ -117,21 +118,21 @@ const override = object({
   template: optional<object>(PATCH)('A strategic merge patch of the pod template.'),
   volumeClaimTemplates: array(
     optional<Embedded<PersistentVolumeClaim>>(PATCH)(),
-    about('Patches of the claim templates of these names.'),
+    describedOptional('Patches of the claim templates of these names.'),
   ),
 });
 
 export const ownOrdinals = {
   removed: array(
     ordinalRange,
-    about(
+    describedOptional(
       'Ordinals without a member, such as 1 or "3-5". The set uses higher ordinals instead, so ' +
         'that it has as many members as replicas specifies.',
     ),
   ),
   offline: array(
     ordinalRange,
-    about('Members that have no pod and keep their PVCs, such as 1 or "3-5".'),
+    describedOptional('Members that have no pod and keep their PVCs, such as 1 or "3-5".'),
   ),
 };
 
@@ -156,7 +157,7 @@ export const ownRollingUpdate = {
       name: field.string({ minLength: 1, description: 'The name of the group.' }),
       order: int32('The position of this set in the group. Defaults to 0.'),
     },
-    about(
+    describedOptional(
       'OrdinalSets of a namespace with the same group are updated one after the other, the ' +
         'lowest order first, then by name.',
     ),
@@ -164,28 +165,35 @@ export const ownRollingUpdate = {
 };
 
 export const ownSpec = {
-  overrides: array(override, about('Patches of the templates for some of the members.')),
+  overrides: array(
+    override,
+    describedOptional('Patches of the templates for some of the members.'),
+  ),
   clusters: array(cluster, {
-    ...about('Which ordinals run in which linked cluster. By default all run in this one.'),
+    ...describedOptional(
+      'Which ordinals run in which linked cluster. By default all run in this one.',
+    ),
     minItems: 1,
     maxItems: CLUSTERS_MAX,
   }),
   fencing: object(
     { leaseDurationSeconds: atLeast(10)('The duration of the Lease. Defaults to 30.') },
-    about('A member stops when it cannot renew its Lease, and is replaced if its node is lost.'),
+    describedOptional(
+      'A member stops when it cannot renew its Lease, and is replaced if its node is lost.',
+    ),
   ),
   memberReplacement: object(
     {
       afterSeconds: required(atLeast(1)('How long its volume must have been lost.')),
     },
-    about(
+    describedOptional(
       'A member whose volume is lost with its node gets empty volumes, while the other members ' +
         'have a quorum. Use it only if new members copy the data from their peers.',
     ),
   ),
   volumeMigration: object(
     { image: text('The image of the pod that copies the data.') },
-    about(
+    describedOptional(
       'When a claim template names another storage class, members get volumes of that class one ' +
         'by one, and their data is copied.',
     ),
@@ -193,7 +201,7 @@ export const ownSpec = {
   volumeGrowth: object(
     {
       threshold: field.string({
-        ...about('How full a volume is when it is expanded. Defaults to 80%.'),
+        ...describedOptional('How full a volume is when it is expanded. Defaults to 80%.'),
         pattern: '^[1-9][0-9]?%$',
       }),
       increase: numberOr(`^([1-9][0-9]{0,2}%|${SIZE})$`)(
@@ -201,7 +209,7 @@ export const ownSpec = {
       ),
       limit: required(numberOr(`^${SIZE}$`)('The largest size of a PVC.')),
     },
-    about('Volumes that are nearly full are expanded automatically.'),
+    describedOptional('Volumes that are nearly full are expanded automatically.'),
   ),
   minAvailable: numberOr('^(Majority|[0-9]+%)$')(
     'How many members stay ready while others are updated, evicted or scaled down: Majority, a ' +
@@ -218,9 +226,9 @@ export const ownSpec = {
           'eviction of the leader until its node is cordoned and it has handed over.',
       ),
     },
-    about('The leader is updated or removed last.'),
+    describedOptional('The leader is updated or removed last.'),
   ),
-  hooks: object(hooks, about('Commands that the controller runs in members.')),
+  hooks: object(hooks, describedOptional('Commands that the controller runs in members.')),
   paused: flag('Pauses the rollout. A lost pod is recreated with the revision that it had.'),
   progressDeadlineSeconds: atLeast(1)(
     'An update that has made no progress for this long has failed. Defaults to 600.',
@@ -246,7 +254,7 @@ const division = object(
       { description: 'The ordinals of each cluster.' },
     ),
   },
-  about('Which cluster decides, and where each member may run.'),
+  describedOptional('Which cluster decides, and where each member may run.'),
 );
 
 const clusterReport = object({
@@ -284,10 +292,12 @@ export const ownStatus = {
           revision: required(text('The name of a ControllerRevision.')),
           members: required(text('The members that have it, such as 0-2,4.')),
         }),
-        about('The revisions of the other members, with which their lost pods are recreated.'),
+        describedOptional(
+          'The revisions of the other members, with which their lost pods are recreated.',
+        ),
       ),
     },
-    about('How far an unfinished rolling update has spread.'),
+    describedOptional('How far an unfinished rolling update has spread.'),
   ),
   accepted: object(
     {
@@ -296,7 +306,9 @@ export const ownStatus = {
       spec: required(optional<object>(OPAQUE)('Its other fields.')),
       refusedReplicas: count('The replicas of the edit that has stalled the set.'),
     },
-    about('The last spec that the controller accepted. A stalled set recreates lost pods from it.'),
+    describedOptional(
+      'The last spec that the controller accepted. A stalled set recreates lost pods from it.',
+    ),
   ),
   failedRevision: text('The revision of an update that was rolled back.'),
   selector: text('The selector of the pods as text, for autoscalers.'),
@@ -316,16 +328,19 @@ export const ownStatus = {
           left: flag('True if its hooks.leave has succeeded.'),
           dismissed: flag('True if the controller will not recreate it after the leader is lost.'),
         }),
-        about(
+        describedOptional(
           'Members that are extra or being removed, until they are gone and another one leads.',
         ),
       ),
     },
-    about('What the controller has seen of spec.leader.'),
+    describedOptional('What the controller has seen of spec.leader.'),
   ),
   cluster: text('In a set over several clusters, the name of this one.'),
   division,
-  clusters: array(clusterReport, about('The state of each cluster, as this one sees it.')),
+  clusters: array(
+    clusterReport,
+    describedOptional('The state of each cluster, as this one sees it.'),
+  ),
 };
 
 /** The values of a group of fields. */
@@ -350,7 +365,7 @@ type OwnSpec = ValuesOf<typeof ownSpec> & {
 };
 
 /** Returns the paths of the spec's fields that use a feature which a StatefulSet lacks. */
-export function ownFieldsInUse(spec: OwnSpec | undefined): string[] {
+export function ordinalSetFieldsInUse(spec: OwnSpec | undefined): string[] {
   const inUse = (path: string, fields: Readonly<Record<string, Field>>, values: object = {}) =>
     Object.entries(fields).flatMap(([name, { schema }]) => {
       const value: unknown = Reflect.get(values, name);

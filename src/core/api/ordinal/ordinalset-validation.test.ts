@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AnySet } from './any-set.ts';
 import { withDefaults } from './ordinalset-defaults.ts';
-import { faultsOf } from './ordinalset-validation.ts';
+import { validationErrorsOf } from './ordinalset-validation.ts';
 
 function faultsWith(container: object): string[] {
   const labels = { app: 'db' };
@@ -16,7 +16,7 @@ function faultsWith(container: object): string[] {
     metadata: { name: 'db' },
     spec,
   };
-  return faultsOf(
+  return validationErrorsOf(
     withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' })(set as AnySet),
   );
 }

@@ -18,7 +18,7 @@ import { limitFaults } from './set-limits.ts';
  * Returns a message for each validation error of a set whose defaults are applied. A StatefulSet is
  * checked only against our size limits, because the API server has validated the rest.
  */
-export function faultsOf(set: AnySet): string[] {
+export function validationErrorsOf(set: AnySet): string[] {
   const { spec } = set;
   const exceeded = limitFaults(set);
   if (exceeded.length > 0 || set.kind === 'StatefulSet') return exceeded;

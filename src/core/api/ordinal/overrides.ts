@@ -67,7 +67,7 @@ export function overrideMark(set: AnySet, ordinal: number): string {
 }
 
 /** The mark of earlier versions, which did not sort keys. */
-export function earlierOverrideMark(set: AnySet, ordinal: number): string {
+export function legacyOverrideMark(set: AnySet, ordinal: number): string {
   return markOf(markedParts(set, ordinal));
 }
 

@@ -50,4 +50,4 @@ export function isPartlyRestored(claim: KubernetesObject): boolean {
 }
 
 /** The readiness gate of a helper pod. Nothing sets it, so no Service sends the pod traffic. */
-export const NEVER_READY = { conditionType: 'ordinal.dev/never-ready' };
+export const NEVER_READY_GATE = { conditionType: 'ordinal.dev/never-ready' };

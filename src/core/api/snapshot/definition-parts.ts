@@ -42,7 +42,7 @@ export const withCelRule = (schema: Schema, rule: string, message: string): Sche
 });
 
 /** A schema in which exactly one of two immutable fields is set. */
-export function sourceOf(choices: Readonly<Record<string, Schema>>): Schema {
+export function exactlyOneSourceSchema(choices: Readonly<Record<string, Schema>>): Schema {
   const [one = '', other = ''] = Object.keys(choices);
   const fixed = Object.entries(choices).map(([name, schema]) => [
     name,

@@ -10,7 +10,7 @@ import {
   object,
   policy,
   reference,
-  sourceOf,
+  exactlyOneSourceSchema,
   text,
   textMap,
   time,
@@ -33,7 +33,7 @@ const snapshot = object(
   {
     spec: object(
       {
-        source: sourceOf({ selector, volumeGroupSnapshotContentName: text }),
+        source: exactlyOneSourceSchema({ selector, volumeGroupSnapshotContentName: text }),
         [className]: withCelRule(
           text,
           'size(self) > 0',
@@ -92,7 +92,10 @@ const content = object(
       {
         deletionPolicy: policy,
         driver: fixed('driver', text),
-        source: sourceOf({ volumeHandles: list(text), groupSnapshotHandles: handles }),
+        source: exactlyOneSourceSchema({
+          volumeHandles: list(text),
+          groupSnapshotHandles: handles,
+        }),
         [className]: fixed(className, text),
         volumeGroupSnapshotRef: groupReference,
       },

@@ -8,7 +8,7 @@ import {
   object,
   policy,
   reference,
-  sourceOf,
+  exactlyOneSourceSchema,
   text,
   textMap,
   time,
@@ -30,7 +30,10 @@ const snapshot = object(
   {
     spec: object(
       {
-        source: sourceOf({ persistentVolumeClaimName: text, volumeSnapshotContentName: text }),
+        source: exactlyOneSourceSchema({
+          persistentVolumeClaimName: text,
+          volumeSnapshotContentName: text,
+        }),
         volumeSnapshotClassName: text,
       },
       'source',
@@ -63,7 +66,7 @@ const content = object(
       {
         deletionPolicy: policy,
         driver: text,
-        source: sourceOf({ volumeHandle: text, snapshotHandle: text }),
+        source: exactlyOneSourceSchema({ volumeHandle: text, snapshotHandle: text }),
         sourceVolumeMode: text,
         volumeSnapshotClassName: text,
         volumeSnapshotRef: reference,

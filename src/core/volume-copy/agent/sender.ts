@@ -2,7 +2,7 @@
 // list, so each pass is one stream of changes without round trips.
 import { compare, fileStampsDigest, type Row } from './comparison.ts';
 import type { Frame, Send } from './frames.ts';
-import { SendingPass, SETTLE_MS } from './sending-pass.ts';
+import { SendingPass, STAMP_SETTLE_MS } from './sending-pass.ts';
 import { Spool } from './spool.ts';
 
 export interface SenderOptions {
@@ -24,11 +24,11 @@ export async function runSender(frames: AsyncIterable<Frame>, options: SenderOpt
     } else if (message.op === 'pass') {
       const { isLast } = message;
       if (isFirst && !isLast) {
-        // A stamp is reliable only some time after it was first seen (SETTLE_MS).
+        // A stamp is reliable only some time after it was first seen (STAMP_SETTLE_MS).
         const first = compare(base, rows, nowMs);
         ({ rows } = first);
         for (const path of first.gone.drain()) await send({ op: 'remove', path });
-        await wait(SETTLE_MS);
+        await wait(STAMP_SETTLE_MS);
       }
       isFirst = false;
       const comparison = compare(base, rows, nowMs);

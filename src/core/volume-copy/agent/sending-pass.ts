@@ -22,7 +22,7 @@ import {
  * the same tick of the file system's clock give the same stamp. A tick is at most a second, and
  * waiting avoids comparing our clock with the file system's.
  */
-export const SETTLE_MS = 2000;
+export const STAMP_SETTLE_MS = 2000;
 /** On tmpfs, writes through mmap never change a file's times. */
 const TMPFS = 0x01_02_19_94;
 const FAST = { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } };
@@ -142,7 +142,7 @@ export class SendingPass {
    */
   #settle(items: readonly Item[]): void {
     const { base, nowMs } = this.#options;
-    const untilMs = nowMs() - SETTLE_MS;
+    const untilMs = nowMs() - STAMP_SETTLE_MS;
     const old = items.filter(({ found, sinceMs }) => found!.type !== 'raw' && sinceMs! <= untilMs);
     const volumes = [...new Set(old.map(({ path }) => volumeOf(path)))];
     const reliable = volumes.filter(

@@ -1,5 +1,5 @@
 // The one pod through which backup, restore, move and storage class migration reach volumes.
-import { NEVER_READY } from '../../api/ordinal/restore-marks.ts';
+import { NEVER_READY_GATE } from '../../api/ordinal/restore-marks.ts';
 import { aggregateResources } from '../../api/core/pod/pod-resources.ts';
 import type {
   Container,
@@ -10,7 +10,7 @@ import type {
 } from '../../api/generated/types.ts';
 import { helperResources, type NamespaceLimits } from './helper-resources.ts';
 import { dataContainerOf, type Member, type UserIds } from './member.ts';
-import { PLACED_AS_MEMBER, placementOf, schedulingLabelsOf } from './placement.ts';
+import { PLACED_AS_MEMBER_LABEL, placementOf, schedulingLabelsOf } from './placement.ts';
 import { termAgainstReplacementPod, type Placement } from './placement.ts';
 import {
   AZURE_IDENTITY_LABELS,
@@ -31,7 +31,7 @@ export interface HelperVolume {
 }
 
 /** True for a ReadWriteOncePod PVC, which no helper can mount while its member runs. */
-export const isForOnePod = ({ spec }: PersistentVolumeClaim) =>
+export const isReadWriteOncePod = ({ spec }: PersistentVolumeClaim) =>
   spec?.accessModes?.includes('ReadWriteOncePod') === true;
 
 export interface HelperPodRequest {
@@ -84,7 +84,7 @@ export function helperPod(request: HelperPodRequest, settings: HelperSettings): 
       ...(settings.serviceAccountName && { serviceAccountName: settings.serviceAccountName }),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      readinessGates: [NEVER_READY],
+      readinessGates: [NEVER_READY_GATE],
       terminationGracePeriodSeconds: 1,
       containers: [containerOf(request, settings)],
       volumes: volumes.map((volume) => ({
@@ -115,7 +115,7 @@ export function temporaryLabelsOf({
   placement,
 }: Pick<HelperPodRequest, 'member' | 'placement'>): Record<string, string> {
   if (placement !== 'as-member') return {};
-  return { ...schedulingLabelsOf(member), [PLACED_AS_MEMBER]: 'true' };
+  return { ...schedulingLabelsOf(member), [PLACED_AS_MEMBER_LABEL]: 'true' };
 }
 
 function withBlocking(spec: Partial<PodSpec>, request: HelperPodRequest): Partial<PodSpec> {

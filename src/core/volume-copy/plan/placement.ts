@@ -13,7 +13,7 @@ export type Placement = 'as-member' | 'beside-member' | 'near-member';
 type Labels = Readonly<Record<string, string>>;
 
 /** On helpers that take a member's place. */
-export const PLACED_AS_MEMBER = 'ordinal.dev/placed-as-member';
+export const PLACED_AS_MEMBER_LABEL = 'ordinal.dev/placed-as-member';
 /**
  * The label on a member's pod that is about to be stopped. The pod that replaces it does not have
  * the label.
@@ -61,7 +61,7 @@ const onNode = (name: string) => ({
  * The scheduler spreads a set's pods by default, but not the pods of separate Jobs.
  */
 function spreadOut(affinity: PodSpec['affinity']): PodSpec['affinity'] {
-  const labelSelector = { matchLabels: { [PLACED_AS_MEMBER]: 'true' } };
+  const labelSelector = { matchLabels: { [PLACED_AS_MEMBER_LABEL]: 'true' } };
   const preferred = [
     ...(affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
     ...SPREAD_KEYS.map((topologyKey) => ({

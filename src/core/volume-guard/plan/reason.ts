@@ -48,7 +48,7 @@ export const reclaimedBy = (policy: string, _reason: LossReason) => ({
  * Returns proof of emptiness for a PVC without a volume. Undefined if the PVC is bound or names a
  * volume.
  */
-export const neverBound = ({ spec }: PersistentVolumeClaim) =>
+export const emptinessIfUnbound = ({ spec }: PersistentVolumeClaim) =>
   spec?.volumeName ? undefined : ({ is: 'empty' } as EmptinessProof);
 
 /**

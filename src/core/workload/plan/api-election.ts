@@ -8,7 +8,7 @@ import type { AnySet } from '../../api/ordinal/any-set.ts';
  * Whether a Role's permissions suggest leader election. Permissions for Leases are ignored for a
  * set with fencing, which needs them anyway.
  */
-export function mayElect(object: KubernetesObject, { spec }: AnySet): boolean {
+export function allowsLeaderElection(object: KubernetesObject, { spec }: AnySet): boolean {
   const locks = ['*', 'configmaps', 'endpoints', ...(spec?.fencing ? [] : ['leases'])];
   const rules = object.kind === 'Role' ? ((object as Role).rules ?? []) : [];
   return rules.some(
@@ -26,5 +26,5 @@ export function electingRole(set: AnySet, objects: readonly KubernetesObject[]) 
       subjects?.some(({ kind, name }) => kind === 'ServiceAccount' && name === account),
     )
     .flatMap(({ roleRef }) => (roleRef?.kind === 'Role' ? roleRef.name : []));
-  return objects.find((one) => bound.includes(nameOf(one)) && mayElect(one, set));
+  return objects.find((one) => bound.includes(nameOf(one)) && allowsLeaderElection(one, set));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/generated/types.ts';
-import { nextStabilityState, type StabilityState, worksFromMs } from './working-pods.ts';
+import { nextStabilityState, type StabilityState, readyLongEnoughAtMs } from './working-pods.ts';
 
 function pod(uid: string, state: 'up' | 'starting' | 'crashed', restartCount = 0): Pod {
   const ready = state === 'up';
@@ -61,5 +61,5 @@ test('without earlier looks, the period begins at the readiness or at the last s
     return { ...up, status: { ...up.status, conditions, containerStatuses } };
   };
   const pods = [startedAt(5), startedAt(20), pod('a', 'crashed')];
-  expect(pods.map((one) => worksFromMs(one))).toEqual([40_000, 50_000, Infinity]);
+  expect(pods.map((one) => readyLongEnoughAtMs(one))).toEqual([40_000, 50_000, Infinity]);
 });

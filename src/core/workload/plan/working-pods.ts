@@ -31,7 +31,7 @@ const restartsOf = (pod: Pod) =>
  * When the pod will have been ready for long enough, judged from its status alone. Container start
  * times count too, because a quick restart may leave the condition `Ready` unchanged.
  */
-export function worksFromMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
+export function readyLongEnoughAtMs(pod: Pod, minReadyMs = MIN_READY_MS): number {
   if (!isUp(pod)) return Infinity;
   const starts = containerStatusesOf(pod).flatMap(
     ({ state }) => parseTime(state?.running?.startedAt) ?? [],

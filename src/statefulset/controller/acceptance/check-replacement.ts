@@ -3,7 +3,7 @@ import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { refusalOf } from '../../../core/volume-copy/admission.ts';
+import { podAdmissionRefusal } from '../../../core/volume-copy/admission.ts';
 import { guardAdvice, guardObstacle, withAdmissibleGuard } from '../fencing/admit-guard.ts';
 import type { Replacement } from '../plan/acceptance/judge-edit.ts';
 
@@ -29,7 +29,8 @@ export async function checkReplacement(
   });
   try {
     const pod = await withAdmissibleGuard(client, successor, { isCounted: true });
-    const { message } = (await refusalOf(client, pod, { namespace: namespaceOf(pod), name })) ?? {};
+    const { message } =
+      (await podAdmissionRefusal(client, pod, { namespace: namespaceOf(pod), name })) ?? {};
     if (message === undefined || NO_VERDICT.test(message)) {
       const obstacle = await guardObstacle(client, pod, old);
       return obstacle === undefined ? undefined : stall('UpdateDelayed', obstacle);

@@ -12,7 +12,7 @@ import {
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
 import { type AnySet, isDivided, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
-import { ownFieldsInUse } from '../../../core/api/ordinal/ordinalset-fields.ts';
+import { ordinalSetFieldsInUse } from '../../../core/api/ordinal/ordinalset-fields.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
 import type { Clock } from '../../../core/base/clock.ts';
@@ -201,7 +201,7 @@ function appliedAs(type: object, applied = ''): Record<string, string> {
 function refuseWhatIsLost(set: AnySet, isStalled: boolean): void {
   // Even after `spec.clusters` was removed, members may still be running in other clusters.
   const divided = isDivided(set) ? ['spec.clusters'] : [];
-  const fields = [...new Set([...ownFieldsInUse(set.spec), ...divided])];
+  const fields = [...new Set([...ordinalSetFieldsInUse(set.spec), ...divided])];
   if (fields.length === 0) return;
   throw new OrdinalError(
     'ORD_ADOPT',

@@ -5,8 +5,8 @@ import type { LoadDivided } from './when-needed.ts';
 export function overLinks(links: LinkedClusters, { writesNames = false } = {}): LoadDivided {
   return async (engine) => {
     const { createDividedSets } = await import('./divided-sets.ts');
-    const { runOver } = await import('../../../core/workload/run-hook.ts');
-    const runIn = ({ connection }: LinkedCluster) => connection && runOver(connection);
+    const { runInPodViaApi } = await import('../../../core/workload/run-hook.ts');
+    const runIn = ({ connection }: LinkedCluster) => connection && runInPodViaApi(connection);
     return createDividedSets(engine, { links, runIn, writesNames });
   };
 }

@@ -5,7 +5,7 @@ import { addResources } from '../../../core/api/core/resource-list.ts';
 import type { Container, Pod, ResourceQuota } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { subjectAccessReviews } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { readLimits } from '../../../core/volume-copy/admission.ts';
@@ -127,7 +127,7 @@ async function mayHoldLease(
     const review = await client
       .resource(subjectAccessReviews)
       .create({ ...type, spec: { user, groups, resourceAttributes } })
-      .catch(ignoring(isHidden));
+      .catch(ignoring(isNotFoundOrForbidden));
     if (review?.status?.allowed === false) return false;
   }
   return true;

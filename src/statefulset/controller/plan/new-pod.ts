@@ -7,7 +7,7 @@ import type {
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
-  earlierOverrideMark,
+  legacyOverrideMark,
   memberTemplate,
   overrideMark,
 } from '../../../core/api/ordinal/overrides.ts';
@@ -91,7 +91,7 @@ function annotationsOf(
  */
 export function matchesOverridesAndVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
   const mark = pod.metadata.annotations?.[OVERRIDE] ?? '';
-  const fits = mark === overrideMark(set, ordinal) || mark === earlierOverrideMark(set, ordinal);
+  const fits = mark === overrideMark(set, ordinal) || mark === legacyOverrideMark(set, ordinal);
   return fits && hasExpectedVolumes(set, pod, ordinal);
 }
 

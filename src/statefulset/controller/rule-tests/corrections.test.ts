@@ -5,7 +5,7 @@ import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { uidOf } from '../../../core/api/meta/object.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
-import { earlierOverrideMark } from '../../../core/api/ordinal/overrides.ts';
+import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { BUILT_FROM, templateMark } from '../plan/volumes/claim-marks.ts';
@@ -40,7 +40,7 @@ describe('an OrdinalSet', () => {
     await kit.create({ replicas: 1, overrides: annotated({ z: '1', a: '2' }) });
     await kit.ready('web-0');
     const uid = uidOf(kit.pod('web-0'));
-    const annotations = { [OVERRIDE]: earlierOverrideMark(kit.set(), 0) };
+    const annotations = { [OVERRIDE]: legacyOverrideMark(kit.set(), 0) };
     expect(kit.pod('web-0').metadata.annotations).not.toMatchObject(annotations);
     await kit.restart(() => kit.patchPod('web-0', { metadata: { annotations } }));
     await kit.change(setting({ replicas: 2, overrides: annotated({ a: '2', z: '1' }) }));

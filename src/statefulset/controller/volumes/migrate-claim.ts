@@ -32,7 +32,7 @@ import {
 } from '../../../core/volume-guard/plan/look.ts';
 import {
   type LossReason,
-  neverBound,
+  emptinessIfUnbound,
   isUnexamined,
   UNEXAMINED,
 } from '../../../core/volume-guard/plan/reason.ts';
@@ -127,13 +127,13 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
   const { client } = context;
   const claims = client.resource(persistentVolumeClaims);
   const next = await claims.get(nextPlaceOf(migration.claim));
-  if (isUnexamined(next) && !neverBound(next))
+  if (isUnexamined(next) && !emptinessIfUnbound(next))
     return await examine(emptinessCheckPodOf(migration), { migration, next }, context);
   const trial = trialPodOf(migration, await claims.get(namespacedName(migration.claim)));
   if ((await outputOf(trial, { migration, next }, context)) === undefined) return;
   const annotations = { ...withoutUncheckedMark(next).metadata.annotations };
   // Add the UNEXAMINED annotation, which is missing if an earlier version created the PVC.
-  if (neverBound(next)) annotations[UNEXAMINED] = 'migration';
+  if (emptinessIfUnbound(next)) annotations[UNEXAMINED] = 'migration';
   const { uid, gid = '' } = userOf(migration.member);
   if (uid !== undefined) annotations[RUNS_AS_ANNOTATION] = `${uid}:${gid}`;
   record(context, await claims.update({ ...next, metadata: { ...next.metadata, annotations } }));
@@ -156,7 +156,7 @@ async function examine(
   const failure = 'reason' in progress ? progress.reason : undefined;
   if (failure !== undefined && !isConclusiveFailure(failure))
     return events.migration(nameOf(migration.claim), new Error(`pod ${request.name}: ${failure}`));
-  if (neverBound(next) || (failure === undefined && progress.state !== 'succeeded')) return;
+  if (emptinessIfUnbound(next) || (failure === undefined && progress.state !== 'succeeded')) return;
   const look = judgeEmptiness(next, failure);
   if (look.is === 'empty') {
     await unretainVolume(client, next, look);
@@ -274,7 +274,7 @@ async function abandon(
   if (!isUnexamined(next) || isTerminating(next))
     return await removeClaim(client, next, OWN_COPY_REASON);
   await beginVolumeReturn(client, next);
-  if (neverBound(next)) return;
+  if (emptinessIfUnbound(next)) return;
   const left = `it was cancelled before PersistentVolume ${next.spec?.volumeName} was seen to be empty, so that volume is retained`;
   events.migration(nameOf(claim), new Error(left));
 }

@@ -16,7 +16,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { admitHelper, type Admission } from '../../../core/volume-copy/admission.ts';
 import { CHECK_COPY, copyScript } from '../../../core/volume-copy/copy-scripts.ts';
 import { dropMemberLabels } from '../../../core/volume-copy/member-labels.ts';
-import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
 import { emptinessScript } from '../../../core/volume-guard/plan/look.ts';
 import { writable, isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
@@ -75,7 +75,7 @@ export function trialPodOf(migration: ClaimMigration, old: PersistentVolumeClaim
     ...copier,
     placement: 'beside-member',
     container: { name: 'check', image: migration.image, command: ['sh', '-c', CHECK_COPY] },
-    volumes: isForOnePod(old) ? [] : copier.volumes.slice(0, 1),
+    volumes: isReadWriteOncePod(old) ? [] : copier.volumes.slice(0, 1),
   };
 }
 

@@ -8,7 +8,7 @@ import { systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { markedProgram, stopScript } from '../../../core/volume-copy/broken-script.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { hookFailure, runOver } from '../../../core/workload/run-hook.ts';
+import { hookFailure, runInPodViaApi } from '../../../core/workload/run-hook.ts';
 import { allOrFirstError } from '../all-or-first-error.ts';
 import { podsUsing } from '../objects/claim-users.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
@@ -145,7 +145,7 @@ async function awaitEnd(
   const shell = shellOf(call);
   const killing =
     shell &&
-    runOver(connection)(
+    runInPodViaApi(connection)(
       pod,
       { command: [shell, '-c', stopScript(id)], container },
       AbortSignal.timeout(KILL_MS_MAX),
@@ -211,7 +211,7 @@ async function tryHook({ client, connection }: OpenCluster, call: Call, work: Op
       command: shell ? markedProgram(call.id, shell, command) : [...command],
       container,
     };
-    const running = runOver(connection)(
+    const running = runInPodViaApi(connection)(
       call.pod,
       hook,
       call.phase === 'before' ? call.connection.signal : signal,

@@ -9,7 +9,11 @@ import {
   namespaceOf,
   uidOf,
 } from '../../../core/api/meta/object.ts';
-import { ignoring, isHidden, isNotFound } from '../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isNotFoundOrForbidden,
+  isNotFound,
+} from '../../../core/api/meta/status-error.ts';
 import { jobs } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import {
@@ -60,7 +64,7 @@ type Content = VolumeSnapshotContent | VolumeGroupSnapshotContent;
  */
 const OF_BACKUP = new RegExp(`^(${BACKUP_MANAGER}-[a-z0-9]{5})(-\\d+){1,2}$`);
 
-const unlessHidden = ignoring(isHidden);
+const unlessHidden = ignoring(isNotFoundOrForbidden);
 
 /** A PVC may also be bound to a volume that existed. Provisioners name a new one after its PVC. */
 export const isProvisionedFor = (volume: string, claimUid: string | undefined) =>

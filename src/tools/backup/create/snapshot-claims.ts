@@ -19,7 +19,11 @@ import { MANAGED_BY, BACKUP_MANAGER } from '../../../core/volume-copy/leased-job
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { claimLeftBoundText } from '../../../core/volume-guard/give-back.ts';
 import { keepVolume } from '../../../core/volume-guard/guard.ts';
-import { neverBound, isProvisioned, deletedWith } from '../../../core/volume-guard/plan/reason.ts';
+import {
+  emptinessIfUnbound,
+  isProvisioned,
+  deletedWith,
+} from '../../../core/volume-guard/plan/reason.ts';
 import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { type ClaimSnapshot, copyOf } from './snapshots.ts';
 
@@ -111,7 +115,7 @@ async function removeKeepers(
     ...items.filter(isTemporaryObject).filter(isLeft).map(nameOf),
   ])) {
     const claim = items.find((one) => nameOf(one) === name);
-    if (claim && !neverBound(claim) && !isProvisioned(claim)) {
+    if (claim && !emptinessIfUnbound(claim) && !isProvisioned(claim)) {
       warn(claimLeftBoundText(claim, `Job ${name}${KEEPER} keeps it`));
       continue;
     }

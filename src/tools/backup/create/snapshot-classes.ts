@@ -5,7 +5,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
   isForbidden,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
 import { persistentVolumes } from '../../../core/api/resources.ts';
@@ -89,7 +89,7 @@ async function driverOfVolume(client: Client, { spec }: PersistentVolumeClaim) {
   const volume = await client
     .resource(persistentVolumes)
     .get({ name: spec?.volumeName ?? '' })
-    .catch(ignoring(isHidden));
+    .catch(ignoring(isNotFoundOrForbidden));
   return (
     volume &&
     (isLocallyProvisioned(volume) ? LOCAL_PROVISIONER : (volume.spec?.csi?.driver ?? NO_DRIVER))

@@ -11,7 +11,7 @@ import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantit
 import {
   ignoring,
   isForbidden,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
 import {
@@ -232,7 +232,10 @@ function groupSnapshotOf(
 
 /** Undefined if the cluster has no group snapshots, or this user may not create one. */
 async function createGroup(client: Client, group: VolumeGroupSnapshot) {
-  return await client.resource(volumeGroupSnapshots).create(group).catch(ignoring(isHidden));
+  return await client
+    .resource(volumeGroupSnapshots)
+    .create(group)
+    .catch(ignoring(isNotFoundOrForbidden));
 }
 
 async function snapshotsOfGroup(

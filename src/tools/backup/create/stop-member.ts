@@ -10,7 +10,7 @@ import {
   isTooManyRequests,
 } from '../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
-import { type AnySet, HANDED_OVER } from '../../../core/api/ordinal/any-set.ts';
+import { type AnySet, HANDED_OVER_ANNOTATION } from '../../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -242,7 +242,7 @@ async function evict(
 async function liftProtection({ client }: OpenCluster, set: AnySet, pod: Pod): Promise<void> {
   if (!set.spec?.hooks?.handOver) return;
   const { namespace = '', name = '', uid } = pod.metadata;
-  const annotations = { [HANDED_OVER]: formatTime(systemClock.now()) };
+  const annotations = { [HANDED_OVER_ANNOTATION]: formatTime(systemClock.now()) };
   const body = { metadata: { uid, annotations } };
   await client.resource(pods).patch({ namespace, name }, { type: 'merge', body });
 }

@@ -5,7 +5,7 @@ import {
   checkReplacement,
   replace,
   stage,
-  unstage,
+  removeStagedFiles,
 } from '../../../core/volume-copy/replace-volume.ts';
 import { checkTools, emptyVolume, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
 import type { ImageTools } from '../../../core/volume-copy/volume-archive.ts';
@@ -60,7 +60,7 @@ function targetOf(
       let isStaged = false;
       return {
         stage: async () => void (isStaged = await stage(shell, checked, work)),
-        unstage: (steady) => unstage(steady, checked),
+        unstage: (steady) => removeStagedFiles(steady, checked),
         async replace(steady, reason) {
           if (!isStaged && volume.kind === 'tar')
             work.warn(`PVC ${claim} has no room for two copies, so its old data is deleted first`);

@@ -1,7 +1,7 @@
 // Tells the backups of different clusters in one location apart, also when they were written by
 // accounts that may read different things.
 import { uidOf } from '../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { configMaps, namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { sha256, type BackupInfo, type ClusterIdentity } from './backup-format.ts';
@@ -11,7 +11,7 @@ export async function identityOf(
   client: Client,
   namespace: string | undefined,
 ): Promise<ClusterIdentity> {
-  const unlessHidden = ignoring(isHidden);
+  const unlessHidden = ignoring(isNotFoundOrForbidden);
   const uidOfNamespace = async (name: string | undefined) =>
     name && (await client.resource(namespaces).get({ name }).then(uidOf, unlessHidden));
   const authorityIn = async (name: string) => {

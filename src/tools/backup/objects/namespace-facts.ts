@@ -6,7 +6,11 @@ import {
   uidOf,
   type KubernetesObject,
 } from '../../../core/api/meta/object.ts';
-import { ignoring, isHidden, StatusError } from '../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isNotFoundOrForbidden,
+  StatusError,
+} from '../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../core/api/ordinal/any-set.ts';
 import { SCRATCH_LABEL } from '../../../core/api/ordinal/restore-marks.ts';
 import {
@@ -62,7 +66,10 @@ export async function readNamespaceFacts(
 
 /** Undefined if the namespace is missing or hidden. */
 async function labelsOfNamespace(client: Client, name: string) {
-  const found = await client.resource(namespaces).get({ name }).catch(ignoring(isHidden));
+  const found = await client
+    .resource(namespaces)
+    .get({ name })
+    .catch(ignoring(isNotFoundOrForbidden));
   return found && storedLabels(found.metadata.labels ?? {});
 }
 

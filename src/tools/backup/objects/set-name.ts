@@ -1,5 +1,5 @@
 // A set as it is named on the command line.
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { statefulSets } from '../../../core/api/resources.ts';
@@ -97,6 +97,9 @@ export async function otherKindHint(client: Client, set: SetName): Promise<strin
   const resource: ResourceDefinition<AnySet> =
     other.kind === 'OrdinalSet' ? ordinalSets : statefulSets;
   const { namespace, name } = set;
-  const found = await client.resource(resource).get({ namespace, name }).catch(ignoring(isHidden));
+  const found = await client
+    .resource(resource)
+    .get({ namespace, name })
+    .catch(ignoring(isNotFoundOrForbidden));
   return found && kindHint(other);
 }

@@ -1,6 +1,6 @@
 // Chooses the credentials and settings with which a helper pod reaches the repository of one
 // namespace. Anyone who controls the pod's namespace can read them.
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -83,7 +83,7 @@ async function credentialsFor(
   { client, namespace, owner }: Access,
 ): Promise<HelperVariables> {
   const credentials = CREDENTIALS[base.split(':')[0]!]!;
-  const unlessHidden = ignoring(isHidden);
+  const unlessHidden = ignoring(isNotFoundOrForbidden);
   for (const one of new Set([owner, namespace])) {
     const name = { namespace: one, name: OWN_ACCESS };
     const secret = await client.resource(secrets).get(name).catch(unlessHidden);

@@ -8,7 +8,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import {
   ignoring,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
   StatusError,
 } from '../../../core/api/meta/status-error.ts';
@@ -133,7 +133,7 @@ async function newClassesOf({ client }: OpenCluster, all: readonly ObjectToResto
     )
     .map(({ object }) => object as StorageClass);
   if (stored.length === 0) return [];
-  const live = await client.resource(storageClasses).list().catch(ignoring(isHidden));
+  const live = await client.resource(storageClasses).list().catch(ignoring(isNotFoundOrForbidden));
   return stored.filter((one) => !live?.items.some((other) => nameOf(other) === nameOf(one)));
 }
 

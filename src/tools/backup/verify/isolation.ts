@@ -6,7 +6,11 @@ import type {
   NetworkPolicyEgressRule,
   OwnerReference,
 } from '../../../core/api/generated/types.ts';
-import { ignoring, isAlreadyExists, isHidden } from '../../../core/api/meta/status-error.ts';
+import {
+  ignoring,
+  isAlreadyExists,
+  isNotFoundOrForbidden,
+} from '../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../core/api/other-resources.ts';
 import { endpointSlices, pods } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
@@ -134,7 +138,7 @@ async function apiServerRules(client: Client): Promise<NetworkPolicyEgressRule[]
   const slice = await client
     .resource(endpointSlices)
     .get({ namespace: 'default', name: 'kubernetes' })
-    .catch(ignoring(isHidden));
+    .catch(ignoring(isNotFoundOrForbidden));
   if (slice) {
     const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses);
     return addresses.map((address) => rule(address, slice.ports?.[0]?.port ?? 443));

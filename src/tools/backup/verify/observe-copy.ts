@@ -3,7 +3,7 @@ import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import type { ConfigMap, Pod, Service } from '../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../core/api/meta/status-error.ts';
 import { events, services } from '../../../core/api/resources.ts';
 import { sleep, systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
@@ -92,9 +92,12 @@ async function lookAt(client: Client, { original, namespace, workloads, wanted }
   const objects = wanted.map(({ object }) => object);
   const [all, nowMs] = [await listPods(client, namespace), systemClock.now()];
   const [recorded, near, originals] = await Promise.all([
-    client.resource(events).list({ namespace }).catch(ignoring(isHidden)),
-    client.resource(services).list({ namespace: original.namespace }).catch(ignoring(isHidden)),
-    listPods(client, original.namespace).catch(ignoring(isHidden)),
+    client.resource(events).list({ namespace }).catch(ignoring(isNotFoundOrForbidden)),
+    client
+      .resource(services)
+      .list({ namespace: original.namespace })
+      .catch(ignoring(isNotFoundOrForbidden)),
+    listPods(client, original.namespace).catch(ignoring(isNotFoundOrForbidden)),
   ]);
   const describe = async (pod: Pod, workload: KubernetesObject) => ({
     pod,

@@ -14,7 +14,7 @@ import {
   ignoring,
   isAlreadyExists,
   isForbidden,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
   isConflict,
 } from '../../../core/api/meta/status-error.ts';
@@ -150,7 +150,7 @@ export async function withScratchNamespace<T>(
 
 async function openNamespace(client: Client, { name, original }: ScratchRequest) {
   const api = client.resource(namespaces);
-  const read = (one: string) => api.get({ name: one }).catch(ignoring(isHidden));
+  const read = (one: string) => api.get({ name: one }).catch(ignoring(isNotFoundOrForbidden));
   const existing = await read(name);
   const mark = existing?.metadata.labels?.[SCRATCH_LABEL] ?? '';
   if (name === original || (existing && !['true', TEMPORARY].includes(mark))) {
@@ -202,8 +202,10 @@ async function deleteAbandoned(client: Client, request: ScratchRequest): Promise
     const lock = client.resource(jobs).get({ namespace: name, name: LOCK });
     const isUnused = await lock.then(() => false, isNotFound);
     if (!isUnused || name === request.name) continue;
-    if (await disposeOfUnexamined(client, { ...request, name }).catch(ignoring(isHidden)))
-      await deleteNamespace(client, name, TRIAL_COPY).catch(ignoring(isHidden));
+    if (
+      await disposeOfUnexamined(client, { ...request, name }).catch(ignoring(isNotFoundOrForbidden))
+    )
+      await deleteNamespace(client, name, TRIAL_COPY).catch(ignoring(isNotFoundOrForbidden));
   }
 }
 
@@ -246,7 +248,7 @@ async function emptyNamespace(
     const look = async () => {
       left = [];
       for (const kind of kinds as ResourceDefinition[]) {
-        const isAbsent = OPTIONAL_KINDS.includes(kind) ? isHidden : isNotFound;
+        const isAbsent = OPTIONAL_KINDS.includes(kind) ? isNotFoundOrForbidden : isNotFound;
         const list = await client.resource(kind).list(selection).catch(ignoring(isAbsent));
         const items = (list?.items ?? [])
           .filter((one) => ![LOCK, 'kube-root-ca.crt'].includes(nameOf(one)))
@@ -275,7 +277,7 @@ async function remove(
     const volume = await client
       .resource(persistentVolumes)
       .get({ name: volumeName })
-      .catch(ignoring(isHidden));
+      .catch(ignoring(isNotFoundOrForbidden));
     if (volume?.spec?.persistentVolumeReclaimPolicy === 'Retain') {
       warn(`PersistentVolume ${volumeName} has the reclaim policy Retain; delete it and its data`);
     }

@@ -9,7 +9,7 @@ import {
 import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { isNamed } from '../../../core/client/object-words.ts';
+import { namesResource } from '../../../core/client/object-words.ts';
 import type { Command } from '../../explain/plan/command.ts';
 import type { Action } from '../protocol.ts';
 
@@ -79,7 +79,7 @@ export function rightsForAdvice(
 ): Need[] {
   const type = ADVISED[args[0] ?? ''];
   const [word = '', name = ''] = args.find((one) => one.includes('/'))?.split('/') ?? [];
-  const resource = resources.find((one) => isNamed(one, word));
+  const resource = resources.find((one) => namesResource(one, word));
   const namespace = args.includes('-n') ? (args[args.indexOf('-n') + 1] ?? '') : '';
   if (!type || !resource) return [];
   return neededRights({ type, target: { kind: resource.kind, namespace, name } }, resource);

@@ -3,7 +3,7 @@
 import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { type AnySet, isDivided } from '../../../core/api/ordinal/any-set.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
-import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
+import { validationErrorsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
 import type { GateName } from '../../../statefulset/controller/plan/waits/gates.ts';
 import {
   ordinalOf,
@@ -32,7 +32,7 @@ const TURNS: Partial<Record<GateName, { next: 'first' | 'last'; what: string; un
  */
 export function describeNextMember(set: AnySet, facts: Facts): Map<string, ClusterEvent> {
   const told = new Map<string, ClusterEvent>();
-  const isInvalid = faultsOf(set).length > 0 || reportedStall(set) !== undefined;
+  const isInvalid = validationErrorsOf(set).length > 0 || reportedStall(set) !== undefined;
   // Multi-cluster sets are skipped, because their pods in other clusters would look missing.
   if (isInvalid || isDivided(set) || set.metadata.deletionTimestamp !== undefined) return told;
   const snapshot = snapshotOf(set, facts);

@@ -9,7 +9,7 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { ordinalSets, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { NEVER_READY } from '../../../core/api/ordinal/restore-marks.ts';
+import { NEVER_READY_GATE } from '../../../core/api/ordinal/restore-marks.ts';
 import * as others from '../../../core/api/other-resources.ts';
 import * as resources from '../../../core/api/resources.ts';
 import { explainAutoscaler } from './kinds/explain-autoscaler.ts';
@@ -133,7 +133,8 @@ export function explainNamespace(facts: Facts): Explained[] {
 function isSoundHelper(job: Job, { pods }: Facts): boolean {
   const { parallelism, template } = job.spec ?? {};
   const gates = template?.spec?.readinessGates ?? [];
-  if (!gates.some(({ conditionType }) => conditionType === NEVER_READY.conditionType)) return false;
+  if (!gates.some(({ conditionType }) => conditionType === NEVER_READY_GATE.conditionType))
+    return false;
   const runs = (pod: Pod) => isControlledBy(pod, job) && pod.status?.phase === 'Running';
   return parallelism === 0 || pods.some(runs);
 }

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { MOVE, MOVE_OWNER_ANNOTATION, STANDS_FOR } from '../../../core/api/ordinal/move-record.ts';
+import {
+  MOVE,
+  MOVE_OWNER_ANNOTATION,
+  PLACEHOLDER_FOR_ANNOTATION,
+} from '../../../core/api/ordinal/move-record.ts';
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
 import { explainSet } from './explain-set.ts';
 import { buildFacts } from './facts.fixture.ts';
@@ -19,8 +23,8 @@ test('the source of a move names the stopped member and the command that resumes
 });
 
 test.each([
-  ['MoveUnderWay', { [STANDS_FOR]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
-  ['Moved', { [STANDS_FOR]: 'a' }],
+  ['MoveUnderWay', { [PLACEHOLDER_FOR_ANNOTATION]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
+  ['Moved', { [PLACEHOLDER_FOR_ANNOTATION]: 'a' }],
   ['MoveDamaged', { [MOVE]: '{' }],
 ])('other sets of a move report %s', (reason, annotations) => {
   expect(reasonWith(annotations)?.reason).toBe(reason);

@@ -3,7 +3,7 @@
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import {
   annotationOf,
-  askedOf,
+  requiredOrdinalsOf,
   membersOnSide,
   MOVE,
   MOVE_OWNER_ANNOTATION,
@@ -11,7 +11,7 @@ import {
 import {
   podNameOf,
   recordOf,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
 import { kubectl, wordsFor, type Command } from './command.ts';
@@ -27,14 +27,14 @@ export function explainMove(set: AnySet): Reason | undefined {
     });
   }
   if (record) return explainSource(set, record);
-  if (annotationOf(set, STANDS_FOR) === undefined) return undefined;
+  if (annotationOf(set, PLACEHOLDER_FOR_ANNOTATION) === undefined) return undefined;
   if (annotationOf(set, MOVE_OWNER_ANNOTATION) !== undefined) {
     return makeReason('MoveUnderWay', {
       message: 'a move to this cluster is under way; the other members are in the source cluster',
       opens: 'if `ordinal move` is no longer running, run it again in the source cluster',
     });
   }
-  const isApplied = askedOf(set).length > 0;
+  const isApplied = requiredOrdinalsOf(set).length > 0;
   return makeReason('Moved', {
     message:
       'a move has taken its members to another cluster, and its PVCs here have old data' +

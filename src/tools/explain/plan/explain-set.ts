@@ -6,7 +6,7 @@ import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-rel
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { faultsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
+import { validationErrorsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
 import {
   ordinalOf,
   parsePodName,
@@ -74,7 +74,10 @@ function withRivals(
 type ExplainedSet = Explained & { readonly isSettled: boolean };
 
 function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
-  const faults = [...faultsOf(set), ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : [])];
+  const faults = [
+    ...validationErrorsOf(set),
+    ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : []),
+  ];
   const stall =
     faults.length > 0
       ? { reason: 'InvalidSpec' as const, message: faults.join('; ') }

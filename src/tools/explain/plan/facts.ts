@@ -22,7 +22,7 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, uidOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import type { UnfitSecret } from '../../../core/api/networking/tls-secret.ts';
+import type { UnusableSecret } from '../../../core/api/networking/tls-secret.ts';
 import type { FileSystem } from '../../../core/api/storage/volume-usage.ts';
 import type { EngineOptions } from '../../../statefulset/controller/plan/snapshot.ts';
 
@@ -59,7 +59,7 @@ export interface Facts {
   readonly services?: readonly Service[] | undefined;
   readonly ingressClasses?: readonly IngressClass[] | undefined;
   /** The unusable TLS Secrets of Ingresses, by `namespace/name`. */
-  readonly unfitSecrets?: ReadonlyMap<string, UnfitSecret> | undefined;
+  readonly unfitSecrets?: ReadonlyMap<string, UnusableSecret> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
   readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;

@@ -7,7 +7,7 @@ import { parseQuantity, quantityToNumber } from '../../../core/api/meta/quantity
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { effectiveSizeOf } from './new-objects.ts';
-import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import type { SideView } from './view.ts';
 import {
   claimNamesOf,
@@ -59,7 +59,7 @@ export function forecastOf(facts: ForecastFacts): MemberForecast[] {
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     const pod = side.pods.find((one) => nameOf(one) === podNameOf(set, ordinal));
     const seconds = claims.length > 0 ? Math.ceil(bytes / bytesPerSecond) + COPY_START_SECONDS : 0;
-    const isLate = claims.some(isForOnePod);
+    const isLate = claims.some(isReadWriteOncePod);
     const rests = isOfflineMember(record, ordinal);
     const lastSeconds = isLate ? seconds : Math.min(seconds, LAST_PASS_SECONDS);
     return {

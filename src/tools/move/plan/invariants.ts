@@ -2,7 +2,7 @@
 // bug, and is not taken.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { askedOf, otherSide, podNameOf } from '../../../core/api/ordinal/move-record.ts';
+import { requiredOrdinalsOf, otherSide, podNameOf } from '../../../core/api/ordinal/move-record.ts';
 import { assert } from '../../../core/base/pure/assert.ts';
 import type { SideView, Step, View } from './view.ts';
 
@@ -14,8 +14,11 @@ export function assertKeepsData(view: View, step: Step): void {
     const { whenDeleted, whenScaled } = step.shape.persistentVolumeClaimRetentionPolicy ?? {};
     assert(whenDeleted === 'Retain' && whenScaled === 'Retain', 'PVCs are retained during a move');
     const other = view[otherSide(step.side)];
-    const [before, elsewhere] = [askedOf(view[step.side].set), askedOf(other.set)];
-    for (const ordinal of askedOf({ spec: step.shape } as AnySet)) {
+    const [before, elsewhere] = [
+      requiredOrdinalsOf(view[step.side].set),
+      requiredOrdinalsOf(other.set),
+    ];
+    for (const ordinal of requiredOrdinalsOf({ spec: step.shape } as AnySet)) {
       const isFree = !elsewhere.includes(ordinal) && !hasPod(other, ordinal);
       assert(before.includes(ordinal) || isFree, `member ${ordinal} runs in one cluster only`);
     }

@@ -16,9 +16,9 @@ import { drainBudgetNameOf } from './budgets.ts';
 import {
   COPY_OF,
   OVERRIDDEN_FIELDS,
-  heldFieldsOf,
+  overriddenFieldsOf,
   podNameOf,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
   placeholderReferenceTo,
   annotationOf,
 } from '../../../core/api/ordinal/move-record.ts';
@@ -56,11 +56,11 @@ export function emptyTargetSet(set: AnySet, portable: AnySet, classes: Classes):
     ...(overrides && {
       overrides: overrides.map((one) => ({ ...one, ...inClasses(one.volumeClaimTemplates) })),
     }),
-    ...specForRunning(set.kind, heldFieldsOf(set), []),
+    ...specForRunning(set.kind, overriddenFieldsOf(set), []),
   };
   const annotations = {
     ...portable.metadata.annotations,
-    [STANDS_FOR]: placeholderReferenceTo(set),
+    [PLACEHOLDER_FOR_ANNOTATION]: placeholderReferenceTo(set),
   };
   return {
     ...portable,

@@ -8,12 +8,12 @@ import { matches } from '../../../core/api/meta/labels.ts';
 import { isObserved, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
-import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { budgetsFor, countsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import {
-  askedOf,
+  requiredOrdinalsOf,
   claimNamesOf,
   isOfflineMember,
   membersOnSide,
@@ -119,7 +119,7 @@ function followRecord(view: View): Step | undefined {
       running,
       side === 'home' && holdsAllNames(view),
     );
-    const asked = new Set(askedOf(set));
+    const asked = new Set(requiredOrdinalsOf(set));
     const more = running.filter((ordinal) => !asked.has(ordinal));
     return hasOverriddenFields(set, shape) ? [] : [{ side, shape, more }];
   });
@@ -128,12 +128,12 @@ function followRecord(view: View): Step | undefined {
   const { side, shape, more } = change;
   const other = view[otherSide(side)];
   const twin = more.map((ordinal) => podOf(other, ordinal)).find((pod) => pod !== undefined);
-  const isContested = more.some((ordinal) => askedOf(other.set).includes(ordinal));
+  const isContested = more.some((ordinal) => requiredOrdinalsOf(other.set).includes(ordinal));
   if (isContested) {
     // Both sets were changed externally. The other set first drops the members that are not
     // assigned to it.
     const own = runningOnSide(record, otherSide(side)).filter((one) =>
-      askedOf(other.set).includes(one),
+      requiredOrdinalsOf(other.set).includes(one),
     );
     return {
       type: 'shape',
@@ -144,7 +144,9 @@ function followRecord(view: View): Step | undefined {
   if (twin) return untilGone(view, otherSide(side), twin);
   const joined = side === 'away' && more.length > 0 ? tellJoined(view, more) : undefined;
   const { set } = view[side];
-  const isScaled = askedOf(set).some((ordinal) => !membersOnSide(record, side).includes(ordinal));
+  const isScaled = requiredOrdinalsOf(set).some(
+    (ordinal) => !membersOnSide(record, side).includes(ordinal),
+  );
   const undone = `the replicas of ${nameOf(set)} were changed during the move; that change is undone`;
   const warning = isScaled ? undone : undefined;
   return joined ?? { type: 'shape', side, shape, warning };
@@ -284,11 +286,11 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
     return { type: 'refuse', message, action: 'run `ordinal why` for how to keep that data' };
   }
   const copy = copyOf(claims, progress);
-  if (claims.length > 0 && !claims.some(isForOnePod) && copy !== 'close') {
+  if (claims.length > 0 && !claims.some(isReadWriteOncePod) && copy !== 'close') {
     if (copy === 'none') return { type: 'open-copy', transfer };
     return { type: 'copy', transfer, isLast: false };
   }
-  if (claims.some(isForOnePod) && !progress.isTriedOut) return { type: 'try-out', transfer };
+  if (claims.some(isReadWriteOncePod) && !progress.isTriedOut) return { type: 'try-out', transfer };
   if (pod && hook && progress.handedOver !== uidOf(pod)) {
     const canTakeOver = (ordinal: number) =>
       ordinal !== ordinals[0] && SIDES.some((side) => isPodWorking(podOf(view[side], ordinal)));

@@ -1,28 +1,28 @@
 // Finds the obstacles to a move, before anything is changed.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
-import { mayElect } from '../../../core/workload/plan/api-election.ts';
+import { allowsLeaderElection } from '../../../core/workload/plan/api-election.ts';
 import { isReleaseRecordOf, releaseNameOf } from '../../../core/api/meta/helm-release.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { countsFor } from './budgets.ts';
-import { isForOnePod } from '../../../core/volume-copy/plan/helper-pod.ts';
+import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
 import type { SideView } from './view.ts';
 import {
   annotationOf,
-  askedOf,
+  requiredOrdinalsOf,
   claimNamesOf,
   COPY_OF,
-  heldFieldsOf,
+  overriddenFieldsOf,
   hasMovedGate,
 } from '../../../core/api/ordinal/move-record.ts';
 import {
-  isOutdated,
+  isOutdatedPlaceholder,
   membersOf,
   podNameOf,
-  STANDS_FOR,
+  PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../core/api/ordinal/move-record.ts';
 
 /** Both clusters before a move. */
@@ -99,9 +99,9 @@ function ofSource(survey: Survey): Found[] {
   const { set, pods } = survey.source;
   const name = nameOf(set);
   const owner = controllerOf(set);
-  const members = membersOf({ own: heldFieldsOf(set) });
+  const members = membersOf({ own: overriddenFieldsOf(set) });
   const own = pods.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
-  const wanted = new Set(askedOf(set).map((ordinal) => podNameOf(set, ordinal)));
+  const wanted = new Set(requiredOrdinalsOf(set).map((ordinal) => podNameOf(set, ordinal)));
   const isOld = ({ metadata }: Pod) =>
     metadata.labels?.['controller-revision-hash'] !== set.status?.updateRevision;
   const [old, going] = [own.find(isOld), own.find((pod) => !wanted.has(nameOf(pod)))];
@@ -110,7 +110,7 @@ function ofSource(survey: Survey): Found[] {
   const stall = reportedStall(set);
   return [
     isTerminating(set) && [`${name} is being deleted`, 'choose another set'],
-    (members.length === 0 || annotationOf(set, STANDS_FOR) !== undefined) && [
+    (members.length === 0 || annotationOf(set, PLACEHOLDER_FOR_ANNOTATION) !== undefined) && [
       `${name} has no members in this cluster`,
       'copy its PVCs with `ordinal backup` and `ordinal restore`',
     ],
@@ -144,7 +144,7 @@ function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
   const { source, target } = survey;
   const { set } = source;
   const name = nameOf(set);
-  const members = membersOf({ own: heldFieldsOf(set) });
+  const members = membersOf({ own: overriddenFieldsOf(set) });
   const podNames = new Set(members.map((ordinal) => podNameOf(set, ordinal)));
   const claimNames = new Set(members.flatMap((one) => claimNamesOf(set, one, { shared: [] })));
   const pod = target.pods.find((one) => podNames.has(nameOf(one)) && !hasMovedGate(one.spec));
@@ -152,7 +152,9 @@ function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
   const there = target.set;
   const isEmpty =
     there?.spec?.replicas === 0 ||
-    (there && annotationOf(there, STANDS_FOR) !== undefined && askedOf(there).length === 0) ||
+    (there &&
+      annotationOf(there, PLACEHOLDER_FOR_ANNOTATION) !== undefined &&
+      requiredOrdinalsOf(there).length === 0) ||
     hasMovedGate(there?.spec?.template.spec);
   const templatesOf = (one: AnySet) => claimNamesOf(one, 0, { shared: [] }).toSorted().join();
   const isUnknown = storageClass !== undefined && target.classes?.includes(storageClass) === false;
@@ -164,7 +166,7 @@ function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
       remove,
     ],
     there &&
-      !isOutdated(there, set) &&
+      !isOutdatedPlaceholder(there, set) &&
       templatesOf(there) !== templatesOf(set) && [
         `the empty set ${name} in ${target.name} has different volumeClaimTemplates`,
         'give them the same names, or delete it',
@@ -184,7 +186,7 @@ function ofTarget(survey: Survey, { storageClass }: MoveSettings): Found[] {
 function ofSharing(survey: Survey): Found[] {
   const { source, target } = survey;
   const { set } = source;
-  const record = { own: heldFieldsOf(set), shared: sharedClaims(survey) };
+  const record = { own: overriddenFieldsOf(set), shared: sharedClaims(survey) };
   const claims = membersOf(record).flatMap((ordinal) => claimNamesOf(set, ordinal, record));
   const here = otherUserOf(claims, source);
   const there = otherUserOf(claims, { set, pods: target.pods });
@@ -203,10 +205,10 @@ function ofSharing(survey: Survey): Found[] {
 function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[] {
   if (isAtOnce === true) return [];
   const { set } = source;
-  const record = { own: heldFieldsOf(set) };
+  const record = { own: overriddenFieldsOf(set) };
   const counts = countsFor({ ...source, record }, set.spec?.template.metadata?.labels);
   const tight = counts.find(({ needed, most }) => needed >= most && most > 0);
-  const role = objects.find((object) => mayElect(object, set));
+  const role = objects.find((object) => allowsLeaderElection(object, set));
   return [
     tight && [
       `${tight.rule} requires all ${tight.most} pods, so no member may stop`,
@@ -214,7 +216,7 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
     ],
     role &&
       isAtOnce === undefined &&
-      askedOf(set).length > 1 && [
+      requiredOrdinalsOf(set).length > 1 && [
         `its members may elect their leader through the API (Role ${nameOf(role)}), as Patroni ` +
           'does, and then each cluster would get its own leader',
         'use --at-once, or --one-by-one if they do not elect that way',
@@ -226,7 +228,7 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
 export function remarksOn(survey: Survey, { isAtOnce }: MoveSettings): string[] {
   const { source, target } = survey;
   const { set } = source;
-  const members = membersOf({ own: heldFieldsOf(set) });
+  const members = membersOf({ own: overriddenFieldsOf(set) });
   const shared = sharedClaims(survey);
   const moving = new Set(members.flatMap((ordinal) => claimNamesOf(set, ordinal, { shared })));
   const isOfSet = (name: string) => {
@@ -236,10 +238,12 @@ export function remarksOn(survey: Survey, { isAtOnce }: MoveSettings): string[] 
   const spareIn = ({ claims }: Pick<SideView, 'claims'>) =>
     claims.map(nameOf).filter((name) => isOfSet(name) && !moving.has(name));
   const [behind, outdated] = [spareIn(source), spareIn(target)];
-  const single = source.claims.filter((claim) => moving.has(nameOf(claim)) && isForOnePod(claim));
+  const single = source.claims.filter(
+    (claim) => moving.has(nameOf(claim)) && isReadWriteOncePod(claim),
+  );
   const keys = Object.keys({ ...set.metadata.labels, ...set.metadata.annotations });
   const keeper = keys.find((key) => /^(argocd\.argoproj|\w+\.toolkit\.fluxcd)\.io\//.test(key));
-  const isApart = !survey.isLinked && isAtOnce !== true && askedOf(set).length > 1;
+  const isApart = !survey.isLinked && isAtOnce !== true && requiredOrdinalsOf(set).length > 1;
   const release = releaseNameOf(set);
   const hasPaths = set.spec?.template.spec?.volumes?.some(({ hostPath }) => hostPath);
   return [

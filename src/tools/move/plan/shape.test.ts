@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { askedOf, heldFieldsOf } from '../../../core/api/ordinal/move-record.ts';
+import { requiredOrdinalsOf, overriddenFieldsOf } from '../../../core/api/ordinal/move-record.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './shape.ts';
 import { setWith } from './views.fixture.ts';
 
@@ -19,7 +19,7 @@ test.each(['StatefulSet', 'OrdinalSet'])(
   'the spec that a move gives to a %s runs exactly the wanted ordinals',
   (kind) => {
     for (const running of [[], [5], [6, 7], [5, 6, 7]]) {
-      expect(askedOf(setWith(specForRunning(kind, own, running)))).toEqual(running);
+      expect(requiredOrdinalsOf(setWith(specForRunning(kind, own, running)))).toEqual(running);
     }
   },
 );
@@ -32,5 +32,5 @@ test("the user's fields come back exactly as they were", () => {
   const shape = specForRunning('OrdinalSet', own, [5]);
   const during = patched(setWith(own), overriddenFieldsPatch(setWith(own), shape));
   expect(hasOverriddenFields(during, shape)).toBe(true);
-  expect(heldFieldsOf(patched(during, overriddenFieldsPatch(during, own)))).toEqual(own);
+  expect(overriddenFieldsOf(patched(during, overriddenFieldsPatch(during, own)))).toEqual(own);
 });

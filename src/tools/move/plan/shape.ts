@@ -6,7 +6,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { formatOrdinals } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import {
   OVERRIDDEN_FIELDS,
-  heldFieldsOf,
+  overriddenFieldsOf,
   membersOf,
   type OverriddenFields,
 } from '../../../core/api/ordinal/move-record.ts';
@@ -49,7 +49,7 @@ const plain = ({ ordinals, ...rest }: OverriddenFields) => {
 };
 
 export const hasOverriddenFields = (set: AnySet, shape: OverriddenFields) =>
-  semanticEqual(plain(heldFieldsOf(set)), plain(shape));
+  semanticEqual(plain(overriddenFieldsOf(set)), plain(shape));
 
 /** A merge patch of the spec after which the set has these held fields, and no others. */
 export const overriddenFieldsPatch = (set: AnySet, shape: OverriddenFields) =>

@@ -10,7 +10,7 @@ import { HELM_RELEASE_NAME, HELM_RELEASE_NAMESPACE } from '../../../core/api/met
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { originMark } from '../../../core/api/ordinal/data-origin.ts';
 import {
-  neverBound,
+  emptinessIfUnbound,
   type LossReason,
   reclaimedBy,
 } from '../../../core/volume-guard/plan/reason.ts';
@@ -139,7 +139,7 @@ export function nextStep(snapshot: Snapshot, request: Request): Step {
   // The new PVC may already exist and be Pending, because Kubernetes does not bind a PVC to a
   // Released volume even if the PVC names it.
   const isWaiting = next?.spec?.volumeName === nameOf(volume) && next.status?.phase === 'Pending';
-  const unbound = next && neverBound(next) && uidOf(next);
+  const unbound = next && emptinessIfUnbound(next) && uidOf(next);
   if (next && !isWaiting && !unbound) return nameTaken(request);
   const claim = newClaim(old, volume, request);
   const present = volume.spec.persistentVolumeReclaimPolicy;
@@ -196,7 +196,7 @@ function continuation(
   }
   if (next?.spec?.volumeName && next.spec.volumeName !== nameOf(volume)) return nameTaken(request);
   // A PVC that a set creates after this binds to the reserved volume by itself.
-  const reason = next && uidOf(next) === unbound && neverBound(next);
+  const reason = next && uidOf(next) === unbound && emptinessIfUnbound(next);
   if (reason) {
     return next.metadata.deletionTimestamp
       ? { do: 'wait', until: `PVC ${to} is gone` }

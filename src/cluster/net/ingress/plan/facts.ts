@@ -2,7 +2,7 @@
 import type { ReferenceGrant } from '../../../../core/api/gateway/gateway-resources.ts';
 import type { EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
 import { keyOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { KeyPair, UnfitSecret } from '../../../../core/api/networking/tls-secret.ts';
+import type { KeyPair, UnusableSecret } from '../../../../core/api/networking/tls-secret.ts';
 
 export interface Name {
   readonly namespace: string;
@@ -12,7 +12,7 @@ export interface Name {
 export interface Facts {
   service(name: Name): Service | undefined;
   slices(service: Name): readonly EndpointSlice[];
-  keyPair(secret: Name): KeyPair | UnfitSecret;
+  keyPair(secret: Name): KeyPair | UnusableSecret;
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
   grants(namespace: string): readonly ReferenceGrant[];
 }

@@ -3,7 +3,7 @@
 // released after the hand-over.
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { HANDED_OVER } from '../../../../core/api/ordinal/any-set.ts';
+import { HANDED_OVER_ANNOTATION } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime, isFutureTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
@@ -70,13 +70,17 @@ export function planDrain(
   const canTakeOver = (other: Pod) => nodeOf(other) !== nodeOf(pod) && !isCordoned(nodeOf(other));
   if (!working.some((other) => canTakeOver(other.pod))) return NOTHING;
   const protection = mayProtect(snapshot, found, pod) && { protectedLeader: nameOf(pod) };
-  const doneMs = parseTime(pod.metadata.annotations?.[HANDED_OVER]);
+  const doneMs = parseTime(pod.metadata.annotations?.[HANDED_OVER_ANNOTATION]);
   if (doneMs !== undefined && nowMs - doneMs < ONCE_IN_MS && !isFutureTime(doneMs, nowMs)) {
     return { ...NOTHING, dueAtMs: doneMs + ONCE_IN_MS };
   }
   const isBusy = stages.some(({ tasks }) => tasks.some((task) => task.ordinal === ordinal));
   if (isBusy || !isCordoned(nodeOf(pod))) return { ...NOTHING, ...protection };
-  const call = { hook, mark: 'hand-over for a drain', done: { [HANDED_OVER]: formatTime(nowMs) } };
+  const call = {
+    hook,
+    mark: 'hand-over for a drain',
+    done: { [HANDED_OVER_ANNOTATION]: formatTime(nowMs) },
+  };
   const tasks = [{ ordinal, actions: [runHook(snapshot, pod, call)] }];
   return { stage: { ...NOTHING.stage, tasks }, ...protection };
 }

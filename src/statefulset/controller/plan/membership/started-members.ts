@@ -4,7 +4,7 @@ import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
 import { MOVE } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { worksFromMs } from '../../../../core/workload/plan/working-pods.ts';
+import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
 import { memoized } from '../cache/memoize.ts';
 import { claimNames } from '../claims.ts';
 import { ordinalOf } from '../identity.ts';
@@ -47,7 +47,7 @@ export function leftMembersWithClaims({ set, pods, claim, nowMs }: Snapshot): nu
   const left = listedOrdinals(set.status?.leftMembers);
   for (const pod of pods) {
     if (hasLeft(pod)) left.add(ordinalOf(pod));
-    else if (worksFromMs(pod) <= nowMs) left.delete(ordinalOf(pod));
+    else if (readyLongEnoughAtMs(pod) <= nowMs) left.delete(ordinalOf(pod));
   }
   return [...left].filter((ordinal) => claimNames(set, ordinal).some(claim));
 }

@@ -2,7 +2,7 @@
 // created (OS-205, OS-411, OS-412), and restores lost labels (OS-103). This restarts no pod.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { earlierOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
+import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
 import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withLostLabels } from '../membership/lost-labels.ts';
@@ -59,7 +59,7 @@ function markPod({ set }: Snapshot, pod: Pod): Task[] {
   const [ordinal, mark] = [ordinalOf(pod), pod.metadata.annotations?.[OVERRIDE]];
   if (mark === undefined || isTerminating(pod)) return [];
   const wanted = overrideMark(set, ordinal);
-  if (mark === wanted || mark !== earlierOverrideMark(set, ordinal)) return [];
+  if (mark === wanted || mark !== legacyOverrideMark(set, ordinal)) return [];
   const annotations = { ...pod.metadata.annotations, [OVERRIDE]: wanted };
   const marked = { ...pod, metadata: { ...pod.metadata, annotations } };
   const claims = noClaimChanges(nameOf(pod));

@@ -4,7 +4,7 @@ import type { LabelSelector, Pod, PodTemplateSpec } from '../../../../core/api/g
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets } from '../../../../core/api/ordinal/any-set.ts';
 import { cronJobs, daemonSets, jobs } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
@@ -51,7 +51,9 @@ export async function listWorkloads(
   namespace: string,
 ): Promise<KubernetesObject[]> {
   const lists = await Promise.all(
-    KINDS.map((kind) => listAll(client.resource(kind), { namespace }).catch(ignoring(isHidden))),
+    KINDS.map((kind) =>
+      listAll(client.resource(kind), { namespace }).catch(ignoring(isNotFoundOrForbidden)),
+    ),
   );
   const workloads = lists.flatMap((list) => list?.items ?? []).filter(isUserCreated);
   return await withAcceptedSpecs(workloads, client);

@@ -42,7 +42,7 @@ import {
   UNEXAMINED,
   isProvisioned,
   isUnexamined,
-  neverBound,
+  emptinessIfUnbound,
   type EmptinessProof,
   deletedWith,
 } from '../../../../core/volume-guard/plan/reason.ts';
@@ -279,7 +279,7 @@ async function createClaim(
       const action = 'run the command again to keep those files, or add --in-place to replace them';
       throw new OrdinalError('ORD_VOLUME_NOT_EMPTY', notEmptyText(other, look), { action });
     }
-    if (!neverBound(other)) seen = look;
+    if (!emptinessIfUnbound(other)) seen = look;
     await deleteClaim(client, other, { reason: look }).catch(ignoring(isConflict));
   };
   const displace = async () => {

@@ -1,7 +1,7 @@
 // Fits the objects of a backup to the storage of this cluster, before anything is created.
 import type { StorageClass } from '../../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { csiDrivers, csiNodes, ingressClasses } from '../../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import {
@@ -37,7 +37,7 @@ const isOf =
 
 /** Lists all objects of a kind. Returns undefined if the user may not read them. */
 const visible = async <T extends KubernetesObject>(client: Client, kind: ResourceDefinition<T>) =>
-  (await listAll(client.resource(kind), {}).catch(ignoring(isHidden)))?.items;
+  (await listAll(client.resource(kind), {}).catch(ignoring(isNotFoundOrForbidden)))?.items;
 
 /**
  * Adapts the backup's objects to this cluster's storage. Throws OrdinalError `ORD_RESTORE` if a PVC

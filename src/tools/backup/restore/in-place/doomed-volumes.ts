@@ -12,7 +12,7 @@ import {
 import {
   StatusError,
   ignoring,
-  isHidden,
+  isNotFoundOrForbidden,
   isConflict,
 } from '../../../../core/api/meta/status-error.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
@@ -48,7 +48,9 @@ export class TerminatingClaimVolumes {
       // A lost or vanishing volume is retained if possible, because its node may come back with the
       // disk. A refusal is tolerated, because stopping a pod does not endanger such a volume.
       if (planned?.state === 'lost' || planned?.state === 'vanishing')
-        await this.#retain(claim).catch(ignoring((error) => isHidden(error) || isConflict(error)));
+        await this.#retain(claim).catch(
+          ignoring((error) => isNotFoundOrForbidden(error) || isConflict(error)),
+        );
       else if (isTerminating(claim))
         await this.#retain(claim).catch((cause: unknown) => refuse(claim, cause));
     }

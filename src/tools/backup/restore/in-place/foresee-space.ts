@@ -4,7 +4,7 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { formatBytes } from '../../../../core/api/meta/byte-size.ts';
 import { keyOf, nameOf } from '../../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
-import { isForOnePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
+import { isReadWriteOncePod } from '../../../../core/volume-copy/plan/helper-pod.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
@@ -50,7 +50,7 @@ export async function checkFreeSpace(
     const volumes = member.volumes.filter(isInDoubt);
     if (volumes.length === 0) continue;
     const names = listOf(volumes.map(({ stored }) => nameOf(stored)));
-    if (volumes.some(({ live }) => live && isForOnePod(live))) {
+    if (volumes.some(({ live }) => live && isReadWriteOncePod(live))) {
       work.warn(
         `PVC ${names} may be too small; it is ReadWriteOncePod, so only the restore can measure it, before it changes data`,
       );

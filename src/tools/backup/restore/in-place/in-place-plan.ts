@@ -8,7 +8,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { isDivided } from '../../../../core/api/ordinal/any-set.ts';
 import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORING, restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
@@ -260,7 +260,7 @@ async function warnOfSecrets(
   const changed = new Set<string>();
   for (const secret of stored.filter((one): one is Secret => groupKindOf(one) === '/Secret')) {
     const name = namespacedName(secret);
-    const live = await client.resource(secrets).get(name).catch(ignoring(isHidden));
+    const live = await client.resource(secrets).get(name).catch(ignoring(isNotFoundOrForbidden));
     if (live && !isHelmRecord(secret) && !jsonEqual(live.data ?? {}, secret.data ?? {}))
       changed.add(name.name);
   }

@@ -9,7 +9,7 @@ import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.t
 import {
   ignoring,
   isForbidden,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
 } from '../../../../core/api/meta/status-error.ts';
 import { nodes, persistentVolumes } from '../../../../core/api/resources.ts';
@@ -75,7 +75,7 @@ export async function refuseSilentNode(
   const name = pod?.spec?.nodeName;
   if (!pod || !name) return;
   const readReady = async () => {
-    const node = await client.resource(nodes).get({ name }).catch(ignoring(isHidden));
+    const node = await client.resource(nodes).get({ name }).catch(ignoring(isNotFoundOrForbidden));
     return findCondition(node?.status?.conditions, 'Ready');
   };
   const mayReturn = ({ status, lastTransitionTime = '' }: Partial<NodeCondition> = {}) =>

@@ -23,7 +23,7 @@ import {
 } from '../../../../core/volume-copy/leased-job.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
 import {
-  neverBound,
+  emptinessIfUnbound,
   type LossReason,
   UNEXAMINED,
 } from '../../../../core/volume-guard/plan/reason.ts';
@@ -255,7 +255,7 @@ async function storePrevious(
 
 async function deleteSurplus(client: Client, { members }: Run, reason: LossReason) {
   for (const claim of members.flatMap(({ surplus = [] }) => surplus))
-    await deleteClaim(client, claim, { reason: neverBound(claim) ?? reason });
+    await deleteClaim(client, claim, { reason: emptinessIfUnbound(claim) ?? reason });
 }
 
 async function wasUnpacking(client: Client, namespace: string, claims: readonly string[]) {

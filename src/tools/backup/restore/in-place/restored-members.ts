@@ -8,7 +8,7 @@ import {
   namespaceOf,
 } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { ordinalSets, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
 import { statefulSets } from '../../../../core/api/resources.ts';
@@ -60,7 +60,7 @@ export async function liveSet(
   set: Pick<KubernetesObject, 'metadata'>,
 ): Promise<AnySet | undefined> {
   const name = namespacedName(set);
-  const unlessHidden = ignoring(isHidden);
+  const unlessHidden = ignoring(isNotFoundOrForbidden);
   const ours = await client.resource(ordinalSets).get(name).catch(unlessHidden);
   if (ours) return (await withAcceptedSpec(ours, client)).set;
   return await client.resource(statefulSets).get(name).catch(unlessHidden);

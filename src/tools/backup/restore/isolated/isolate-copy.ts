@@ -5,7 +5,7 @@ import { nameOf, namespacedName } from '../../../../core/api/meta/object.ts';
 import {
   ignoring,
   isAlreadyExists,
-  isHidden,
+  isNotFoundOrForbidden,
   isNotFound,
 } from '../../../../core/api/meta/status-error.ts';
 import { networkPolicies } from '../../../../core/api/other-resources.ts';
@@ -100,7 +100,7 @@ export async function withIsolation<T>(
   await client
     .resource(namespaces)
     .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
-    .catch(ignoring((error) => isAlreadyExists(error) || isHidden(error)));
+    .catch(ignoring((error) => isAlreadyExists(error) || isNotFoundOrForbidden(error)));
   // The Job has no pod. It owns the test pods, and the policy for the pods that run restic.
   const template = { spec: { containers: [{ name: 'lease', image: 'none' }] } };
   const lease = { namespace, name: newJobName(), template, parallelism: 0 };

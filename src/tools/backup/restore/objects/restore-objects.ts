@@ -17,7 +17,7 @@ import { namespaces, persistentVolumeClaims } from '../../../../core/api/resourc
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { neverBound } from '../../../../core/volume-guard/plan/reason.ts';
+import { emptinessIfUnbound } from '../../../../core/volume-guard/plan/reason.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { byNamespace } from '../../objects/claim-users.ts';
 import { storedLabels } from '../../objects/namespace-facts.ts';
@@ -122,7 +122,13 @@ async function bindWithoutData(
 ): Promise<void> {
   const { client } = cluster;
   for (const { object, volume, obstacle } of wanted) {
-    if (volume || obstacle || !isClaim(object) || !namedVolumeOf(object) || !neverBound(object))
+    if (
+      volume ||
+      obstacle ||
+      !isClaim(object) ||
+      !namedVolumeOf(object) ||
+      !emptinessIfUnbound(object)
+    )
       continue;
     try {
       if (await liveClaim(cluster, object)) continue;

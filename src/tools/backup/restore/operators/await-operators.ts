@@ -7,7 +7,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { dataRecordsOf } from '../../../../core/api/ordinal/data-records.ts';
 import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -50,7 +50,9 @@ async function readLive(
     const kind = await kinds.find(object);
     if (!kind) continue;
     const path = `${collectionOf(object, kind)}/${encodeURIComponent(nameOf(object))}`;
-    const live = await client.transport.request({ method: 'GET', path }).catch(ignoring(isHidden));
+    const live = await client.transport
+      .request({ method: 'GET', path })
+      .catch(ignoring(isNotFoundOrForbidden));
     if (live) found.set(object, live as unknown as KubernetesObject);
   }
   return found;

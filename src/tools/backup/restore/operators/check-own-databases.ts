@@ -7,7 +7,7 @@ import {
   namespaceOf,
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
-import { ignoring, isHidden } from '../../../../core/api/meta/status-error.ts';
+import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { DATABASES_GROUP } from '../../../../core/api/ordinal/operator-names.ts';
 import { configMaps, persistentVolumeClaims } from '../../../../core/api/resources.ts';
@@ -43,7 +43,9 @@ export async function checkDatabase(
   const claims = objects.filter(isClaim).filter((one) => isMemberClaim(one, stored));
   if (live) refuseFcv(live, claims);
   const path = `/apis/${owner.apiVersion}/namespaces/${namespaceOf(stored)}/mongodbs/${encodeURIComponent(owner.name)}`;
-  const reply = await client.transport.request({ method: 'GET', path }).catch(ignoring(isHidden));
+  const reply = await client.transport
+    .request({ method: 'GET', path })
+    .catch(ignoring(isNotFoundOrForbidden));
   if ((reply as OwnDatabase | undefined)?.status?.highestTerm === undefined)
     warn(`MongoDB ${owner.name}: ${UNKNOWN_TERM}`);
 }
@@ -62,7 +64,7 @@ export async function checkMember(
   const liveRing = await client
     .resource(configMaps)
     .get(namespacedName(ring))
-    .catch(ignoring(isHidden));
+    .catch(ignoring(isNotFoundOrForbidden));
   const { items } = await listAll(client.resource(persistentVolumeClaims), { namespace });
   const others = items.filter(
     (one) => isMemberClaim(one, set) && !claims.some((claim) => nameOf(claim) === nameOf(one)),

@@ -19,7 +19,7 @@ import {
   restoredFromOf,
   hasKeptData,
 } from '../../../../core/api/ordinal/restore-marks.ts';
-import { PLACED_AS_MEMBER } from '../../../../core/volume-copy/plan/placement.ts';
+import { PLACED_AS_MEMBER_LABEL } from '../../../../core/volume-copy/plan/placement.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 
 /**
@@ -54,7 +54,7 @@ export interface BlockerRequest {
 /** `template` is a helper pod that the namespace admits. */
 export function blockerPod({ metadata, spec }: PodTemplateSpec, request: BlockerRequest): Pod {
   const { namespace, name, selector, labels } = request;
-  const exempt = [BEFORE_BLOCKER, PLACED_AS_MEMBER].map((key) => ({
+  const exempt = [BEFORE_BLOCKER, PLACED_AS_MEMBER_LABEL].map((key) => ({
     key,
     operator: 'DoesNotExist',
   }));

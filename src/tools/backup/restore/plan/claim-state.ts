@@ -10,7 +10,7 @@ import {
   INCOMPLETE,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import {
-  neverBound,
+  emptinessIfUnbound,
   isUnexamined,
   isProvisioned,
 } from '../../../../core/volume-guard/plan/reason.ts';
@@ -81,9 +81,9 @@ export function claimState(facts: ClaimFacts, backup: string): ClaimState {
   if (live.metadata.annotations?.[INCOMPLETE] !== undefined) return 'incomplete';
   if (hasKeptData(live)) return 'kept';
   if (hasData) return restoredFromOf(live) === backup ? 'restored' : 'data';
-  const isNew = !!neverBound(live) || isProvisioned(live) || isPartlyRestored(live);
+  const isNew = !!emptinessIfUnbound(live) || isProvisioned(live) || isPartlyRestored(live);
   if (!user && (isUnexamined(live) || (isKnownUnused && isNew))) return 'unused';
-  return neverBound(live) ? 'unbound' : 'data';
+  return emptinessIfUnbound(live) ? 'unbound' : 'data';
 }
 
 export interface ClassifiedClaim {
