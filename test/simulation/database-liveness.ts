@@ -4,7 +4,7 @@ import { findCondition } from '../../src/core/api/meta/conditions.ts';
 import { controllerOf, isTerminating, nameOf, uidOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
-import { isExtra } from '../../src/statefulset/controller/plan/rollout/surge.ts';
+import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isReady, ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';
@@ -21,7 +21,9 @@ export function unfinishedDatabase(cluster: Cluster): string[] {
   const ready = owned.filter((pod) => isReady(pod) && !isTerminating(pod));
   const isDamaged = (ordinal: number) => database.damaged.has(volumeOf(cluster, set, ordinal));
   // Who comes for an update may get the volume that a broken member has left.
-  const isHeldByExtra = owned.some((pod) => isExtra(pod) && isDamaged(ordinalOf(nameOf(pod))));
+  const isHeldByExtra = owned.some(
+    (pod) => isSurgeMember(pod) && isDamaged(ordinalOf(nameOf(pod))),
+  );
   const damaged = wanted.filter(isDamaged);
   // In an ordered set a broken member holds up those above it (SS-303, OS-302).
   const isOrdered = set.spec?.podManagementPolicy !== 'Parallel';

@@ -5,7 +5,7 @@ import { nameOf } from '../../src/core/api/meta/object.ts';
 import { type AnySet, ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { pods } from '../../src/core/api/resources.ts';
 import { storedObjectOf } from '../../src/cluster/apiserver/registry/stored-view.ts';
-import { isExtra } from '../../src/statefulset/controller/plan/rollout/surge.ts';
+import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { History } from './history.ts';
 import { ordinalOf } from './plan-rules.ts';
 import { runningOrdinals } from './random-database.ts';
@@ -29,7 +29,7 @@ export class DatabaseUser {
       }
       const pod = resource === pods ? storedObjectOf<Pod>(entry).object : undefined;
       if (!pod || !isPrimary(pod)) return;
-      this.lastPrimary = isExtra(pod) ? undefined : ordinalOf(nameOf(pod));
+      this.lastPrimary = isSurgeMember(pod) ? undefined : ordinalOf(nameOf(pod));
     });
   }
 }

@@ -7,7 +7,7 @@ import { persistentVolumeClaims, pods } from '../../src/core/api/resources.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
 import { leads } from '../../src/statefulset/controller/plan/leader/leader-record.ts';
 import { LEAVING } from '../../src/statefulset/controller/plan/membership/hooks.ts';
-import { isExtra } from '../../src/statefulset/controller/plan/rollout/surge.ts';
+import { isSurgeMember } from '../../src/statefulset/controller/plan/rollout/surge.ts';
 import type { Cluster } from './cluster.ts';
 import { isPrimary } from './database-user.ts';
 import { ordinalOf } from './plan-rules.ts';
@@ -135,7 +135,8 @@ export async function tidyUp(cluster: Cluster): Promise<void> {
   const going = broken.find(
     (pod) =>
       pod !== needed &&
-      (pod.metadata.annotations?.[LEAVING] !== undefined || (!isExtra(pod) && !isWanted(pod))),
+      (pod.metadata.annotations?.[LEAVING] !== undefined ||
+        (!isSurgeMember(pod) && !isWanted(pod))),
   );
   await giveUpLeave(cluster, set, going);
   if (going) {

@@ -27,8 +27,8 @@ import {
   createTokensController,
   type TokensControllerOptions,
 } from '../controllers/serviceaccount/tokens-controller.ts';
-import { overLinks } from '../../statefulset/controller/divided/over-links.ts';
-import { engineOptions } from '../../statefulset/controller/engine-options.ts';
+import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
+import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import type { MeasureVolumes } from '../../statefulset/controller/volumes/volume-watcher.ts';
 import type { GuardProgram } from '../../statefulset/controller/plan/snapshot.ts';
 import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
@@ -135,14 +135,15 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
     };
     return loadWhenNeeded({ resource: volumeGroupSnapshots, load }, context);
   },
-  statefulset: (context, settings) => createStatefulSetController(context, engineOptions(settings)),
+  statefulset: (context, settings) =>
+    createStatefulSetController(context, plannerOptions(settings)),
   ordinalset: (context, settings) => {
     const { guard, links } = settings;
-    const loadDivided = links && overLinks(links);
+    const loadDivided = links && dividedSetsOverLinks(links);
     const create = (own: ControllerContext) =>
       createStatefulSetController(
         own,
-        { ...engineOptions(settings), guard, copyImage: HOST_IMAGE, loadDivided },
+        { ...plannerOptions(settings), guard, copyImage: HOST_IMAGE, loadDivided },
         ordinalSetKind(settings, settings.runInPod, settings.measureVolumes),
       );
     return loadWhenNeeded({ resource: ordinalSets, load: async () => create }, context);

@@ -5,8 +5,8 @@ import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definiti
 import { present } from '../../core/base/pure/assert.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import { connectByHttp, followLinks } from '../../core/client/linked-clusters.ts';
-import { overLinks } from '../../statefulset/controller/divided/over-links.ts';
-import { engineOptions } from '../../statefulset/controller/engine-options.ts';
+import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
+import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import { ordinalSetKind } from '../../statefulset/controller/set-kind.ts';
 import {
   createStatefulSetController,
@@ -63,7 +63,7 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
   const runInPod = runInPodViaApi(present(context.connection, 'the connection to the API server'));
   const options = {
     ...controllerOptions(settings),
-    loadDivided: overLinks(links, { writesNames: true }),
+    loadDivided: dividedSetsOverLinks(links, { writesNames: true }),
     expectedDefinition: ordinalSetDefinition(),
   };
   const kind = ordinalSetKind(gatesOf(settings), runInPod);
@@ -73,7 +73,7 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
 function controllerOptions(settings: SetControllerSettings): StatefulSetControllerOptions {
   const { kinds, workers, guardImage, copyImage } = settings;
   return {
-    ...engineOptions(gatesOf(settings)),
+    ...plannerOptions(gatesOf(settings)),
     ...(workers !== undefined && { workers }),
     guard: guardImage === undefined ? undefined : { image: guardImage },
     copyImage,

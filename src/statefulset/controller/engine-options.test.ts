@@ -5,7 +5,7 @@ import { statusError } from '../../core/api/meta/status-error.ts';
 import { templateDefaults } from '../../core/api/core/pod/pod-defaults.ts';
 import { namespace, useController } from './testing/controller-test-kit.ts';
 import { buildSet } from './plan/testing/set-builder.ts';
-import { engineOptions } from './engine-options.ts';
+import { plannerOptions } from './engine-options.ts';
 
 const gates = (set: Record<string, boolean>) => new Map(Object.entries(set));
 
@@ -15,7 +15,7 @@ describe('options', () => {
   it('are those of the version by default', () => {
     const [none, version] = [gates({}), '1.36' as const];
     const of = (emulatedVersion: '1.36' | '1.37') =>
-      engineOptions({ featureGates: none, emulatedVersion });
+      plannerOptions({ featureGates: none, emulatedVersion });
     expect(of(version)).toEqual({ ...usual, maxUnavailable: false, emulatedVersion: '1.36' });
     expect(of('1.37')).toEqual({ ...usual, maxUnavailable: true, emulatedVersion: '1.37' });
   });
@@ -29,7 +29,7 @@ describe('options', () => {
     };
     const switched = { maxUnavailable: true, waitsForOwnWrites: false, comparesRebuilt: false };
     const of = (emulatedVersion: '1.36' | '1.37') =>
-      engineOptions({ featureGates: gates(all), emulatedVersion });
+      plannerOptions({ featureGates: gates(all), emulatedVersion });
     expect(of('1.36')).toMatchObject({ ...switched, recreate: false });
     expect(of('1.37')).toMatchObject({ ...switched, recreate: true });
   });

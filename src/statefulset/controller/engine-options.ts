@@ -4,7 +4,7 @@ import type { RuleContext } from '../../core/api/kind-rules.ts';
 import type { EngineOptions } from './plan/snapshot.ts';
 
 /** Reads the gates as set, or as they are by default in the emulated version. */
-export function engineOptions(
+export function plannerOptions(
   settings: Pick<RuleContext, 'featureGates' | 'emulatedVersion'>,
 ): EngineOptions {
   return {

@@ -17,11 +17,11 @@ import { DefinitionCheck } from './definition-check.ts';
 import { LostVolumes } from './volumes/lost-volumes.ts';
 import { reproducesRevisionData, revisionDecider } from './plan/revisions.ts';
 import type { EngineOptions, Plan, Snapshot, Wait } from './plan/snapshot.ts';
-import { ClaimNames } from './volumes/claim-names.ts';
+import { ClaimNameConflicts } from './volumes/claim-names.ts';
 import { CordonedNodes } from './leader/cordoned-nodes.ts';
 import { dividedWhenNeeded, type LoadDivided } from './divided/when-needed.ts';
-import { EndingPods } from './membership/ending-pods.ts';
-import { LastLeaders } from './leader/last-leaders.ts';
+import { TerminationTimes } from './membership/ending-pods.ts';
+import { LeaderTracker } from './leader/last-leaders.ts';
 import { HookRunner } from './membership/hook-runner.ts';
 import { LostPods, type LostPodsOptions } from './fencing/lost-pods.ts';
 import { cacheRevisionDecisions } from './rollout/revision-memory.ts';
@@ -29,7 +29,7 @@ import { createSetCaches, type TrackedCache } from './set-caches.ts';
 import { type SetKind, STATEFUL_SETS } from './set-kind.ts';
 import { createSetMetrics, publishOrdinalSets } from './status/set-metrics.ts';
 import { subscribeTriggers } from './set-triggers.ts';
-import { StatusPace } from './status/status-pace.ts';
+import { StatusThrottle } from './status/status-pace.ts';
 import { SyncFailures } from './status/sync-failures.ts';
 import { VolumeWatcher, type VolumeWatcherOptions } from './volumes/volume-watcher.ts';
 import { UnlabelledDependents } from './unlabelled-dependents.ts';
@@ -116,7 +116,7 @@ export function createStatefulSetController(
   const enqueueAfter = (key: string, delayMs: number) => controller.enqueueAfter(key, delayMs);
   const beside = workersOf(kind, { ...effects, writes, claims: caches.claims, enqueueAfter });
   const nodes = new CordonedNodes(context, { sets: caches.sets, enqueueAfter });
-  const claimNames = new ClaimNames({ client, sets: caches.sets });
+  const claimNames = new ClaimNameConflicts({ client, sets: caches.sets });
   const checks = checksOf(options, { ...effects, caches, enqueueAfter });
   const tools = { ...context, ...effects, ...checks };
   const engine = { ...tools, kind, options, decide, caches, claimNames, onPlan };
@@ -180,10 +180,10 @@ function checksOf(
 function createMemory(clock: Clock, { statusPeriodMs }: StatefulSetControllerOptions) {
   const parts = {
     writes: new WriteLog<TrackedCache>(),
-    statusPace: new StatusPace(statusPeriodMs ?? STATUS_PERIOD_MS),
+    statusPace: new StatusThrottle(statusPeriodMs ?? STATUS_PERIOD_MS),
     failures: new SyncFailures(clock),
-    endingPods: new EndingPods(),
-    lastLeaders: new LastLeaders(),
+    endingPods: new TerminationTimes(),
+    lastLeaders: new LeaderTracker(),
     lostVolumes: new LostVolumes(),
   };
   const forget = (key: string) => {

@@ -24,7 +24,7 @@ import {
 } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { engineOptions } from '../../statefulset/controller/engine-options.ts';
+import { plannerOptions } from '../../statefulset/controller/engine-options.ts';
 import type { Facts } from './plan/facts.ts';
 import { readCrashLogs } from './read-logs.ts';
 
@@ -157,7 +157,7 @@ export async function readServer(client: Client, unread: string[] = []): Promise
   const emulatedVersion = minor >= NEWEST_MINOR ? '1.37' : '1.36';
   const name = isJsonObject(version) ? version['gitVersion'] : undefined;
   return {
-    options: engineOptions({ featureGates: new Map(), emulatedVersion }),
+    options: plannerOptions({ featureGates: new Map(), emulatedVersion }),
     isOrdinal: typeof name === 'string' && name.endsWith('+ordinal'),
   };
 }

@@ -13,7 +13,7 @@ import { loadInClusterConfig } from '../../../core/client/connection/kubeconfig.
 import { createLeaderElector } from '../../../core/client/leader-election.ts';
 import {
   FENCE_FOLDER,
-  isFreeFor,
+  isLeaseFreeFor,
 } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
 import { FenceGate, podKiller } from './fence-gate.ts';
 
@@ -68,7 +68,7 @@ export async function guard({ leaseDuration, port }: GuardOptions): Promise<numb
       renewDeadlineMs,
       lock: { namespace, name },
       leaveTo: { apiVersion: 'v1', kind: 'Pod', name, uid: identity },
-      isGone: (holder) => isFreeFor(identity, holder),
+      isGone: (holder) => isLeaseFreeFor(identity, holder),
       leaseDurationMs: leaseDuration,
       retryPeriodMs: leaseDuration * RETRY_SHARE,
       async onStartedLeading(signal) {

@@ -21,14 +21,14 @@ import type { EngineOptions } from '../plan/snapshot.ts';
 import type { SetCaches } from '../set-caches.ts';
 import type { SetKind } from '../set-kind.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import type { ClaimNames } from '../volumes/claim-names.ts';
+import type { ClaimNameConflicts } from '../volumes/claim-names.ts';
 import { checkReplacement } from './check-replacement.ts';
 
 interface AcceptContext {
   readonly kind: SetKind;
   readonly options: EngineOptions;
   readonly caches: Pick<SetCaches, 'revisions'>;
-  readonly claimNames: Pick<ClaimNames, 'fault'>;
+  readonly claimNames: Pick<ClaimNameConflicts, 'fault'>;
   readonly recorder: EventRecorder;
 }
 

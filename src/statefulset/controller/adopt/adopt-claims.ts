@@ -32,7 +32,7 @@ export async function claimsOwnedBy(
  * Makes `owner` the owner of the PVCs. Resolves with a warning if a missing permission may have
  * left some PVCs without an owner.
  */
-export async function giveClaims(
+export async function transferClaimOwnership(
   claims: readonly PersistentVolumeClaim[] | undefined,
   owner: AnySet,
   client: Client,

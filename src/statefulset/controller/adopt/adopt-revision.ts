@@ -12,7 +12,7 @@ import { ADOPTED_REVISION } from '../plan/revisions.ts';
 const POLLING = { timeoutMs: 20_000, intervalMs: 100 };
 
 /** The current revision of a set that is in a rollout. */
-export function revisionToCarry({ status }: AnySet): string | undefined {
+export function inProgressRevision({ status }: AnySet): string | undefined {
   return status?.currentRevision === status?.updateRevision ? undefined : status?.currentRevision;
 }
 
@@ -29,7 +29,7 @@ export async function mayWriteStatus(adopter: AnySet, client: Client): Promise<b
 }
 
 /** Called when the old set is gone. Resolves with a warning if the new set did not take it. */
-export async function carryRevision(
+export async function transferRevision(
   adopter: AnySet,
   revision: string,
   { client, clock }: { client: Client; clock: Clock },

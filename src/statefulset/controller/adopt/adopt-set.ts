@@ -20,8 +20,8 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { poll } from '../../../core/client/until-seen.ts';
 import { withAcceptedSpec } from '../../../core/workload/accepted-set.ts';
-import { claimsOwnedBy, giveClaims } from './adopt-claims.ts';
-import { carryRevision, mayWriteStatus, revisionToCarry } from './adopt-revision.ts';
+import { claimsOwnedBy, transferClaimOwnership } from './adopt-claims.ts';
+import { transferRevision, mayWriteStatus, inProgressRevision } from './adopt-revision.ts';
 import { ADOPTED_REVISION } from '../plan/revisions.ts';
 import { rewriteRevisions } from '../rollout/rewrite-revisions.ts';
 
@@ -63,7 +63,7 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
     client,
   });
   await requireController(adopter, wanted, options);
-  const revision = revisionToCarry(set);
+  const revision = inProgressRevision(set);
   if (revision !== undefined && wanted === statefulSets) await requireStatus(adopter, options);
   const claims = await claimsOwnedBy(set, client);
   const deletion: Partial<DeleteOptions> = {
@@ -72,8 +72,8 @@ export async function adoptSet(options: AdoptOptions): Promise<AnySet> {
   };
   await client.resource(old).delete({ namespace, name }, deletion);
   await untilGone(set, old, options);
-  const carried = revision && (await carryRevision(adopter, revision, options));
-  for (const warning of [stalled, carried, await giveClaims(claims, adopter, client)]) {
+  const carried = revision && (await transferRevision(adopter, revision, options));
+  for (const warning of [stalled, carried, await transferClaimOwnership(claims, adopter, client)]) {
     if (warning) options.onWarning?.(warning);
   }
   return adopter;
@@ -133,7 +133,7 @@ async function createAdopter(
   const { namespace = '', name = '', uid = '', labels, ownerReferences } = metadata;
   const { [LAST_APPLIED]: applied, ...annotations } = metadata.annotations ?? {};
   const type = { apiVersion: groupVersion(resource), kind: resource.kind };
-  const revision = revisionToCarry(old);
+  const revision = inProgressRevision(old);
   const adopter: AnySet = {
     ...type,
     metadata: {

@@ -21,8 +21,8 @@ import {
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { stallOf } from '../plan/acceptance/stalled-set.ts';
-import { isReleased, unaccounted } from '../plan/divided/division.ts';
-import { straysIn } from '../plan/divided/plan-members.ts';
+import { isClusterUnused, unfencedUnreachableClusters } from '../plan/divided/division.ts';
+import { strayPodsIn } from '../plan/divided/plan-members.ts';
 import { specOfCopies, updatedCopy } from '../plan/divided/outside-changes.ts';
 import { membersIn } from '../plan/divided/observation.ts';
 import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
@@ -52,7 +52,7 @@ function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: D
 }
 
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */
-export async function keepCopies(
+export async function syncSetCopies(
   sync: MultiClusterSync,
   division: Division,
 ): Promise<Map<string, string>> {
@@ -64,7 +64,8 @@ export async function keepCopies(
     if (!observation.seen.has(context)) return;
     try {
       const isDone =
-        isReleased(observation, division, share) && membersIn(observation, context).length === 0;
+        isClusterUnused(observation, division, share) &&
+        membersIn(observation, context).length === 0;
       // Delete the copy with orphaning, to keep the objects that its members left in that cluster.
       if (isDone) await deleteCopy(sync, context, 'Orphan');
       else await writeCopy(sync, context, division);
@@ -76,7 +77,7 @@ export async function keepCopies(
   const knows = ({ context, fencedBy }: (typeof others)[number]) =>
     fencedBy !== undefined ||
     jsonEqual(observation.seen.get(context)?.set?.status?.division, division);
-  if (others.every((share) => knows(share) || isReleased(observation, division, share))) {
+  if (others.every((share) => knows(share) || isClusterUnused(observation, division, share))) {
     memory.agreed = division;
   }
   return troubles;
@@ -135,7 +136,9 @@ export async function deleteCopies(sync: MultiClusterSync, division: Division): 
   });
   const policy = left.length > 0 && (await leavesOrphans(sync)) ? 'Orphan' : 'Background';
   for (const context of left) await deleteCopy(sync, context, policy);
-  const isAwaited = unaccounted(observation, division).some((context) => known.includes(context));
+  const isAwaited = unfencedUnreachableClusters(observation, division).some((context) =>
+    known.includes(context),
+  );
   if (left.length > 0 || isAwaited) await reportStatus(sync, set.status);
   else await setFinalizer(sync, false);
 }
@@ -158,13 +161,13 @@ async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync)
  * Deletes misplaced pods without their usual grace period, because a pod with the same ordinal may
  * be running in another cluster.
  */
-export async function removeStrays(
+export async function deleteStrayPods(
   { observation, memory }: MultiClusterSync,
   division: Division,
   context: string,
 ) {
   const api = memory.clientOf(context).resource(pods);
-  for (const pod of straysIn(observation, division, context)) {
+  for (const pod of strayPodsIn(observation, division, context)) {
     if ((pod.metadata.deletionGracePeriodSeconds ?? Infinity) <= 1) continue;
     const options = { gracePeriodSeconds: 1, preconditions: { uid: uidOf(pod) } };
     await api.delete(splitKey(keyOf(pod)), options).catch(ignoring(isNotFound));

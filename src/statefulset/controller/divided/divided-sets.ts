@@ -8,30 +8,33 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import { createController } from '../../../core/client/controller.ts';
 import {
   contextsOf,
-  type Seen,
+  type ObservedObjects,
   type ClusterObservation,
   type Unreachable,
 } from '../plan/divided/observation.ts';
 import { SYNC_FAILED } from '../plan/rollout/conditions.ts';
 import { readCluster, versionOf } from './look.ts';
-import { Peers } from './peers.ts';
-import { type DividedEngine, type Reach, SetMemory } from './set-memory.ts';
+import { PeerConnections } from './peers.ts';
+import { type DividedContext, type LinkedClusterAccess, SetMemory } from './set-memory.ts';
 import { syncDivided } from './sync-divided.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
-import type { DividedSets, Engine } from './when-needed.ts';
+import type { DividedSets, SharedSyncContext } from './when-needed.ts';
 
 /** The polling interval after a change. It backs off while nothing changes. */
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 3000;
 const PAUSE_FACTOR = 1.5;
 
-export function createDividedSets(base: Engine, reach: Reach): DividedSets {
+export function createDividedSets(
+  base: SharedSyncContext,
+  reach: LinkedClusterAccess,
+): DividedSets {
   const { clock, logger, metrics } = base;
   const memories = new Map<string, SetMemory>();
   const wakeAll = () => {
     for (const key of memories.keys()) queue.enqueue(key);
   };
-  const peers = new Peers({ links: reach.links, clock, onBack: wakeAll });
+  const peers = new PeerConnections({ links: reach.links, clock, onBack: wakeAll });
   const enqueueAfter = (key: string, delayMs: number) => queue.enqueueAfter(key, delayMs);
   const engine = { ...base, ...reach, peers, enqueueAfter };
   const reconcile = async (key: string) => {
@@ -60,7 +63,7 @@ export function createDividedSets(base: Engine, reach: Reach): DividedSets {
   };
 }
 
-async function syncKey(key: string, engine: DividedEngine, memories: Map<string, SetMemory>) {
+async function syncKey(key: string, engine: DividedContext, memories: Map<string, SetMemory>) {
   const cached = engine.caches.sets.get(splitKey(key));
   let memory = memories.get(key);
   if (!cached || !isDivided(cached) || memory?.uid !== uidOf(cached)) {
@@ -107,7 +110,7 @@ async function syncAndReport(sync: MultiClusterSync): Promise<void> {
 async function look(
   key: string,
   cached: AnySet,
-  { engine, memory }: { engine: DividedEngine; memory: SetMemory },
+  { engine, memory }: { engine: DividedContext; memory: SetMemory },
 ): Promise<ClusterObservation | undefined> {
   const { client, clock, kind, links, peers } = engine;
   const contexts = contextsOf(cached, cached.status?.division);
@@ -126,7 +129,7 @@ async function look(
   const set = kind.read(own.set);
   const asked = new Set([self, ...others]);
   if (!contextsOf(set, set.status?.division).every((one) => asked.has(one))) return undefined;
-  const seen = new Map<string, Seen>([[self, own]]);
+  const seen = new Map<string, ObservedObjects>([[self, own]]);
   const silent = new Map<string, Unreachable>();
   for (const [at, answer] of answers.entries()) {
     if ('cause' in answer) silent.set(others[at] as string, answer);

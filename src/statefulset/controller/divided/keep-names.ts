@@ -15,17 +15,23 @@ import { endpointSlices, services } from '../../../core/api/resources.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { shellWord } from '../../../core/base/pure/shell-words.ts';
-import { remoteHolders, sliceLabelsOf, slicesFor } from '../plan/divided/member-names.ts';
+import {
+  remoteClustersWithMembers,
+  sliceLabelsOf,
+  slicesFor,
+} from '../plan/divided/member-names.ts';
 import type { MultiClusterSync } from './multi-cluster-sync.ts';
 
 /** The longest delay before a change of the Service, or a deleted slice, is noticed. */
 const REFRESH_MS = 30_000;
 
 /** Never throws, because members that use other names must keep running. */
-export async function keepNames(sync: MultiClusterSync, division: Division): Promise<void> {
+export async function syncMemberNames(sync: MultiClusterSync, division: Division): Promise<void> {
   const { observation, engine, memory } = sync;
   if (!engine.writesNames) return;
-  const others = observation.set.spec?.serviceName ? remoteHolders(observation, division) : [];
+  const others = observation.set.spec?.serviceName
+    ? remoteClustersWithMembers(observation, division)
+    : [];
   const links = others.map((context) => engine.links.get(context));
   const state = [memory.pace.version, ...links.map((link) => link?.peerPods)].join();
   const atMs = steadyMs(engine.clock);

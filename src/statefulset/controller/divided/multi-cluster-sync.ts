@@ -14,11 +14,11 @@ import { reportOnAllBudgets, type ClusterObservation } from '../plan/divided/obs
 import { withReadiness } from '../plan/rollout/conditions.ts';
 import { newFailures } from '../plan/rollout/progress.ts';
 import { createSetEvents } from '../status/set-events.ts';
-import type { DividedEngine, SetMemory } from './set-memory.ts';
+import type { DividedContext, SetMemory } from './set-memory.ts';
 
 export interface MultiClusterSync {
   readonly observation: ClusterObservation;
-  readonly engine: DividedEngine;
+  readonly engine: DividedContext;
   readonly memory: SetMemory;
 }
 

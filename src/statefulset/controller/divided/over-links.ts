@@ -2,7 +2,10 @@
 import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
 import type { LoadDivided } from './when-needed.ts';
 
-export function overLinks(links: LinkedClusters, { writesNames = false } = {}): LoadDivided {
+export function dividedSetsOverLinks(
+  links: LinkedClusters,
+  { writesNames = false } = {},
+): LoadDivided {
   return async (engine) => {
     const { createDividedSets } = await import('./divided-sets.ts');
     const { runInPodViaApi } = await import('../../../core/workload/run-hook.ts');

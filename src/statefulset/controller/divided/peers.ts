@@ -35,7 +35,7 @@ export interface PeersOptions {
 /** Whether the server responded with a rejection. */
 const isRefusal = (error: unknown) => error instanceof StatusError && error.code < 500;
 
-export class Peers {
+export class PeerConnections {
   readonly #options: PeersOptions;
   readonly #lost = new Map<string, Loss>();
   /** The time since which each cluster has had no link. */

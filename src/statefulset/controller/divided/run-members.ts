@@ -20,16 +20,16 @@ import { applyPlan } from '../apply-plan.ts';
 import { keepBudgets, leaderBudgetName } from '../membership/keep-budget.ts';
 import { isProtectedFromPruning } from '../plan/volumes/claim-marks.ts';
 import { isFenced } from '../plan/divided/division.ts';
-import { heldClaims, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
-import { membersIn, PLACED_GATE, shareOf } from '../plan/divided/observation.ts';
+import { claimsAsOwnedBySet, type MembersPlan, planMembers } from '../plan/divided/plan-members.ts';
+import { membersIn, PLACEMENT_GATE, clusterShareOf } from '../plan/divided/observation.ts';
 import { isGrowthHeld } from '../plan/volumes/held-growth.ts';
 import { belongsTo } from '../plan/revisions.ts';
 import { finishStatus, statusToWriteFirst } from '../plan/status.ts';
 import { patchableRevisions } from '../rollout/rewrite-revisions.ts';
 import { createSetEvents } from '../status/set-events.ts';
 import { resolveRevisions, truncate } from '../sync-set.ts';
-import { removeStrays } from './copies.ts';
-import { supply } from './supply.ts';
+import { deleteStrayPods } from './copies.ts';
+import { copyDependencies } from './supply.ts';
 import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 /** Plans and applies the changes to the members. `troubles` has the errors so far, by cluster. */
@@ -46,7 +46,7 @@ export async function runMembers(
   const members = [...observation.seen.keys()].flatMap((context) =>
     membersIn(observation, context),
   );
-  memory.claims = heldClaims(placement);
+  memory.claims = claimsAsOwnedBySet(placement);
   const planned = planMembers(placement, {
     set,
     revisions,
@@ -106,8 +106,9 @@ async function prepareCluster(
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { set: copy, budget, budgets } = observation.seen.get(context) ?? {};
-  if (!copy || !isDivided(copy) || isTerminating(copy) || !shareOf(division, context)) return;
-  await removeStrays(sync, division, context);
+  if (!copy || !isDivided(copy) || isTerminating(copy) || !clusterShareOf(division, context))
+    return;
+  await deleteStrayPods(sync, division, context);
   if (isFenced(division, context)) return;
   const client = memory.clientOf(context);
   const members = membersIn(observation, context);
@@ -127,7 +128,7 @@ async function prepareCluster(
     );
     if (error !== undefined) throw error;
   }
-  await supply(sync, { context, copy, revisions: decided.snapshot.revisions });
+  await copyDependencies(sync, { context, copy, revisions: decided.snapshot.revisions });
 }
 
 /**
@@ -143,7 +144,8 @@ async function carryOut(
   const { members: client, hooks, volumes } = memory;
   volumes.look(set, decided.snapshot.pods);
   try {
-    for (const pod of decided.admitted) await client.resource(pods).update(withoutGate(pod));
+    for (const pod of decided.admitted)
+      await client.resource(pods).update(withoutPlacementGate(pod));
   } catch (error) {
     return { updateDeletions: 0, error };
   }
@@ -165,7 +167,7 @@ async function carryOut(
   );
 }
 
-export function withoutGate(pod: Pod): Pod {
-  const schedulingGates = pod.spec?.schedulingGates?.filter(({ name }) => name !== PLACED_GATE);
+export function withoutPlacementGate(pod: Pod): Pod {
+  const schedulingGates = pod.spec?.schedulingGates?.filter(({ name }) => name !== PLACEMENT_GATE);
   return { ...pod, spec: { containers: [], ...pod.spec, schedulingGates } };
 }

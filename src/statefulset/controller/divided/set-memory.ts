@@ -9,21 +9,21 @@ import type { Client } from '../../../core/client/client.ts';
 import type { LinkedCluster, LinkedClusters } from '../../../core/client/linked-clusters.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { hookFailure, type RunInPod } from '../../../core/workload/run-hook.ts';
-import { LastLeaders } from '../leader/last-leaders.ts';
-import { EndingPods } from '../membership/ending-pods.ts';
+import { LeaderTracker } from '../leader/last-leaders.ts';
+import { TerminationTimes } from '../membership/ending-pods.ts';
 import { HookRunner } from '../membership/hook-runner.ts';
-import { holdersOf } from '../plan/divided/division.ts';
+import { clusterByOrdinal } from '../plan/divided/division.ts';
 import { membersIn, type ClusterObservation } from '../plan/divided/observation.ts';
 import { dueFences } from '../plan/divided/role.ts';
 import { ordinalOf } from '../plan/identity.ts';
 import { isBuiltBySet, withContainer } from '../plan/membership/hook-target.ts';
 import { SyncFailures } from '../status/sync-failures.ts';
 import { VolumeWatcher } from '../volumes/volume-watcher.ts';
-import type { Peers } from './peers.ts';
+import type { PeerConnections } from './peers.ts';
 import { routedClient } from './routed-client.ts';
-import type { Engine } from './when-needed.ts';
+import type { SharedSyncContext } from './when-needed.ts';
 
-export interface Reach {
+export interface LinkedClusterAccess {
   readonly links: LinkedClusters;
   /** How commands are run in the pods of another cluster. */
   readonly runIn: (cluster: LinkedCluster) => RunInPod | undefined;
@@ -31,8 +31,8 @@ export interface Reach {
   readonly writesNames?: boolean;
 }
 
-export interface DividedEngine extends Engine, Reach {
-  readonly peers: Peers;
+export interface DividedContext extends SharedSyncContext, LinkedClusterAccess {
+  readonly peers: PeerConnections;
   readonly enqueueAfter: (key: string, delayMs: number) => void;
 }
 
@@ -46,8 +46,8 @@ export class SetMemory {
   /** The UIDs of the pods on which a hook has left its mark since this sync began to read. */
   readonly justMarked = new Set<string>();
   readonly volumes: VolumeWatcher;
-  readonly endingPods = new EndingPods();
-  readonly lastLeaders = new LastLeaders();
+  readonly endingPods = new TerminationTimes();
+  readonly lastLeaders = new LeaderTracker();
   readonly fencedByHook = new Set<string>();
   /** By cluster: when the pods' dependencies were last copied, and for which state of the set. */
   readonly supplied = new Map<string, { readonly state: string; readonly atMs: number }>();
@@ -70,7 +70,7 @@ export class SetMemory {
    * followed that sync.
    */
   pace = { version: '', pauseMs: 0 };
-  readonly #engine: DividedEngine;
+  readonly #engine: DividedContext;
   readonly #abort = new AbortController();
   /** Clusters that have answered since this controller first saw the set. */
   readonly #heard = new Set<string>();
@@ -78,7 +78,7 @@ export class SetMemory {
   readonly #nextFenceMs = new Map<string, number>();
   #observation: ClusterObservation | undefined;
 
-  constructor(set: AnySet, engine: DividedEngine) {
+  constructor(set: AnySet, engine: DividedContext) {
     this.uid = uidOf(set);
     this.#engine = engine;
     this.failures = new SyncFailures(engine.clock);
@@ -164,7 +164,7 @@ export class SetMemory {
 
   #holderOf(ordinal: number): { context: string; there: string } {
     const division = this.#observation?.set.status?.division;
-    const context = division && holdersOf(division).get(ordinal);
+    const context = division && clusterByOrdinal(division).get(ordinal);
     const copy = context === undefined ? undefined : this.#observation?.seen.get(context)?.set;
     if (context === undefined || !copy) throw new Error(`no answer for the member ${ordinal}`);
     return { context, there: uidOf(copy) };

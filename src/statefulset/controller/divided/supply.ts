@@ -32,7 +32,7 @@ interface Target {
   readonly revisions: Snapshot['revisions'];
 }
 
-export async function supply(
+export async function copyDependencies(
   { observation, engine, memory }: MultiClusterSync,
   target: Target,
 ): Promise<void> {

@@ -39,9 +39,9 @@ import {
 import { type Role, roleOf } from '../plan/divided/role.ts';
 import { isGated, membersIn } from '../plan/divided/observation.ts';
 import { podNameOf } from '../plan/identity.ts';
-import { deleteCopies, keepCopies, removeStrays, setFinalizer } from './copies.ts';
-import { keepNames } from './keep-names.ts';
-import { runMembers, withoutGate } from './run-members.ts';
+import { deleteCopies, syncSetCopies, deleteStrayPods, setFinalizer } from './copies.ts';
+import { syncMemberNames } from './keep-names.ts';
+import { runMembers, withoutPlacementGate } from './run-members.ts';
 import { storedSet, reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 
 export async function syncDivided(sync: MultiClusterSync): Promise<void> {
@@ -53,7 +53,7 @@ export async function syncDivided(sync: MultiClusterSync): Promise<void> {
     return void (await setFinalizer(sync, false));
   }
   if (role.type === 'learn') return await learn(sync, role);
-  if (role.type === 'home' || role.type === 'copy') await keepNames(sync, role.division);
+  if (role.type === 'home' || role.type === 'copy') await syncMemberNames(sync, role.division);
   if (role.type === 'copy') return await follow(sync, role.division);
   const { set: accepted, stall } = await acceptSpec(set, membersOf(sync), engine);
   if (stall && (!accepted || !set.status?.division)) return await refuse(sync, stall);
@@ -92,7 +92,9 @@ async function decide(sync: MultiClusterSync, division: Division): Promise<void>
     // to the copies. If it was set directly on a copy, leave the copies alone. Either way, a copy
     // then takes over.
     const isFencedLocally = isMarkedFenced(set, self);
-    const troubles = isFencedLocally ? await keepCopies(sync, division) : new Map<string, string>();
+    const troubles = isFencedLocally
+      ? await syncSetCopies(sync, division)
+      : new Map<string, string>();
     troubles.set(
       self,
       'this cluster is marked as fenced, and is waiting for another cluster to take over',
@@ -108,7 +110,7 @@ async function decide(sync: MultiClusterSync, division: Division): Promise<void>
     return await endRestore(sync);
   }
   memory.fenceLost(observation, division);
-  const troubles = await keepCopies(sync, division);
+  const troubles = await syncSetCopies(sync, division);
   await runMembers(sync, division, troubles);
 }
 
@@ -156,7 +158,7 @@ async function unite({ observation, engine }: MultiClusterSync): Promise<void> {
   // Remove the scheduling gates of new pods now, because the single-cluster sync would never remove
   // them.
   for (const pod of membersIn(observation, observation.self).filter(isGated)) {
-    await engine.client.resource(pods).update(withoutGate(pod));
+    await engine.client.resource(pods).update(withoutPlacementGate(pod));
   }
   const { cluster: _own, clusters: _all, division: _last, ...rest } = observation.set.status ?? {};
   const conditions = observation.set.status?.conditions?.filter(
@@ -196,7 +198,7 @@ async function learn(
 async function follow(sync: MultiClusterSync, division: Division): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
-  if (isFenced(division, self)) await removeStrays(sync, division, self);
+  if (isFenced(division, self)) await deleteStrayPods(sync, division, self);
   if (await setFinalizer(sync, false)) return;
   memory.fenceLost(observation, division);
   const home = seen.get(division.home);

@@ -16,12 +16,12 @@ type Shared =
   | 'definition';
 
 /** The dependencies that multi-cluster sets share with ordinary sets. */
-export type Engine = ControllerContext & Pick<SyncContext, Shared>;
+export type SharedSyncContext = ControllerContext & Pick<SyncContext, Shared>;
 
 export type DividedSets = Pick<Controller, 'enqueue' | 'start' | 'stop'>;
-export type LoadDivided = (engine: Engine) => Promise<DividedSets>;
+export type LoadDivided = (engine: SharedSyncContext) => Promise<DividedSets>;
 
-export function dividedWhenNeeded(engine: Engine, load: LoadDivided | undefined) {
+export function dividedWhenNeeded(engine: SharedSyncContext, load: LoadDivided | undefined) {
   let loading: Promise<DividedSets> | undefined;
   const start = async (sets: DividedSets) => {
     await sets.start();

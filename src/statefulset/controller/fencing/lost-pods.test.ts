@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { leases, pods } from '../../../core/api/resources.ts';
 import { useController, namespace } from '../testing/controller-test-kit.ts';
 import { LostPods } from './lost-pods.ts';
-import { isFreeFor } from '../plan/fencing/guard-container.ts';
+import { isLeaseFreeFor } from '../plan/fencing/guard-container.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 
 const kit = useController(DEFAULT_OPTIONS);
@@ -64,11 +64,11 @@ it('OS-604: the successor need not wait for a Lease whose expiry the controller 
   await ask();
   await kit.pass(20_000);
   expect(await ask()).toMatchObject({ isGone: false });
-  expect(isFreeFor('successor', await holder())).toBe(false);
+  expect(isLeaseFreeFor('successor', await holder())).toBe(false);
   await kit.pass(1000);
   expect(await ask()).toMatchObject({ isGone: true });
-  expect(isFreeFor('successor', await holder())).toBe(true);
-  expect(isFreeFor(uid, await holder())).toBe(false);
+  expect(isLeaseFreeFor('successor', await holder())).toBe(true);
+  expect(isLeaseFreeFor(uid, await holder())).toBe(false);
 });
 
 it('OS-608: a Lease that is still renewed is revoked, and its duration is waited for even after a restart', async () => {
@@ -77,7 +77,7 @@ it('OS-608: a Lease that is still renewed is revoked, and its duration is waited
   await renew();
   expect(await ask()).toEqual({ isGone: false, later: [21_000] });
   expect(await holder()).toBe(`revoked/${uid}`);
-  expect(isFreeFor('successor', await holder())).toBe(false);
+  expect(isLeaseFreeFor('successor', await holder())).toBe(false);
   await kit.pass(20_000);
   restart();
   expect(await ask()).toEqual({ isGone: false, later: [21_000] });

@@ -14,7 +14,7 @@ import { leases, pods } from '../../../core/api/resources.ts';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
-import { expiredFor, revokedFrom } from '../plan/fencing/guard-container.ts';
+import { expiredHolderFor, revokedHolderFor } from '../plan/fencing/guard-container.ts';
 
 export interface LostPodsOptions {
   readonly client: Client;
@@ -62,19 +62,19 @@ export class LostPods {
     // The Lease is still being renewed, so the pod's kubelet is dead but its network works. Revoke
     // the Lease, or the guard would renew it forever.
     if (hasChanged && holderOf(lease) === uid) {
-      lease = await this.#reassign(lease, { holder: revokedFrom(uid), leaseSeconds });
+      lease = await this.#reassign(lease, { holder: revokedHolderFor(uid), leaseSeconds });
     }
     const nowMs = steadyMs(clock);
     const sinceMs = before?.uid === uid && !hasChanged ? before.sinceMs : nowMs;
     const leftMs = sinceMs + leaseMs * DRIFT - nowMs;
-    if (leftMs > 0 && holderOf(lease) !== expiredFor(uid)) {
+    if (leftMs > 0 && holderOf(lease) !== expiredHolderFor(uid)) {
       this.#seen.set(keyOf(pod), { uid, version: versionOf(lease), sinceMs });
       const mayBeRenewed = holderOf(lease) === uid;
       enqueueAfter(keyOf(set), mayBeRenewed ? Math.min(leftMs, leaseMs * LOOK_SHARE) : leftMs);
       return undefined;
     }
-    if ([uid, revokedFrom(uid)].includes(holderOf(lease))) {
-      await this.#reassign(lease, { holder: expiredFor(uid), leaseSeconds });
+    if ([uid, revokedHolderFor(uid)].includes(holderOf(lease))) {
+      await this.#reassign(lease, { holder: expiredHolderFor(uid), leaseSeconds });
     }
     this.#seen.delete(keyOf(pod));
     return await this.#remove(set, pod);

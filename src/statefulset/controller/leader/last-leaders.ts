@@ -15,7 +15,7 @@ interface Known {
   readonly lostMs: number | undefined;
 }
 
-export class LastLeaders {
+export class LeaderTracker {
   /**
    * The last known leader by set key. It is more recent than the status while status writes are
    * failing.

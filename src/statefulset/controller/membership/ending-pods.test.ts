@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { EndingPods } from './ending-pods.ts';
+import { TerminationTimes } from './ending-pods.ts';
 import { buildMember, buildSet } from '../plan/testing/set-builder.ts';
 
 it("OS-322: a pod's terminating time counts from its first observation, and is forgotten with its set", () => {
-  const ending = new EndingPods();
+  const ending = new TerminationTimes();
   const set = buildSet();
   const [stays, goes] = [buildMember(set, 0), buildMember(set, 1, { state: 'terminating' })];
   expect([...ending.look('a/web', [stays, goes], 1_000)]).toEqual([['uid-1', 0]]);

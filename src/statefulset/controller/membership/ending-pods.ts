@@ -3,7 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../core/api/meta/object.ts';
 
-export class EndingPods {
+export class TerminationTimes {
   /** By set key and pod UID: when each pod was first seen terminating. */
   readonly #since = new Map<string, ReadonlyMap<string, number>>();
 

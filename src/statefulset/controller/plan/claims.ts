@@ -10,7 +10,11 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { memberClaims } from '../../../core/api/ordinal/overrides.ts';
 import { classOf } from '../../../core/api/storage/match-volume.ts';
-import { BUILT_FROM, pruningProtection, templateMark } from './volumes/claim-marks.ts';
+import {
+  CLAIM_TEMPLATE_ANNOTATION,
+  pruningProtection,
+  templateMark,
+} from './volumes/claim-marks.ts';
 import type { Snapshot } from './snapshot.ts';
 import { hasCanonicalName, podNameOf } from './identity.ts';
 
@@ -52,7 +56,10 @@ function buildClaim(
   metadata.namespace = namespaceOf(set);
   if (matchLabels) metadata.labels = { ...metadata.labels, ...matchLabels };
   if (set.kind === 'OrdinalSet') {
-    metadata.annotations = { ...pruningProtection(template), [BUILT_FROM]: templateMark(template) };
+    metadata.annotations = {
+      ...pruningProtection(template),
+      [CLAIM_TEMPLATE_ANNOTATION]: templateMark(template),
+    };
   }
   return { ...template, apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata };
 }
@@ -160,11 +167,11 @@ function hasOtherClass(
 }
 
 /** Whether the member has to be taken down for a storage class migration. */
-export const isToMigrate = (snapshot: Snapshot, ordinal: number) =>
+export const needsMigration = (snapshot: Snapshot, ordinal: number) =>
   hasClaimThat(needsClass, snapshot, ordinal);
 
 /**
- * Like `isToMigrate`, but also true if the migration has to wait because the old volume of an
+ * Like `needsMigration`, but also true if the migration has to wait because the old volume of an
  * earlier migration is still kept.
  */
 export const hasOutdatedClass = (snapshot: Snapshot, ordinal: number) =>

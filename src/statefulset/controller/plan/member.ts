@@ -3,7 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { nameOf, uidOf } from '../../../core/api/meta/object.ts';
 import { matchesSpec, type PodFacts } from './cache/pod-facts.ts';
-import { isToMigrate } from './claims.ts';
+import { needsMigration } from './claims.ts';
 import { podNameOf } from './identity.ts';
 import { matchesMemberSpec } from './new-pod.ts';
 import type { Action, Snapshot, Wait } from './snapshot.ts';
@@ -33,7 +33,7 @@ export function memberOf(
 ): Member {
   const { set } = snapshot;
   const { pod, ordinal, isTerminating, isRunningReady } = facts;
-  const isToStay = !isToMigrate(snapshot, ordinal) && !awaitsRestart(snapshot, pod, ordinal);
+  const isToStay = !needsMigration(snapshot, ordinal) && !awaitsRestart(snapshot, pod, ordinal);
   const fits = matchesSpec(facts, set, specKey) && isToStay;
   const unavailable = isTerminating || !isAvailable;
   return {
@@ -55,7 +55,7 @@ export function memberOf(
 export function revisionIn(snapshot: Snapshot, facts: PodFacts, specKey: string): string {
   const { set } = snapshot;
   const { pod, ordinal, revisionName } = facts;
-  if (isToMigrate(snapshot, ordinal) || awaitsRestart(snapshot, pod, ordinal)) return '';
+  if (needsMigration(snapshot, ordinal) || awaitsRestart(snapshot, pod, ordinal)) return '';
   if (set.kind !== 'OrdinalSet' || matchesSpec(facts, set, specKey)) return revisionName;
   return matchesMemberSpec(set, pod, ordinal) ? revisionName : '';
 }

@@ -29,7 +29,7 @@ import {
 } from './identity.ts';
 import { ordinalStart } from './ordinals.ts';
 import { templateAtRevision } from './revisions.ts';
-import { firstToUpdate } from './rollout/reach.ts';
+import { firstOrdinalToUpdate } from './rollout/reach.ts';
 
 /** SS-421 … SS-424: which revision a pod created now is built from. */
 export function revisionForNewPod(
@@ -41,7 +41,7 @@ export function revisionForNewPod(
   if (strategy?.type !== 'RollingUpdate') return update;
   const start = ordinalStart(set);
   const boundary = strategy.rollingUpdate
-    ? firstToUpdate(set, start)
+    ? firstOrdinalToUpdate(set, start)
     : start + (set.status?.currentReplicas ?? 0);
   return ordinal < boundary ? current : update;
 }

@@ -5,13 +5,13 @@ import type { AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { releaseOverdue } from './fencing/fence.ts';
 import type { FoundMembers } from './find-members.ts';
 import { planDrain } from './leader/drain.ts';
-import { rivalsLastingMs } from './leader/leader-record.ts';
+import { rivalLeadersDueMs } from './leader/leader-record.ts';
 import {
   planReleasedClaims,
-  recalledOrdinals,
+  ordinalsNeededForLeader,
   withRemovedMembers,
 } from './leader/removed-members.ts';
-import { heldLeader } from './leader/take-over.ts';
+import { leaderRemovalObstacle } from './leader/take-over.ts';
 import { forgetHandOvers } from './membership/hooks.ts';
 import { withLeaving } from './membership/leave.ts';
 import { keepQuorum } from './membership/quorum.ts';
@@ -21,17 +21,17 @@ import { withStartedMembers } from './membership/started-members.ts';
 import { desiredOrdinals, isOrdered, orderOf } from './ordinals.ts';
 import { pendingWork } from './rollout/pending-work.ts';
 import { nextHealthChangeMs } from './rollout/pod-health.ts';
-import { reportProgress, type Circumstances, type UpdateProgress } from './rollout/progress.ts';
+import { reportProgress, type ProgressInput, type UpdateProgress } from './rollout/progress.ts';
 import { rolloutRecord } from './rollout/record.ts';
 import { recreateProgress } from './rollout/recreate.ts';
-import { keptWaits } from './rollout/down-members.ts';
-import { markExtra, withOrdinals, withSurge } from './rollout/surge.ts';
-import { planVerify, verificationOf, withUnverified } from './rollout/verify.ts';
+import { waitsOfKeptRevisions } from './rollout/down-members.ts';
+import { markSurgeMembers, withOrdinals, withSurge } from './rollout/surge.ts';
+import { planVerify, verificationOf, withUnverifiedMembers } from './rollout/verify.ts';
 import type { Plan, Snapshot, Stage, Step } from './snapshot.ts';
 import { planGrowth } from './volumes/growth.ts';
-import { planKeptClaims } from './volumes/kept-claims.ts';
-import { nextLookMs, planLeftCopies } from './volumes/migration.ts';
-import { planMarks } from './volumes/plan-marks.ts';
+import { planClaimDisowning } from './volumes/kept-claims.ts';
+import { nextMigrationPollMs, planOrphanedCopies } from './volumes/migration.ts';
+import { planClaimAnnotations } from './volumes/plan-marks.ts';
 import { nextStableMs } from './volumes/stable-members.ts';
 import { replacementDueMs } from './volumes/replacement.ts';
 import { hookWaits } from './waits/waits.ts';
@@ -41,7 +41,7 @@ import { hookWaits } from './waits/waits.ts';
  * or to regain a leader (OS-320, OS-321).
  */
 export function withExtraMembers(observed: Snapshot): Snapshot {
-  const larger = withOrdinals(withSurge(observed), recalledOrdinals(observed));
+  const larger = withOrdinals(withSurge(observed), ordinalsNeededForLeader(observed));
   return larger === observed ? observed : { ...larger, asked: observed.set };
 }
 
@@ -75,11 +75,11 @@ export function withOrdinalSetSteps(
   const hooks = [planVerify(snapshot, verification), handOver];
   const grow: Stage = { step: 'growth', order: 'serial', tasks: growth.tasks };
   const restarts = planRestartsToLeave(snapshot, members, allowed.stages);
-  const work = [...allowed.stages, planLeftCopies(snapshot), grow, ...restarts.stages];
+  const work = [...allowed.stages, planOrphanedCopies(snapshot), grow, ...restarts.stages];
   const writes = [...work, forgetHandOvers(snapshot, work)];
   // Put the hooks first. They are only started here and run in the background, and a pod that
   // cannot be created must not block them.
-  const stages = [...hooks, ...writes, planMarks(snapshot, writes)];
+  const stages = [...hooks, ...writes, planClaimAnnotations(snapshot, writes)];
 
   const progress = progressOf(snapshot, found, {
     counted,
@@ -87,9 +87,9 @@ export function withOrdinalSetSteps(
     verification,
     waits: wanted.waits,
   });
-  const rivalsMs = rivalsLastingMs(snapshot.leader) ?? 0;
+  const rivalsMs = rivalLeadersDueMs(snapshot.leader) ?? 0;
   const dueAtMs = earliest(
-    nextLookMs(snapshot, stages) ?? progress.dueAtMs,
+    nextMigrationPollMs(snapshot, stages) ?? progress.dueAtMs,
     wanted.dueAtMs,
     creation.dueAtMs,
     quorumMs,
@@ -110,13 +110,13 @@ export function withOrdinalSetSteps(
     ...allowed,
     ...protection,
     stages,
-    status: withUnverified(status, snapshot, { ...verification, stages: allowed.stages }),
+    status: withUnverifiedMembers(status, snapshot, { ...verification, stages: allowed.stages }),
     waits: [
       ...allowed.waits,
       ...hookWaits(hooks.flatMap(({ tasks }) => tasks)),
       ...growth.waits,
       ...restarts.waits,
-      ...keptWaits(members, found.downMembers),
+      ...waitsOfKeptRevisions(members, found.downMembers),
     ],
     ...(dueAtMs !== undefined && { dueAtMs }),
   };
@@ -131,7 +131,7 @@ function claimOwnersFirst(
   found: FoundMembers,
   creation: Step,
 ): Step | undefined {
-  const tasks = [...planKeptClaims(snapshot, found), ...planReleasedClaims(snapshot)];
+  const tasks = [...planClaimDisowning(snapshot, found), ...planReleasedClaims(snapshot)];
   if (tasks.length === 0) return undefined;
   const stage: Stage = { step: 'condemned-claims', order: orderOf(snapshot.set), tasks };
   // Request the next sync right away for the other steps, because a write to a PVC does not trigger
@@ -142,12 +142,15 @@ function claimOwnersFirst(
 function progressOf(
   snapshot: Snapshot,
   found: FoundMembers,
-  { waits, ...known }: Omit<Circumstances, 'held' | 'pending'> & Pick<Step, 'waits'>,
+  { waits, ...known }: Omit<ProgressInput, 'held' | 'pending'> & Pick<Step, 'waits'>,
 ): UpdateProgress {
   if (snapshot.set.spec?.updateStrategy?.type === 'Recreate') {
     return { status: recreateProgress(snapshot, known.counted) };
   }
-  const [held, pending] = [heldLeader(snapshot, found), pendingWork(snapshot, found, waits)];
+  const [held, pending] = [
+    leaderRemovalObstacle(snapshot, found),
+    pendingWork(snapshot, found, waits),
+  ];
   return reportProgress(snapshot, found.members, { ...known, held, pending });
 }
 
@@ -163,7 +166,7 @@ export function withOrdinalSetRecords(snapshot: Snapshot, planned: Plan): Plan {
   let decided = withRemovedMembers(observed, planned);
   if (asked) {
     const extra = desiredOrdinals(set).count - desiredOrdinals(asked).count;
-    decided = { ...decided, stages: markExtra(asked, decided.stages), extra };
+    decided = { ...decided, stages: markSurgeMembers(asked, decided.stages), extra };
   }
   decided = releaseOverdue(observed, decided);
   const status = withStartedMembers(decided.status, observed);

@@ -6,7 +6,7 @@ import type { Member } from './member.ts';
 import { isOrdered, ordinalStart } from './ordinals.ts';
 import { isUpdatedOutOfOrder, restrictUpdate, withLeaderLast } from './ordinalset-updates.ts';
 import type { Removal } from './remove-condemned.ts';
-import { firstToUpdate } from './rollout/reach.ts';
+import { firstOrdinalToUpdate } from './rollout/reach.ts';
 import type { Snapshot, Step } from './snapshot.ts';
 import { hasUpdateBudget, maxUnavailableOf, updateStep, type UpdateDecision } from './update.ts';
 import { outdatedWaits } from './waits/update-waits.ts';
@@ -46,7 +46,7 @@ function oneByOne(snapshot: Snapshot, found: FoundMembers): UpdateDecision {
 function unfinishedMembers({ set, revisions }: Snapshot, found: FoundMembers): Member[] {
   const { members } = found;
   const update = internedNameOf(revisions.update);
-  const first = indexFrom(members, firstToUpdate(set, ordinalStart(set)));
+  const first = indexFrom(members, firstOrdinalToUpdate(set, ordinalStart(set)));
   const unfinished: Member[] = [];
   for (let index = members.length - 1; index >= first; index--) {
     const isDone = found.revisions[index] === update && members[index]?.isSettled;

@@ -8,7 +8,7 @@ import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
 import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import { namespace, useController } from '../testing/controller-test-kit.ts';
-import { BUILT_FROM, templateMark } from '../plan/volumes/claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, templateMark } from '../plan/volumes/claim-marks.ts';
 import { OVERRIDE } from '../plan/identity.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
@@ -129,7 +129,9 @@ describe('an OrdinalSet', () => {
     });
 
     it('keeps one that was restored from a snapshot with the marks of an earlier template', async () => {
-      await stored('data-web-0', source('backup'), { [BUILT_FROM]: templateMark(data()) });
+      await stored('data-web-0', source('backup'), {
+        [CLAIM_TEMPLATE_ANNOTATION]: templateMark(data()),
+      });
       expect(await correct({}, { storageClassName: 'fast' })).toMatchObject(source('backup'));
     });
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { AnySet, AnySetStatus } from '../../../core/api/ordinal/any-set.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
-import { StatusPace } from './status-pace.ts';
+import { StatusThrottle } from './status-pace.ts';
 
-function paceOf(sets: number): StatusPace {
-  const pace = new StatusPace(100);
+function paceOf(sets: number): StatusThrottle {
+  const pace = new StatusThrottle(100);
   for (let set = 0; set < sets; set++) pace.written(`set-${set}`, 0);
   return pace;
 }

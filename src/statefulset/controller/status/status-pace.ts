@@ -13,7 +13,7 @@ const SETS_AT_FULL_RATE = 4;
 /** Counts are never more than this many periods old. */
 const PERIODS_MAX = 10;
 
-export class StatusPace {
+export class StatusThrottle {
   readonly #periodMs: number;
   readonly #pace = new WriteThrottle(() => this.#sharedPeriodMs());
   /** The time of each busy set's last status write, oldest first. */

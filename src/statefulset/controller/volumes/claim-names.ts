@@ -12,7 +12,7 @@ export interface ClaimNamesOptions {
   readonly sets: Lister<AnySet>;
 }
 
-export class ClaimNames {
+export class ClaimNameConflicts {
   readonly #options: ClaimNamesOptions;
   /**
    * The version of each set that was found to have no collision. It needs no recheck, because in a

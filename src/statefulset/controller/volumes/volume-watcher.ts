@@ -18,7 +18,7 @@ import { withRequestedSize, sizeOf } from '../plan/volumes/claim-size.ts';
 import {
   fullerLevelOf,
   percentOf,
-  sizeWhenFull,
+  expandedSizeFor,
   type FillLevel,
 } from '../plan/volumes/fill-level.ts';
 
@@ -145,7 +145,7 @@ export class VolumeWatcher {
     const claim = claims.get(name);
     const growth = set.spec?.volumeGrowth;
     if (!claim || !growth) return;
-    const size = sizeWhenFull(claim, level, growth);
+    const size = expandedSizeFor(claim, level, growth);
     if (size === undefined) return;
     const before = sizeOf(claim);
     const fill = level.isOfInodes

@@ -11,7 +11,7 @@ import { volumeSnapshots } from '../../../core/api/snapshot/snapshot-resources.t
 import { sleep } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { unlessAborted } from '../../../core/client/abort.ts';
-import { engineOptions } from '../../../statefulset/controller/engine-options.ts';
+import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { readServer, type ServerFacts } from '../../explain/read-facts.ts';
 import type { Ref } from '../protocol.ts';
@@ -56,7 +56,7 @@ export class ClusterCache {
   readonly kinds: ReturnType<typeof watchedKinds>;
   readonly all: readonly WatchedKind<KubernetesObject>[];
   server: ServerFacts = {
-    options: engineOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
+    options: plannerOptions({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION }),
   };
   /** Why the server does not answer. */
   lost: string | undefined;

@@ -5,7 +5,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames as claimsOfPod } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
-import { holdersOf } from '../../../statefulset/controller/plan/divided/division.ts';
+import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/division.ts';
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
@@ -63,7 +63,7 @@ export function replicaCardsOf(
       const names = new Set([...claimNames(set, ordinal), ...(pod ? claimsOfPod(pod) : [])]);
       const own = [...names].flatMap((name) => claims.get(name) ?? []);
       const { waits = [], state } = reasons.get(ordinal) ?? {};
-      const cluster = division && holdersOf(division).get(ordinal);
+      const cluster = division && clusterByOrdinal(division).get(ordinal);
       const name = podNameOf(set, ordinal);
       const box = { name, ordinal, pod, cluster, claims: own, reasons: waits };
       // A local PVC of a member in another cluster is an old one.

@@ -2,7 +2,7 @@
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { controllerReference } from '../../../core/api/meta/object.ts';
 import type { AnySet, AnySetSpec } from '../../../core/api/ordinal/any-set.ts';
-import { engineOptions } from '../../../statefulset/controller/engine-options.ts';
+import { plannerOptions } from '../../../statefulset/controller/engine-options.ts';
 import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';
@@ -55,7 +55,7 @@ export function workloadOf(
     };
   });
   const claims = ordinals.claims.map((ordinal) => claimNamed(`data-db-${ordinal}`));
-  const options = engineOptions({ featureGates: new Map(), emulatedVersion: '1.36' });
+  const options = plannerOptions({ featureGates: new Map(), emulatedVersion: '1.36' });
   const facts = { nowMs: 0, options, pods, claims };
   return { ref: refOf(set), object: set, set, pods, claims, facts };
 }

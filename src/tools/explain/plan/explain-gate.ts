@@ -14,7 +14,7 @@ import {
 import { leads } from '../../../statefulset/controller/plan/leader/leader-record.ts';
 import { noSpareMemberMessage } from '../../../statefulset/controller/plan/membership/quorum.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
-import { failureIn } from '../../../statefulset/controller/plan/rollout/verify.ts';
+import { verifyFailureOf } from '../../../statefulset/controller/plan/rollout/verify.ts';
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { GATES, type GateName } from '../../../statefulset/controller/plan/waits/gates.ts';
 import { setObject } from '../../../statefulset/controller/plan/waits/waits.ts';
@@ -221,7 +221,7 @@ function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explan
         ...hookEvents,
       };
     case 'MemberVerifies': {
-      const failure = pod && failureIn(pod);
+      const failure = pod && verifyFailureOf(pod);
       if (!failure)
         return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
       const opens = `the hook is retried every 10 s. If the template is at fault, fix it, and the set updates the pods ${updatePaceText(set)}:`;

@@ -18,7 +18,7 @@ import {
   migrationClaimName,
 } from '../../../statefulset/controller/plan/volumes/migration.ts';
 import { plan } from '../../../statefulset/controller/plan/plan.ts';
-import { isExtra } from '../../../statefulset/controller/plan/rollout/surge.ts';
+import { isSurgeMember } from '../../../statefulset/controller/plan/rollout/surge.ts';
 import type {
   Action,
   ClaimChanges,
@@ -437,7 +437,7 @@ class World {
     const { indexOf } = desiredOrdinals(this.#set);
     let count = 0;
     for (const member of factsOfAll(this.#list())) {
-      const isInRange = indexOf(member.ordinal) >= 0 || isExtra(member.pod);
+      const isInRange = indexOf(member.ordinal) >= 0 || isSurgeMember(member.pod);
       if (isInRange && !member.isTerminating && isAvailableSince(member, availability)) count++;
     }
     return count;

@@ -6,7 +6,7 @@ import { AWAITS_RESTORE, type Division } from '../../../../core/api/ordinal/any-
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
 import { parseRanges, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames } from '../claims.ts';
-import { holdersOf } from './division.ts';
+import { clusterByOrdinal } from './division.ts';
 import type { ClusterObservation } from './observation.ts';
 
 export const awaitsRestore = ({ set }: ClusterObservation) =>
@@ -16,7 +16,7 @@ export const awaitsRestore = ({ set }: ClusterObservation) =>
 export function awaitedOrdinals(observation: ClusterObservation, division: Division): number[] {
   if (!awaitsRestore(observation)) return [];
   const { set, self, seen } = observation;
-  const holders = holdersOf(division);
+  const holders = clusterByOrdinal(division);
   const offline = parseRanges(set.spec?.ordinals?.offline);
   const isComplete = ({ metadata }: PersistentVolumeClaim) =>
     !metadata.deletionTimestamp && !metadata.ownerReferences?.some(({ kind }) => kind === 'Job');
@@ -35,7 +35,7 @@ export function awaitedIn(
   context: string,
 ) {
   if (!division) return undefined;
-  const holders = holdersOf(division);
+  const holders = clusterByOrdinal(division);
   const ordinals = awaitedOrdinals(observation, division).filter(
     (one) => holders.get(one) === context,
   );

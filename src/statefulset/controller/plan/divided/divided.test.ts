@@ -4,7 +4,7 @@ import { AWAITS_RESTORE } from '../../../../core/api/ordinal/any-set.ts';
 import { clusterFaults } from '../../../../core/api/ordinal/cluster-validation.ts';
 import { buildSet, NOW_MS } from '../testing/set-builder.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
-import { floorsOf } from './floors.ts';
+import { minAvailableByCluster } from './floors.ts';
 import { dueFences, roleOf } from './role.ts';
 import type { ClusterObservation, Unreachable } from './observation.ts';
 
@@ -51,7 +51,7 @@ test('OS-709: the budgets together ask for the quorum, and nobody may go without
     const [a = 0, b = 0, c = 0, less = 0] = [0, 2, 4, 6].map((bits) => (all >> bits) & 3);
     const ready = new Map(Object.entries({ a, b, c }));
     const minAvailable = 5 - less;
-    const floors = floorsOf({ minAvailable, ready, first: 'b', nowMs: all * 7000 });
+    const floors = minAvailableByCluster({ minAvailable, ready, first: 'b', nowMs: all * 7000 });
     const spares = [...ready].map(([name, count]) => count - (floors.get(name) ?? 0));
     const spare = a + b + c - minAvailable;
     if (spare <= 0) expect(spares).toEqual([spare, spare, spare]);

@@ -19,7 +19,7 @@ import {
   entryOf,
   isGated,
   membersIn,
-  shareOf,
+  clusterShareOf,
   type ClusterObservation,
 } from './observation.ts';
 
@@ -36,7 +36,7 @@ export function isNewer(a: Division, b: Division | undefined): boolean {
 }
 
 /** The cluster of each ordinal. */
-export const holdersOf = memoized(
+export const clusterByOrdinal = memoized(
   (division: Division): ReadonlyMap<number, string> =>
     new Map(
       division.clusters.flatMap(({ context, ordinals }) =>
@@ -46,7 +46,7 @@ export const holdersOf = memoized(
 );
 
 export const isFenced = (division: Division, context: string): boolean =>
-  shareOf(division, context)?.fencedBy !== undefined;
+  clusterShareOf(division, context)?.fencedBy !== undefined;
 
 /**
  * The cluster where a member should end up. A fenced cluster's members stay in the cluster that
@@ -58,13 +58,16 @@ export function destinationOf(set: AnySet, division: Division, ordinal: number):
   )?.context;
   if (asked === undefined) return division.home;
   if (!isFenced(division, asked) && !isMarkedFenced(set, asked)) return asked;
-  const holder = holdersOf(division).get(ordinal);
+  const holder = clusterByOrdinal(division).get(ordinal);
   const stays = holder !== undefined && !isFenced(division, holder) && entryOf(set, holder);
   return stays ? holder : division.home;
 }
 
 /** The clusters that are unreachable but not fenced. While there is one, no member moves. */
-export function unaccounted({ set, seen }: ClusterObservation, division: Division): string[] {
+export function unfencedUnreachableClusters(
+  { set, seen }: ClusterObservation,
+  division: Division,
+): string[] {
   return contextsOf(set, division).filter((context) => {
     if (seen.has(context) || isFenced(division, context)) return false;
     return !isMarkedFenced(set, context);
@@ -75,7 +78,7 @@ export function unaccounted({ set, seen }: ClusterObservation, division: Divisio
 export function nextDivision(observation: ClusterObservation, division: Division): Division {
   const marked = division.clusters.map((share) => withFence(share, fenceOf(observation, share)));
   const fenced = { ...division, clusters: marked };
-  const isWhole = unaccounted(observation, fenced).length === 0;
+  const isWhole = unfencedUnreachableClusters(observation, fenced).length === 0;
   const clusters = isWhole ? placed(observation, withFencesLifted(observation, fenced)) : marked;
   if (jsonEqual(clusters, division.clusters)) return division;
   return { ...division, serial: division.serial + 1, clusters };
@@ -103,7 +106,7 @@ export function liftsFence(set: AnySet, { context, fencedBy }: ClusterShare): bo
 function withFencesLifted(observation: ClusterObservation, division: Division): Division {
   const { set, seen } = observation;
   const clusters = contextsOf(set, division).map((context) => {
-    const share = shareOf(division, context) ?? { context, ordinals: '' };
+    const share = clusterShareOf(division, context) ?? { context, ordinals: '' };
     if (isMarkedFenced(set, context)) return withFence(share, 'Spec');
     const isEmpty = seen.has(context) && membersIn(observation, context).length === 0;
     return liftsFence(set, share) && isEmpty ? withFence(share, undefined) : share;
@@ -124,7 +127,7 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
   const departing =
     set.status?.leader?.departing?.map(({ name }) => parsePodName(name).ordinal) ?? [];
   for (const ordinal of [...departing, ...startedMembersOf(set)]) {
-    const holder = holdersOf(division).get(ordinal);
+    const holder = clusterByOrdinal(division).get(ordinal);
     if (!next.has(ordinal) && holder !== undefined && living.includes(holder)) {
       next.set(ordinal, holder);
     }
@@ -133,7 +136,7 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
   // started.
   for (const context of living) {
     for (const ordinal of seen.get(context)?.pods.map(ordinalOf) ?? []) {
-      if (holdersOf(division).get(ordinal) === context) next.set(ordinal, context);
+      if (clusterByOrdinal(division).get(ordinal) === context) next.set(ordinal, context);
     }
   }
   return division.clusters
@@ -145,7 +148,7 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
 }
 
 /** True for a cluster that the set no longer uses. */
-export function isReleased(
+export function isClusterUnused(
   { set }: ClusterObservation,
   { home }: Division,
   share: ClusterShare,
@@ -164,7 +167,7 @@ function isForgotten(
   division: Division,
   share: ClusterShare,
 ): boolean {
-  if (!isReleased(observation, division, share)) return false;
+  if (!isClusterUnused(observation, division, share)) return false;
   const seen = observation.seen.get(share.context);
   const silence = observation.silent.get(share.context);
   return seen ? !seen.set : silence?.cause === 'NotLinked' && silence.forMs >= UNLINKED_MS;
@@ -175,8 +178,8 @@ function isForgotten(
  * with them.
  */
 export function movedOrdinals(before: Division, after: Division) {
-  return [...holdersOf(after)].flatMap(([ordinal, to]) => {
-    const from = holdersOf(before).get(ordinal);
+  return [...clusterByOrdinal(after)].flatMap(([ordinal, to]) => {
+    const from = clusterByOrdinal(before).get(ordinal);
     return from === undefined || from === to ? [] : [{ ordinal, from, to }];
   });
 }

@@ -7,7 +7,7 @@
  */
 const TURN_MS = 20_000;
 
-export interface Spares {
+export interface QuorumSplitInput {
   /** The quorum across all clusters. */
   readonly minAvailable: number;
   /** The number of ready members in each reachable cluster. */
@@ -18,7 +18,12 @@ export interface Spares {
 }
 
 /** The `minAvailable` of each cluster's PDB. */
-export function floorsOf({ minAvailable, ready, first, nowMs }: Spares): Map<string, number> {
+export function minAvailableByCluster({
+  minAvailable,
+  ready,
+  first,
+  nowMs,
+}: QuorumSplitInput): Map<string, number> {
   let spare = [...ready.values()].reduce((sum, count) => sum + count, 0) - minAvailable;
   // No disruption is allowed. Add the shortfall to every PDB, so that the next member to become
   // ready cannot be evicted at once.

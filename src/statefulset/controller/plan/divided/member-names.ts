@@ -12,7 +12,7 @@ import { clusterIdOf } from '../../../../core/api/multicluster/link-secret.ts';
 import { type AnySet, type Division, ORDINAL_GROUP } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
-import { holdersOf, isFenced } from './division.ts';
+import { clusterByOrdinal, isFenced } from './division.ts';
 import { isMarkedFenced } from './fence-marks.ts';
 import { type ClusterObservation, membersIn } from './observation.ts';
 
@@ -26,7 +26,10 @@ export const sliceLabelsOf = (set: AnySet) => ({
 });
 
 /** The other clusters that may run members. */
-export const remoteHolders = ({ self, set }: ClusterObservation, division: Division): string[] =>
+export const remoteClustersWithMembers = (
+  { self, set }: ClusterObservation,
+  division: Division,
+): string[] =>
   division.clusters
     .filter(({ context, ordinals }) => context !== self && ordinals !== '')
     .map(({ context }) => context)
@@ -45,7 +48,7 @@ export function slicesFor(observation: ClusterObservation, source: Source): Endp
   const { context, division, service, existing } = source;
   const { clusterIP, selector, ipFamilies = ['IPv4'] } = service.spec ?? {};
   if (clusterIP !== 'None' || !selector) return [];
-  const isHeld = (ordinal: number) => holdersOf(division).get(ordinal) === context;
+  const isHeld = (ordinal: number) => clusterByOrdinal(division).get(ordinal) === context;
   const isSelected = ({ metadata: { labels } }: Pod) =>
     Object.entries(selector).every(([key, value]) => labels?.[key] === value);
   const pods = membersIn(observation, context).filter(

@@ -12,7 +12,7 @@ import { ordinalOf } from '../identity.ts';
 import { type BudgetReport, otherBudgets } from '../membership/other-budgets.ts';
 
 /** One cluster's objects, read directly from its API server. */
-export interface Seen {
+export interface ObservedObjects {
   /** The stored set of this name, if the cluster has one. */
   readonly set: AnySet | undefined;
   /** All pods with a member's name, regardless of owner. */
@@ -38,7 +38,7 @@ export interface ClusterObservation {
   /** The local set, with defaults. */
   readonly set: AnySet;
   /** The reachable clusters by name, including the local one. */
-  readonly seen: ReadonlyMap<string, Seen>;
+  readonly seen: ReadonlyMap<string, ObservedObjects>;
   readonly silent: ReadonlyMap<string, Unreachable>;
   /** Clusters for which the hook `fence` has succeeded since they last answered. */
   readonly fencedByHook: ReadonlySet<string>;
@@ -54,7 +54,7 @@ export function contextsOf({ spec }: AnySet, division: Division | undefined): st
 export const entryOf = ({ spec }: AnySet, name: string) =>
   spec?.clusters?.find(({ context }) => context === name);
 
-export const shareOf = (division: Division | undefined, name: string) =>
+export const clusterShareOf = (division: Division | undefined, name: string) =>
   division?.clusters.find(({ context }) => context === name);
 
 /** The pods of a cluster that are the set's, or are about to be adopted. */
@@ -100,7 +100,7 @@ export const withOrdinal = (pods: readonly Pod[], ordinal: number) =>
  * A scheduling gate that holds a new pod until a later sync confirms that it is in the right
  * cluster. It is needed because a create request that timed out may still take effect much later.
  */
-export const PLACED_GATE = 'apps.ordinal.dev/placed';
+export const PLACEMENT_GATE = 'apps.ordinal.dev/placed';
 
 export const isGated = ({ spec }: Pod): boolean =>
-  spec?.schedulingGates?.some(({ name }) => name === PLACED_GATE) === true;
+  spec?.schedulingGates?.some(({ name }) => name === PLACEMENT_GATE) === true;

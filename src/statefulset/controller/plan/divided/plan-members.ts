@@ -12,13 +12,19 @@ import { desiredOrdinals } from '../ordinals.ts';
 import { plan } from '../plan.ts';
 import type { Action, Plan, Snapshot, Task } from '../snapshot.ts';
 import { awaitedOrdinals } from './awaited-members.ts';
-import { compareHomes, destinationOf, holdersOf, isFenced, unaccounted } from './division.ts';
-import { floorsOf } from './floors.ts';
+import {
+  compareHomes,
+  destinationOf,
+  clusterByOrdinal,
+  isFenced,
+  unfencedUnreachableClusters,
+} from './division.ts';
+import { minAvailableByCluster } from './floors.ts';
 import {
   isGated,
   membersIn,
   otherBudgetsIn,
-  PLACED_GATE,
+  PLACEMENT_GATE,
   type ClusterObservation,
   withOrdinal,
 } from './observation.ts';
@@ -75,7 +81,7 @@ function answeringHolder(
   { observation, division }: Placement,
   ordinal: number,
 ): string | undefined {
-  const holder = holdersOf(division).get(ordinal);
+  const holder = clusterByOrdinal(division).get(ordinal);
   return holder !== undefined && observation.seen.get(holder)?.set && !isFenced(division, holder)
     ? holder
     : undefined;
@@ -86,9 +92,9 @@ function answeringHolder(
  * seen to run a pod for it.
  */
 function mayStart({ observation, division, agreed }: Placement, ordinal: number): boolean {
-  const holder = holdersOf(division).get(ordinal);
+  const holder = clusterByOrdinal(division).get(ordinal);
   if (!agreed || compareHomes(agreed, division) !== 0) return false;
-  if (holdersOf(agreed).get(ordinal) !== holder) return false;
+  if (clusterByOrdinal(agreed).get(ordinal) !== holder) return false;
   return [...observation.seen].every(
     ([context, { pods }]) => context === holder || withOrdinal(pods, ordinal).every(isGated),
   );
@@ -108,13 +114,13 @@ function heldPods(placement: Placement): Pod[] {
  * Returns the pods that must not run in a cluster: all members if the cluster is fenced, and
  * otherwise the pods that were created after their ordinal moved elsewhere.
  */
-export function straysIn(
+export function strayPodsIn(
   observation: ClusterObservation,
   division: Division,
   context: string,
 ): Pod[] {
   const isStray = (pod: Pod) => {
-    const holder = holdersOf(division).get(ordinalOf(pod));
+    const holder = clusterByOrdinal(division).get(ordinalOf(pod));
     return isFenced(division, context) || (holder !== context && isGated(pod));
   };
   return membersIn(observation, context).filter(isStray);
@@ -124,16 +130,16 @@ function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>):
   const { observation, division } = placement;
   const { set, revisions } = given;
   const { indexOf, isMember } = desiredOrdinals(set);
-  const isWhole = unaccounted(observation, division).length === 0;
+  const isWhole = unfencedUnreachableClusters(observation, division).length === 0;
   const moves = (ordinal: number) =>
     isWhole &&
     isMember(ordinal) &&
-    destinationOf(set, division, ordinal) !== holdersOf(division).get(ordinal);
+    destinationOf(set, division, ordinal) !== clusterByOrdinal(division).get(ordinal);
   const held = heldPods(placement).map((pod) =>
     moves(ordinalOf(pod)) ? withOverrideMark(pod, MOVES) : pod,
   );
   // Members in unreachable clusters count as neither missing nor available.
-  const unseen = [...holdersOf(division).keys()]
+  const unseen = [...clusterByOrdinal(division).keys()]
     .filter((ordinal) => answeringHolder(placement, ordinal) === undefined)
     .filter((ordinal) => indexOf(ordinal) >= 0 || !isMember(ordinal))
     .map((ordinal): Pod => {
@@ -141,12 +147,12 @@ function unionOf(placement: Placement, given: Omit<Snapshot, 'pods' | 'claim'>):
       const metadata = { ...pod.metadata, uid: `unseen-${ordinal}` };
       return { ...pod, metadata, status: { phase: 'Unknown' } };
     });
-  const claims = new Map(heldClaims(placement).map((claim) => [nameOf(claim), claim]));
+  const claims = new Map(claimsAsOwnedBySet(placement).map((claim) => [nameOf(claim), claim]));
   return { ...given, pods: [...held, ...unseen], claim: (name) => claims.get(name) };
 }
 
 /** Remote PVCs name the set's copy as their owner, while the planner expects the set itself. */
-export function heldClaims(placement: Placement): PersistentVolumeClaim[] {
+export function claimsAsOwnedBySet(placement: Placement): PersistentVolumeClaim[] {
   const { set, seen } = placement.observation;
   return [...seen].flatMap(([context, { set: copy, claims }]) =>
     claims
@@ -183,7 +189,7 @@ function asSent(placement: Placement, action: Action): Action {
   const spec = action.type === 'create-pod' ? action.pod.spec : undefined;
   // A pod with `nodeName` cannot have a scheduling gate.
   if (action.type !== 'create-pod' || !spec || spec.nodeName) return action;
-  const schedulingGates = [...(spec.schedulingGates ?? []), { name: PLACED_GATE }];
+  const schedulingGates = [...(spec.schedulingGates ?? []), { name: PLACEMENT_GATE }];
   return { ...action, pod: { ...action.pod, spec: { ...spec, schedulingGates } } };
 }
 
@@ -215,12 +221,12 @@ function budgetsOf(placement: Placement, snapshot: Snapshot, { minAvailable, sta
   if (minAvailable === undefined) {
     return { floors: new Map(contexts.map((context) => [context, undefined])), isSafe: true };
   }
-  const holderOf = (ordinal: number) => holdersOf(division).get(ordinal);
+  const holderOf = (ordinal: number) => clusterByOrdinal(division).get(ordinal);
   const well = snapshot.pods.filter(isWell).map((pod) => holderOf(ordinalOf(pod)));
   const ready = new Map(contexts.map((one) => [one, well.filter((at) => at === one).length]));
   const taken = stages.flatMap(({ tasks }) => tasks).find(({ actions }) => actions.some(evicts));
   const first = taken && holderOf(taken.ordinal);
-  const floors = floorsOf({ minAvailable, ready, first, nowMs: observation.nowMs });
+  const floors = minAvailableByCluster({ minAvailable, ready, first, nowMs: observation.nowMs });
   const own = [...floors].filter(([context]) => otherBudgetsIn(observation, context).length === 0);
   const raised = own.filter(
     ([context, floor]) =>

@@ -18,9 +18,15 @@ import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import { claimNames } from '../claims.ts';
 import { ordinalOf, revisionOf } from '../identity.ts';
 import { awaitedIn } from './awaited-members.ts';
-import { holdersOf } from './division.ts';
+import { clusterByOrdinal } from './division.ts';
 import { isMarkedFenced } from './fence-marks.ts';
-import { contextsOf, entryOf, membersIn, shareOf, type ClusterObservation } from './observation.ts';
+import {
+  contextsOf,
+  entryOf,
+  membersIn,
+  clusterShareOf,
+  type ClusterObservation,
+} from './observation.ts';
 
 export const CLUSTERS_READY = 'ClustersReady';
 
@@ -40,7 +46,8 @@ export function linkFaults({ self, set, seen, silent }: ClusterObservation): str
           `${nameOf(set)}, without spec.clusters`,
       ];
     }
-    const isUnknown = silent.get(context)?.cause === 'NotLinked' && !shareOf(division, context);
+    const isUnknown =
+      silent.get(context)?.cause === 'NotLinked' && !clusterShareOf(division, context);
     if (!isUnknown || isMarkedFenced(set, context) || context === self) return [];
     return [`${path}: there is no link to ${JSON.stringify(context)}: see ordinal link`];
   });
@@ -82,7 +89,7 @@ function reportOf(
   of: { context: string; status: AnySetStatus; trouble: string | undefined },
 ): ClusterReport {
   const { context, status, trouble } = of;
-  if (shareOf(status.division, context)?.fencedBy) {
+  if (clusterShareOf(status.division, context)?.fencedBy) {
     const left = membersIn(observation, context).map(nameOf).join(', ');
     const message = left === '' ? 'it is reachable again' : `it still has ${left}`;
     return { context, state: 'Fenced', ...(observation.seen.has(context) && { message }) };
@@ -118,12 +125,12 @@ function oldVolumesIn(
     ?.claims.filter((claim) => !isTerminating(claim))
     .map(nameOf);
   const last = set.status?.clusters?.find((one) => one.context === context);
-  const before = set.status?.division && holdersOf(set.status.division);
+  const before = set.status?.division && clusterByOrdinal(set.status.division);
   const hasVolume = (ordinal: number) =>
     names
       ? claimNames(set, ordinal).some((name) => names.includes(name))
       : before?.get(ordinal) === context || rangeWith(parseOrdinals(last?.oldVolumes), ordinal);
-  const elsewhere = [...holdersOf(division)].filter(([, holder]) => holder !== context);
+  const elsewhere = [...clusterByOrdinal(division)].filter(([, holder]) => holder !== context);
   return formatOrdinals(elsewhere.map(([ordinal]) => ordinal).filter(hasVolume));
 }
 

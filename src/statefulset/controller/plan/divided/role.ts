@@ -2,7 +2,13 @@
 // names it, and each cluster stores that division in the set's status.
 import type { Division } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
-import { compareHomes, holdersOf, isFenced, isNewer, unaccounted } from './division.ts';
+import {
+  compareHomes,
+  clusterByOrdinal,
+  isFenced,
+  isNewer,
+  unfencedUnreachableClusters,
+} from './division.ts';
 import { isMarkedFenced } from './fence-marks.ts';
 import { entryOf, type ClusterObservation } from './observation.ts';
 
@@ -51,7 +57,7 @@ function firstRole(observation: ClusterObservation): Role {
   const first = set.spec?.clusters?.find(
     ({ context }) => !isMarkedFenced(set, context) && seen.get(context)?.set,
   );
-  if (first?.context !== self || unaccounted(observation, division).length > 0)
+  if (first?.context !== self || unfencedUnreachableClusters(observation, division).length > 0)
     return { type: 'wait' };
   return { type: 'begin', division };
 }
@@ -70,7 +76,7 @@ function takenOver(observation: ClusterObservation, division: Division): Divisio
   });
   const { epoch, serial } = division;
   const next = { home: self, epoch: epoch + 1, since: formatTime(nowMs), serial, clusters };
-  return unaccounted(observation, next).length === 0 ? next : undefined;
+  return unfencedUnreachableClusters(observation, next).length === 0 ? next : undefined;
 }
 
 const FENCE_AFTER_SECONDS = 60;
@@ -87,7 +93,9 @@ export function dueFences(observation: ClusterObservation, division: Division): 
   const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
   const near = living.filter((context) => seen.has(context));
   const caller = near.includes(division.home) ? division.home : near[0];
-  const held = [...holdersOf(division).values()].filter((context) => living.includes(context));
+  const held = [...clusterByOrdinal(division).values()].filter((context) =>
+    living.includes(context),
+  );
   const lead = 2 * held.filter((context) => near.includes(context)).length - held.length;
   if (caller !== self || lead < (self === division.home ? 0 : 1)) return [];
   const afterMs = (hook.afterSeconds ?? FENCE_AFTER_SECONDS) * 1000;

@@ -129,11 +129,11 @@ export function fencedSecondsOf(pod: Pod): number | undefined {
  * The Lease holder identity that the controller writes to revoke the lease from this pod. The pod's
  * guard stops when it sees this identity.
  */
-export const revokedFrom = (podUid: string) => `revoked/${podUid}`;
+export const revokedHolderFor = (podUid: string) => `revoked/${podUid}`;
 /**
  * A Lease holder identity meaning that this pod has surely stopped, so its successor need not wait.
  */
-export const expiredFor = (podUid: string) => `expired/${podUid}`;
+export const expiredHolderFor = (podUid: string) => `expired/${podUid}`;
 
-export const isFreeFor = (podUid: string, holder: string) =>
-  holder.startsWith(expiredFor('')) && holder !== expiredFor(podUid);
+export const isLeaseFreeFor = (podUid: string, holder: string) =>
+  holder.startsWith(expiredHolderFor('')) && holder !== expiredHolderFor(podUid);

@@ -33,7 +33,7 @@ export function leaderRecord(
 const RIVALS_MS_MAX = 10_000;
 
 /** OS-338: the time from which several leaders make the set unready. */
-export function rivalsLastingMs(record: LeaderRecord | undefined): number | undefined {
+export function rivalLeadersDueMs(record: LeaderRecord | undefined): number | undefined {
   const sinceMs = parseTime(record?.rivalsTime);
   return sinceMs === undefined ? undefined : sinceMs + RIVALS_MS_MAX;
 }

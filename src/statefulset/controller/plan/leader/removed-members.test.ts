@@ -14,7 +14,7 @@ import {
   storedClaim,
 } from '../testing/rules-test-kit.ts';
 import { actionTexts, buildMember } from '../testing/set-builder.ts';
-import { isExtra } from '../rollout/surge.ts';
+import { isSurgeMember } from '../rollout/surge.ts';
 
 const DELETE = { whenScaled: 'Delete', whenDeleted: 'Retain' };
 const WEB_3 = { name: 'web-3', uid: 'uid-3', deleteClaims: true };
@@ -118,7 +118,7 @@ describe('OS-321: a departing member whose pod somebody else deleted', () => {
     expect(actionTexts(decided)).toEqual(['create web-3']);
     const { annotations } = createdPods(decided)[0]!.metadata;
     const back = withMetadata(buildMember(set, 3), { annotations });
-    expect(isExtra(back)).toBe(true);
+    expect(isSurgeMember(back)).toBe(true);
     expect(actionTexts(leaderless(set, [first, back]))).toEqual([]);
     expect(actionTexts(led(set, [leading(first), back]))).toEqual(['delete web-3 (condemned)']);
   });

@@ -16,7 +16,7 @@ import {
   claimWithPolicy,
   retentionPolicy,
 } from '../retention.ts';
-import { isExtra, withSurge } from '../rollout/surge.ts';
+import { isSurgeMember, withSurge } from '../rollout/surge.ts';
 import type { Plan, Snapshot, Stage, Task } from '../snapshot.ts';
 import type { LeaderRecord } from './leader-record.ts';
 import { electionLeftMs, hasWorkingLeader, needsTakeOver } from './take-over.ts';
@@ -56,13 +56,13 @@ function hasItsData(snapshot: Snapshot, member: RemovedMember): boolean {
  * members that still have a pod, and removed members whose pod is gone, once the time for an
  * election has passed.
  */
-export function recalledOrdinals(snapshot: Snapshot): number[] {
+export function ordinalsNeededForLeader(snapshot: Snapshot): number[] {
   const { lostLeader, pods, set } = snapshot;
   if (!lostLeader || set.spec?.replicas === 0) return [];
   const running = pods.filter((pod) => !isTerminating(pod));
   const isRecalled = (member: RemovedMember) => {
     const pod = running.find((one) => nameOf(one) === member.name);
-    if (pod) return isExtra(pod) && needsTakeOver(set, pod);
+    if (pod) return isSurgeMember(pod) && needsTakeOver(set, pod);
     return !member.dismissed && electionLeftMs(snapshot) <= 0 && hasItsData(snapshot, member);
   };
   const ordinals = recorded(snapshot).filter(isRecalled).map(ordinalIn);
@@ -130,7 +130,7 @@ function removedMembers(
       : deleted.has(nameOf(pod)) && !hasWorkingLeader(asked);
     // An extra member is not dismissed for being given up, because the user did not ask for its
     // removal and would not think of bringing it back.
-    const dismissed = !needsTakeOver(set, pod) || (isGivenUp && !isExtra(pod));
+    const dismissed = !needsTakeOver(set, pod) || (isGivenUp && !isSurgeMember(pod));
     const isRemoved = !desiredOrdinals(surged).isMember(ordinalOf(pod)) && !hasYetToLeave(set, pod);
     return {
       name: nameOf(pod),

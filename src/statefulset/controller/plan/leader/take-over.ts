@@ -79,7 +79,7 @@ function hasCandidate({ set, pods }: Snapshot, members: readonly Member[], pod: 
 }
 
 /** Returns why the removal of a member is blocked, if only the user can unblock it. */
-export function heldLeader(
+export function leaderRemovalObstacle(
   snapshot: Snapshot,
   { condemned, members }: { condemned: readonly Pod[]; members: readonly Member[] },
 ): string | undefined {

@@ -11,7 +11,7 @@ import { revisionNamed } from '../rollout/history.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** Undefined if the pod matches the selector, or is from before a change of the selector. */
-export function withLostLabels(snapshot: Snapshot, pod: Pod): Pod | undefined {
+export function withRestoredLabels(snapshot: Snapshot, pod: Pod): Pod | undefined {
   const { set, revisions } = snapshot;
   const selector = parsedSelector(set.spec?.selector);
   if (!selector || isTerminating(pod) || matches(selector, pod.metadata.labels)) return undefined;

@@ -17,7 +17,7 @@ import { ordinalsIn, parseOrdinals } from '../../../../core/api/ordinal/ordinal-
 import { unknownOverrideFields } from '../../../../core/api/ordinal/overrides.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { CHANGED_OUTSIDE_HOME } from '../divided/outside-changes.ts';
-import { rivalsLastingMs } from '../leader/leader-record.ts';
+import { rivalLeadersDueMs } from '../leader/leader-record.ts';
 import { podNameOf } from '../identity.ts';
 import { OTHER_BUDGET, type BudgetReport } from '../membership/other-budgets.ts';
 import { desiredOrdinals, isRemoved, listedOrdinals } from '../ordinals.ts';
@@ -92,7 +92,7 @@ export function withReadiness(
 }
 
 export function severalLeaders({ leader }: Partial<AnySetStatus>, nowMs: number) {
-  if (nowMs < (rivalsLastingMs(leader) ?? Infinity)) return undefined;
+  if (nowMs < (rivalLeadersDueMs(leader) ?? Infinity)) return undefined;
   const message = `the set has several leaders, ${leader?.rivals}, which may accept different writes`;
   return { reason: 'SeveralLeaders', message };
 }

@@ -7,7 +7,7 @@ import { quorumSize } from '../../../../core/api/meta/share.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { isPausedByStall } from '../acceptance/stalled-set.ts';
 import { internedNameOf } from '../cache/pod-facts.ts';
-import { isToMigrate } from '../claims.ts';
+import { needsMigration } from '../claims.ts';
 import { revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import type { Snapshot, Wait } from '../snapshot.ts';
@@ -24,7 +24,7 @@ import {
 } from './pod-health.ts';
 import { isBelowPartition, isInUpdateRange } from './reach.ts';
 import { cannotStart } from './unstartable.ts';
-import { failureIn, verificationOf } from './verify.ts';
+import { verifyFailureOf, verificationOf } from './verify.ts';
 
 export interface DownMembers {
   /** The outdated members that are down, and get the update revision now. */
@@ -69,7 +69,7 @@ export function decideDownMembers(
 
   const toUpdate = new Set(chosen.map(({ ordinal }) => ordinal));
   const hasFailed = unproven.some(
-    ({ pod }) => pod && (isBroken(pod, snapshot.nowMs) || failureIn(pod)),
+    ({ pod }) => pod && (isBroken(pod, snapshot.nowMs) || verifyFailureOf(pod)),
   );
   const kept = new Map<number, ControllerRevision>();
   for (const { ordinal } of hasFailed ? down : existing) {
@@ -119,7 +119,7 @@ export function isUpdated(snapshot: Snapshot, member: Member): boolean {
  */
 function hasUpdatedPod(snapshot: Snapshot, { pod, ordinal, revisionName }: Member): boolean {
   if (!pod) return false;
-  const revision = isToMigrate(snapshot, ordinal) ? revisionOf(pod) : revisionName;
+  const revision = needsMigration(snapshot, ordinal) ? revisionOf(pod) : revisionName;
   return revision === nameOf(snapshot.revisions.update);
 }
 
@@ -232,7 +232,7 @@ export function mayPassBlocker(
  * Returns the waits of the down pods that keep their old revision until the new one is proven to
  * work.
  */
-export function keptWaits(
+export function waitsOfKeptRevisions(
   members: readonly Member[],
   downMembers: DownMembers | undefined,
 ): Wait[] {

@@ -38,7 +38,7 @@ export interface UpdateProgress {
 
 type Progress = Pick<AnySetCondition, 'status' | 'reason' | 'message' | 'lastUpdateTime'>;
 
-export interface Circumstances {
+export interface ProgressInput {
   readonly counted: AnySetStatus;
   readonly verification: Verification;
   readonly isGrowing: boolean;
@@ -51,7 +51,7 @@ export interface Circumstances {
 export function reportProgress(
   snapshot: Snapshot,
   members: readonly Member[],
-  { counted, verification, isGrowing, held, pending }: Circumstances,
+  { counted, verification, isGrowing, held, pending }: ProgressInput,
 ): UpdateProgress {
   const { set, revisions, nowMs } = snapshot;
   const selector = parsedSelector(set.spec?.selector);

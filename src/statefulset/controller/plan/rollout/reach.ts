@@ -3,7 +3,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalStart } from '../ordinals.ts';
 
 /** Members below this ordinal keep their revision (SS-441). In a paused set, all do (OS-301). */
-export function firstToUpdate({ spec }: AnySet, start: number): number {
+export function firstOrdinalToUpdate({ spec }: AnySet, start: number): number {
   if (spec?.paused === true) return Infinity;
   return start + (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
 }
@@ -14,5 +14,5 @@ export const isBelowPartition = (set: AnySet, ordinal: number) =>
 
 export function isInUpdateRange(set: AnySet, ordinal: number): boolean {
   const isRolling = set.spec?.updateStrategy?.type === 'RollingUpdate';
-  return isRolling && ordinal >= firstToUpdate(set, ordinalStart(set));
+  return isRolling && ordinal >= firstOrdinalToUpdate(set, ordinalStart(set));
 }

@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { memberTemplate } from '../../../../core/api/ordinal/overrides.ts';
-import { isToMigrate } from '../claims.ts';
+import { needsMigration } from '../claims.ts';
 import { RESIZING, revisionOf } from '../identity.ts';
 import type { Member } from '../member.ts';
 import { matchesOverridesAndVolumes } from '../new-pod.ts';
@@ -58,7 +58,8 @@ function resizedPod(snapshot: Snapshot, pod: Pod, ordinal: number): Pod | undefi
   if (metadata.annotations?.[RESIZING] === resizeRefusedAnnotation(nameOf(revisions.update)))
     return undefined;
   // Completion can be detected only if the kubelet reports `observedGeneration`.
-  if (status?.observedGeneration === undefined || isToMigrate(snapshot, ordinal)) return undefined;
+  if (status?.observedGeneration === undefined || needsMigration(snapshot, ordinal))
+    return undefined;
   if (awaitsRestart(snapshot, pod, ordinal)) return undefined;
   const built = revisions.known?.find((one) => nameOf(one) === revisionOf(pod));
   if (!built) return undefined;

@@ -55,10 +55,10 @@ function specWithExtra(set: AnySet, extra: number): AnySetSpec {
 /** On a pod that the set has created beyond its replicas. */
 const EXTRA = 'apps.ordinal.dev/extra';
 
-export const isExtra = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
+export const isSurgeMember = ({ metadata }: Pod) => metadata.annotations?.[EXTRA] !== undefined;
 
 /** Annotates the new pods that are beyond the replicas of `asked`. */
-export function markExtra(asked: AnySet, stages: readonly Stage[]): Stage[] {
+export function markSurgeMembers(asked: AnySet, stages: readonly Stage[]): Stage[] {
   const { indexOf } = desiredOrdinals(asked);
   const marked = (action: Action): Action => {
     if (action.type !== 'create-pod' || indexOf(ordinalOf(action.pod)) >= 0) return action;
@@ -93,8 +93,8 @@ function extraMembers(snapshot: Snapshot, most: number): number {
     const { ordinal, pod } = facts;
     if (indexOf(ordinal) < 0) {
       const isStaying = !facts.isTerminating && !isLeaving(set, pod);
-      if (isExtra(pod) && isStaying && indexWithExtra(ordinal) >= 0) extra++;
-      isScaledDown &&= isExtra(pod);
+      if (isSurgeMember(pod) && isStaying && indexWithExtra(ordinal) >= 0) extra++;
+      isScaledDown &&= isSurgeMember(pod);
     } else if (isInUpdateRange(set, ordinal)) {
       const isOld = revisionIn(snapshot, facts, specKey) !== update;
       isBegun ||= isOld && !isResizable(snapshot, pod, ordinal);

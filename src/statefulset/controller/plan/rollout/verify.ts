@@ -58,14 +58,14 @@ export function verificationOf(snapshot: Snapshot, members: readonly Member[]): 
   });
   const updated = pending.filter(isUpdated);
   const due = updated.filter(({ pod }) => pod && isRunningReady(pod));
-  const [failure] = updated.flatMap(({ pod }) => (pod && failureIn(pod)) ?? []);
+  const [failure] = updated.flatMap(({ pod }) => (pod && verifyFailureOf(pod)) ?? []);
   return { pending: new Set(pending), due, failure };
 }
 
 const prefixOf = (pod: Pod) => `${revisionOf(pod)}: `;
 
 /** Why the hook has failed in the pod as it is now; undefined: it has not. */
-export function failureIn(pod: Pod): string | undefined {
+export function verifyFailureOf(pod: Pod): string | undefined {
   const failure = pod.metadata.annotations?.[VERIFY_FAILED];
   if (!failure?.startsWith(prefixOf(pod))) return undefined;
   return `hooks.verify failed in ${nameOf(pod)}: ${failure.slice(prefixOf(pod).length)}`;
@@ -88,7 +88,7 @@ export function planVerify(snapshot: Snapshot, { due }: Verification): Stage {
  * Adds `unverifiedMembers` to the status: the pending members, plus those that `stages` delete or
  * resize for the update.
  */
-export function withUnverified(
+export function withUnverifiedMembers(
   status: AnySetStatus,
   snapshot: Snapshot,
   { pending, stages }: Pick<Verification, 'pending'> & { stages: readonly Stage[] },

@@ -12,7 +12,7 @@ const SYNC_OPTIONS = 'argocd.argoproj.io/sync-options';
 const COMPARE_OPTIONS = 'argocd.argoproj.io/compare-options';
 
 /** Identifies the claim template that a PVC was created from. */
-export const BUILT_FROM = 'apps.ordinal.dev/claim-template';
+export const CLAIM_TEMPLATE_ANNOTATION = 'apps.ordinal.dev/claim-template';
 
 type Claim = Pick<PersistentVolumeClaim, 'metadata' | 'spec'>;
 
@@ -40,13 +40,13 @@ const hashOf = (value: unknown) => fnv32(canonicalJson(value)).toString(16);
  * The data source of a PVC, from `dataSourceRef` or `dataSource`. The API server fills each of them
  * from the other.
  */
-export function sourcesOf({ spec }: Claim) {
+export function dataSourceOf({ spec }: Claim) {
   const { kind, name } = spec?.dataSourceRef ?? spec?.dataSource ?? {};
   return { kind, name, selector: spec?.selector };
 }
 
 export function templateMark(template: Claim): string {
-  return `${hashOf(template.spec ?? {})}-${hashOf(sourcesOf(template))}`;
+  return `${hashOf(template.spec ?? {})}-${hashOf(dataSourceOf(template))}`;
 }
 
 /**
@@ -54,6 +54,6 @@ export function templateMark(template: Claim): string {
  * copies the annotations but sets a snapshot as the data source, so the hash no longer matches.
  */
 export function ownTemplateMark(claim: Claim): string | undefined {
-  const mark = claim.metadata.annotations?.[BUILT_FROM];
-  return mark?.endsWith(`-${hashOf(sourcesOf(claim))}`) ? mark : undefined;
+  const mark = claim.metadata.annotations?.[CLAIM_TEMPLATE_ANNOTATION];
+  return mark?.endsWith(`-${hashOf(dataSourceOf(claim))}`) ? mark : undefined;
 }

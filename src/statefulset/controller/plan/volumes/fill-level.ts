@@ -28,7 +28,7 @@ export const fullerLevelOf = (bytes: FillLevel, inodes: FillLevel | undefined): 
     : bytes;
 
 /** The PVC's new size, or its current size at the limit. Undefined if it need not grow. */
-export function sizeWhenFull(
+export function expandedSizeFor(
   claim: PersistentVolumeClaim,
   level: FillLevel,
   { threshold = THRESHOLD, increase = INCREASE, limit }: VolumeGrowth,

@@ -12,7 +12,7 @@ import type { Snapshot, Task } from '../snapshot.ts';
  * OS-324: removes the pod's ownership of PVCs that are needed again. This comes first, because the
  * pod may disappear while the set waits for another member.
  */
-export function planKeptClaims(snapshot: Snapshot, { members }: FoundMembers): Task[] {
+export function planClaimDisowning(snapshot: Snapshot, { members }: FoundMembers): Task[] {
   const { set, pods } = snapshot;
   if (set.kind !== 'OrdinalSet' || retentionPolicy(set).whenScaled !== 'Delete') return [];
   return pods.flatMap((pod) => {

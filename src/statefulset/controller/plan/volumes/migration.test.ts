@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { OLD_VOLUME } from '../claims.ts';
-import { COPIED, MIGRATION_SET_ANNOTATION, UNCHECKED } from './migration.ts';
+import { COPIED, MIGRATION_SET_ANNOTATION, UNCHECKED_ANNOTATION } from './migration.ts';
 import {
   actionsOf,
   claimsIn,
@@ -104,7 +104,7 @@ it('OS-404: the new volume has room for what the old one has grown to', () => {
 });
 
 it('OS-405: a member keeps running until a trial of the helper pod has succeeded', () => {
-  const claims = [...slow, next({ [UNCHECKED]: 'true' })];
+  const claims = [...slow, next({ [UNCHECKED_ANNOTATION]: 'true' })];
   expect(planned(all, claims)).toEqual(['check data-web-2']);
   expect(waitTexts(decide(set, all, { claim: claimsIn(claims) }))[0]).toContain('VolumeMigrates');
   expect(planned(withoutLast, claims)).toEqual(['create web-2']);

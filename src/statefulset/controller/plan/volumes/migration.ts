@@ -23,7 +23,7 @@ export const COPIED = 'apps.ordinal.dev/copied';
 /**
  * On the new claim, until a trial run has shown that the helper pod can start and read the data.
  */
-export const UNCHECKED = 'apps.ordinal.dev/unchecked';
+export const UNCHECKED_ANNOTATION = 'apps.ordinal.dev/unchecked';
 
 /** On the new PVC: the set that it belongs to. Unrelated PVCs may have such names too. */
 export const MIGRATION_SET_ANNOTATION = 'apps.ordinal.dev/next-of';
@@ -55,7 +55,7 @@ export function migrationClaim(set: AnySet, wanted: PersistentVolumeClaim): Pers
     name: migrationClaimName(nameOf(wanted)),
     annotations: {
       [MIGRATION_SET_ANNOTATION]: nameOf(set),
-      [UNCHECKED]: 'true',
+      [UNCHECKED_ANNOTATION]: 'true',
       [UNEXAMINED]: 'migration',
     },
     // Deleting this PVC with the set is safe, because its volume is retained until it has been
@@ -105,10 +105,10 @@ export const keepsOldVolume = ({ set, claim }: Snapshot, { ordinal }: Member) =>
   set.kind === 'OrdinalSet' && claimNames(set, ordinal).some((name) => hasOldVolume(claim(name)));
 
 const isUnchecked = ({ metadata }: PersistentVolumeClaim) =>
-  metadata.annotations?.[UNCHECKED] !== undefined;
+  metadata.annotations?.[UNCHECKED_ANNOTATION] !== undefined;
 
 export function withoutUncheckedMark(next: PersistentVolumeClaim): PersistentVolumeClaim {
-  const { [UNCHECKED]: _unchecked, ...annotations } = next.metadata.annotations ?? {};
+  const { [UNCHECKED_ANNOTATION]: _unchecked, ...annotations } = next.metadata.annotations ?? {};
   return { ...next, metadata: { ...next.metadata, annotations } };
 }
 
@@ -189,7 +189,7 @@ const actionOf = (one: ClaimMigration) => ({ type: 'migrate-claim' as const, mig
  * OS-407: finishes or abandons the migration of `-next` PVCs whose member or claim template was
  * removed in the middle of it.
  */
-export function planLeftCopies(snapshot: Snapshot): Stage {
+export function planOrphanedCopies(snapshot: Snapshot): Stage {
   const { set, claim, copies = [] } = snapshot;
   const tasks = copies.flatMap((next) => {
     const name = nameOf(next).slice(0, -migrationClaimName('').length);
@@ -206,7 +206,10 @@ export function planLeftCopies(snapshot: Snapshot): Stage {
 }
 
 /** When a set has to be looked at again because of migrations; absent: there are none. */
-export function nextLookMs({ set, nowMs }: Snapshot, stages: readonly Stage[]): number | undefined {
+export function nextMigrationPollMs(
+  { set, nowMs }: Snapshot,
+  stages: readonly Stage[],
+): number | undefined {
   if (set.kind !== 'OrdinalSet') return undefined;
   const actions = stages.flatMap(({ tasks }) => tasks).flatMap((task) => task.actions);
   return actions.some(({ type }) => type === 'migrate-claim') ? nowMs + POLL_MS : undefined;

@@ -3,9 +3,9 @@
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { legacyOverrideMark, overrideMark } from '../../../../core/api/ordinal/overrides.ts';
-import { BUILT_FROM, pruningProtection, templateMark } from './claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, templateMark } from './claim-marks.ts';
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
-import { withLostLabels } from '../membership/lost-labels.ts';
+import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
 import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
@@ -15,7 +15,7 @@ import { mayBeFromTemplate } from './unbound-claims.ts';
  * Plans the annotation updates. `stages` is the rest of the plan, and members that it writes to are
  * annotated in a later sync.
  */
-export function planMarks(snapshot: Snapshot, stages: readonly Stage[]): Stage {
+export function planClaimAnnotations(snapshot: Snapshot, stages: readonly Stage[]): Stage {
   const { set, pods, unmarkedClaims = [] } = snapshot;
   const tasks = [
     ...unmarkedClaims.flatMap((claim) => markClaim(snapshot, claim)),
@@ -41,7 +41,9 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
   const { ordinal } = parsePodName(nameOf(claim));
   const wanted = buildClaims(set, ordinal).find((one) => nameOf(one) === nameOf(claim));
   if (!wanted || isTerminating(claim)) return [];
-  const builtFrom = mayBeFromTemplate(claim, wanted) && { [BUILT_FROM]: templateMark(wanted) };
+  const builtFrom = mayBeFromTemplate(claim, wanted) && {
+    [CLAIM_TEMPLATE_ANNOTATION]: templateMark(wanted),
+  };
   const annotations = { ...builtFrom, ...pruningProtection(claim) };
   const update = [{ ...claim, metadata: { ...claim.metadata, annotations } }];
   const claims = { ...noClaimChanges(podNameOf(set, ordinal)), update };
@@ -49,7 +51,7 @@ function markClaim({ set }: Snapshot, claim: PersistentVolumeClaim): Task[] {
 }
 
 function relabel(snapshot: Snapshot, pod: Pod): Task[] {
-  const repaired = withLostLabels(snapshot, pod);
+  const repaired = withRestoredLabels(snapshot, pod);
   if (!repaired) return [];
   const claims = noClaimChanges(nameOf(pod));
   return [{ ordinal: ordinalOf(pod), actions: [{ type: 'update-pod', pod: repaired, claims }] }];

@@ -8,7 +8,7 @@ import { isPending } from '../../../../core/workload/plan/pod-state.ts';
 import { buildClaims } from '../claims.ts';
 import type { Member } from '../member.ts';
 import type { Action, Snapshot } from '../snapshot.ts';
-import { BUILT_FROM, ownTemplateMark, sourcesOf } from './claim-marks.ts';
+import { CLAIM_TEMPLATE_ANNOTATION, ownTemplateMark, dataSourceOf } from './claim-marks.ts';
 
 const wasNeverBound = (claim: PersistentVolumeClaim) =>
   claim.status?.phase === 'Pending' && !claim.spec?.volumeName && !isTerminating(claim);
@@ -19,17 +19,18 @@ const wasNeverBound = (claim: PersistentVolumeClaim) =>
  */
 export function mayBeFromTemplate(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim) {
   const className = wanted.spec?.storageClassName ?? classOf(found);
-  const isSame = classOf(found) === className && semanticEqual(sourcesOf(found), sourcesOf(wanted));
+  const isSame =
+    classOf(found) === className && semanticEqual(dataSourceOf(found), dataSourceOf(wanted));
   return wasNeverBound(found) && isSame;
 }
 
 function isOutdated(found: PersistentVolumeClaim, wanted: PersistentVolumeClaim): boolean {
   if (!wasNeverBound(found)) return false;
   const mark = ownTemplateMark(found);
-  if (mark !== undefined) return mark !== wanted.metadata.annotations?.[BUILT_FROM];
+  if (mark !== undefined) return mark !== wanted.metadata.annotations?.[CLAIM_TEMPLATE_ANNOTATION];
   // A user may have created a PVC without our annotation on purpose, to give one member another
   // class or other data. Replace it only if it has no class, data source or selector.
-  const { name: source } = sourcesOf(found);
+  const { name: source } = dataSourceOf(found);
   const hasNoClass = found.spec?.storageClassName === undefined && classOf(found) === '';
   return hasNoClass && source === undefined && !found.spec?.selector && classOf(wanted) !== '';
 }

@@ -4,13 +4,19 @@ import { internedNameOf } from '../cache/pod-facts.ts';
 import { indexFrom, type FoundMembers } from '../find-members.ts';
 import type { Member } from '../member.ts';
 import { desiredOrdinals, ordinalStart } from '../ordinals.ts';
-import { firstToUpdate } from '../rollout/reach.ts';
+import { firstOrdinalToUpdate } from '../rollout/reach.ts';
 import type { DownMembers } from '../rollout/down-members.ts';
 import type { Snapshot, Wait, WaitTarget } from '../snapshot.ts';
 import type { GateName } from './gates.ts';
-import { setObject, targetOf, waitsOfBlockedRanges, type WaitCause, type Row } from './waits.ts';
+import {
+  setObject,
+  targetOf,
+  waitsOfBlockedRanges,
+  type WaitCause,
+  type MemberRange,
+} from './waits.ts';
 
-type RowWithRevisions = Row & Pick<FoundMembers, 'revisions' | 'downMembers'>;
+type RowWithRevisions = MemberRange & Pick<FoundMembers, 'revisions' | 'downMembers'>;
 
 /**
  * Builds the waits of outdated pods. They wait because of the OnDelete strategy, the partition or a
@@ -31,7 +37,7 @@ export function outdatedWaits(
   if (set.spec?.updateStrategy?.type === 'OnDelete') {
     return waitsOfBlockedRanges(row, oldPods(row, update), behind('OnDelete'));
   }
-  const first = indexFrom(members, firstToUpdate(set, ordinalStart(set)));
+  const first = indexFrom(members, firstOrdinalToUpdate(set, ordinalStart(set)));
   // OS-302: leave out an OrdinalSet's members that are down, because their waits are built in
   // down-members.ts.
   const { downMembers } = row;

@@ -117,7 +117,7 @@ export const updateBlocker = (snapshot: Snapshot, member: Member): Blocker =>
 /**
  * A list of members. The indexes in `without` are skipped, so their neighbours count as adjacent.
  */
-export interface Row {
+export interface MemberRange {
   readonly members: readonly Member[];
   readonly without?: ReadonlySet<number>;
 }
@@ -127,7 +127,7 @@ export interface Row {
  * ascending order.
  */
 export function waitsOfBlockedRanges(
-  row: Row,
+  row: MemberRange,
   blocked: readonly number[],
   { gate, blocker }: WaitCause,
 ): Wait[] {
@@ -148,7 +148,7 @@ export function waitsOfBlockedRanges(
   return waits;
 }
 
-function areTogether({ without }: Row, index: number, next: number): boolean {
+function areTogether({ without }: MemberRange, index: number, next: number): boolean {
   let between = index + 1;
   while (between < next && without?.has(between)) between++;
   return between === next;

@@ -9,7 +9,7 @@ import { electingRole } from '../../../../core/workload/plan/api-election.ts';
 import { claimNames } from '../../../../statefulset/controller/plan/claims.ts';
 import {
   destinationOf,
-  holdersOf,
+  clusterByOrdinal,
   isFenced,
   liftsFence,
 } from '../../../../statefulset/controller/plan/divided/division.ts';
@@ -52,7 +52,7 @@ export function notesOnDivided(live: AnySet | undefined, wanted: AnySet): string
   const targetOf = (ordinal: number) => destinationOf(wanted, { ...division, clusters }, ordinal);
   const moves = new Map<string, string[]>();
   for (const ordinal of ordinalsOf(wanted)) {
-    const [from, to] = [holdersOf(division).get(ordinal), targetOf(ordinal)];
+    const [from, to] = [clusterByOrdinal(division).get(ordinal), targetOf(ordinal)];
     if (from === undefined || from === to) continue;
     const way = `from ${from} to ${to}`;
     moves.set(way, [...(moves.get(way) ?? []), podNameOf(wanted, ordinal)]);
@@ -101,7 +101,7 @@ export function notesOnClusters(set: AnySet): string[] {
   const lost = clusters.filter(({ state }) => state === 'Lost').map(({ context }) => context);
   const home = lost.includes(division.home) ? cluster : division.home;
   const failoverOf = (ordinal: number) =>
-    lost.includes(holdersOf(division).get(ordinal) ?? '') ? home : undefined;
+    lost.includes(clusterByOrdinal(division).get(ordinal) ?? '') ? home : undefined;
   const annotated = annotatedFences(set);
   const unknown = annotated.filter((name) => !contextsOf(set, division).includes(name));
   const back = clusters.filter(

@@ -5,7 +5,7 @@ import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/ob
 import { type AnySet, type ClusterReport } from '../../../../core/api/ordinal/any-set.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { parseOrdinals, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
-import { holdersOf } from '../../../../statefulset/controller/plan/divided/division.ts';
+import { clusterByOrdinal } from '../../../../statefulset/controller/plan/divided/division.ts';
 import {
   annotatedFences,
   FENCED,
@@ -80,7 +80,7 @@ export function explainDivided(set: AnySet, facts: Facts): Explained & { isSettl
 
 function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 'waits'> {
   const { division, cluster, clusters = [] } = set.status ?? {};
-  const holder = division && holdersOf(division).get(ordinal);
+  const holder = division && clusterByOrdinal(division).get(ordinal);
   const report = clusters.find(({ context }) => context === holder);
   if (!report || holder === cluster) return { state: 'missing', waits: [forHome(set)] };
   if (rangeWith(parseOrdinals(report.ready), ordinal)) return { state: 'ready', waits: [] };
