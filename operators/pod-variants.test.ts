@@ -2,9 +2,9 @@
 import { variantAnnotations, chooseUserIds, withUserIds } from 'ordinalset';
 import { expect, test } from 'vitest';
 import { cassandras } from './cassandra/cassandra-kind.ts';
-import { podsOf as cassandraPods } from './cassandra/pod-template.ts';
+import { podTemplatesOf as cassandraPods } from './cassandra/pod-template.ts';
 import { mongodbs } from './mongodb/mongodb-kind.ts';
-import { latestEquivalentVariant, podsOf as mongodbPods } from './mongodb/pod-template.ts';
+import { latestEquivalentVariant, podTemplatesOf as mongodbPods } from './mongodb/pod-template.ts';
 
 const PODS = {
   MongoDB: (variant: string) =>

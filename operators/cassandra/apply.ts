@@ -18,7 +18,7 @@ import {
   CLOSED_UNTIL_SECURED_LABEL,
 } from './objects.ts';
 import type { Context } from './observe.ts';
-import { LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 
 export function rackSet({ cassandra, cached }: Context, rack: string) {
   const name = { namespace: namespaceOf(cassandra), name: childName(cassandra, rack) };
@@ -73,7 +73,7 @@ export async function applyObjects(
   for (const rack of cassandra.spec.racks) {
     const set = rackSet(context, rack);
     const ids = chooseUserIds(set, { hasRun, openshift: context.openshift });
-    const kept = variantToKeep(set, (one) => podsOf(cassandra, rack, one));
+    const kept = variantToKeep(set, (one) => podTemplatesOf(cassandra, rack, one));
     const variant = kept && userIdsOf(kept) === ids ? kept : withUserIds(LATEST_VARIANT, ids);
     const desired = buildRackSet(cassandra, rack, { nodes, variant, paused });
     sets.push(await context.own(ordinalSets, desired));

@@ -17,11 +17,11 @@ import { applyObjects, checkNames, rackSet } from './apply.ts';
 import { cassandras } from './cassandra-kind.ts';
 import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { syncCertificates } from './certificates.ts';
-import { newDraft, waitUntilUp } from './draft.ts';
+import { newPlanDraft, waitUntilUp } from './draft.ts';
 import type { Facts, Plan } from './facts.ts';
 import { gaugesOf } from './gauges.ts';
 import { ledgerWithReports } from './joining.ts';
-import { afterRestore, type RingLedger } from './ledger.ts';
+import { resetLedgerAfterRestore, type RingLedger } from './ledger.ts';
 import { childName, OWNER_LABEL } from './names.ts';
 import { ringData } from './objects.ts';
 import { hasVolume, podsAndClaims, readLedger, readReports, runScript } from './observe.ts';
@@ -93,7 +93,7 @@ async function syncLogin(context: ActionContext, next: Plan): Promise<void> {
   const applied = await appliedLogin(context, credentials, stage !== 'new');
   const isDue = !applied.isCurrent || (isRestored && !next.wait);
   const [node] = Object.keys(members);
-  if (!isDue || node === undefined || waitUntilUp(newDraft(facts, facts.ledger))) return;
+  if (!isDue || node === undefined || waitUntilUp(newPlanDraft(facts, facts.ledger))) return;
   await runAction({ type: 'apply-login', node, previous: applied.login }, context);
   await applied.record(credentials);
 }
@@ -106,7 +106,7 @@ async function openLedger(context: Context, claims: Facts['claims']) {
   const ledger = readLedger(cassandra, claims, configMap.data['ledger']);
   const restore = lastRestoreOf(rackSet(context, cassandra.spec.racks[0] ?? ''));
   return {
-    stored: afterRestore(ledger, restore, cassandra.spec.replace),
+    stored: resetLedgerAfterRestore(ledger, restore, cassandra.spec.replace),
     store: (ledger: RingLedger) => configMap.write(ringData(cassandra, ledger)),
   };
 }

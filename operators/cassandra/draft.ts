@@ -6,7 +6,7 @@ import { isForeignHostId, type RingLedger } from './ledger.ts';
 import { claimName, firstNodes, namespaceOf, podName } from './names.ts';
 import { parseRing, type RingEntry } from './node-output.ts';
 
-export interface Draft extends Facts {
+export interface PlanDraft extends Facts {
   readonly actions: Action[];
   /** The members of the ledger when planning began. */
   readonly nodes: readonly string[];
@@ -15,7 +15,7 @@ export interface Draft extends Facts {
   readonly ring: readonly RingEntry[] | undefined;
 }
 
-export function newDraft(facts: Facts, ledger: RingLedger): Draft {
+export function newPlanDraft(facts: Facts, ledger: RingLedger): PlanDraft {
   const { racks, nodes: count } = facts.cassandra.spec;
   const { status } = facts.nodetoolOutput;
   return {
@@ -28,28 +28,28 @@ export function newDraft(facts: Facts, ledger: RingLedger): Draft {
   };
 }
 
-export const otherNodes = ({ nodes }: Draft, node: string) =>
+export const otherNodes = ({ nodes }: PlanDraft, node: string) =>
   nodes.filter((other) => other !== node);
 
 /** Nodes are identified by host ID, because their addresses change. */
-export const ringEntry = ({ ring, ledger }: Draft, node: string) =>
+export const ringEntry = ({ ring, ledger }: PlanDraft, node: string) =>
   ring?.find(({ hostId }) => hostId === ledger.members[node]?.hostId);
 
-export function hasForeignData({ ledger, reports }: Draft, node: string): boolean {
+export function hasForeignData({ ledger, reports }: PlanDraft, node: string): boolean {
   const member = ledger.members[node];
   return member !== undefined && isForeignHostId(member, reports.get(node)?.hostId);
 }
 
-export function isUp(draft: Draft, node: string): boolean {
+export function isUp(draft: PlanDraft, node: string): boolean {
   const hasJoined = draft.ledger.members[node]?.hostId !== undefined;
   return hasJoined && isPodReady(draft.pods.get(node)) && !hasForeignData(draft, node);
 }
 
 /** Waits for the first of these nodes that is not up. */
-export function waitUntilUp(draft: Draft, nodes = draft.nodes): Wait | undefined {
+export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): Wait | undefined {
   const node = nodes.find((one) => !isUp(draft, one));
   if (node === undefined) return undefined;
-  if (hasForeignData(draft, node)) return foreignVolume(draft, node);
+  if (hasForeignData(draft, node)) return foreignVolumeWait(draft, node);
 
   const pod = podName(draft.cassandra, node);
   const trouble = podProblem(draft.pods.get(node));
@@ -61,7 +61,7 @@ export function waitUntilUp(draft: Draft, nodes = draft.nodes): Wait | undefined
 }
 
 /** Waits for the first of these nodes that the ring does not see as up and normal. */
-export function waitUntilNormal(draft: Draft, nodes: readonly string[]): Wait | undefined {
+export function waitUntilNormal(draft: PlanDraft, nodes: readonly string[]): Wait | undefined {
   const node = nodes.find((one) => ringEntry(draft, one)?.state !== 'UN');
   if (node === undefined) return undefined;
   const state = ringEntry(draft, node)?.state ?? 'missing';
@@ -74,7 +74,7 @@ export function waitUntilNormal(draft: Draft, nodes: readonly string[]): Wait | 
  * view.
  */
 export function queryOtherNode(
-  draft: Draft,
+  draft: PlanDraft,
   about: string,
   query: keyof Facts['nodetoolOutput'],
 ): Wait {
@@ -85,7 +85,7 @@ export function queryOtherNode(
   return node ? { ...noPeer, needs: { node, query } } : (waitUntilUp(draft, peers) ?? noPeer);
 }
 
-export function foreignVolume({ cassandra, pods, claims }: Draft, node: string): Wait {
+export function foreignVolumeWait({ cassandra, pods, claims }: PlanDraft, node: string): Wait {
   const claim = claimName(cassandra, node);
   const pod = podName(cassandra, node);
   const objects = pods.has(node) ? `pvc/${claim} pod/${pod}` : `pvc/${claim}`;

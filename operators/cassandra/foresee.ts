@@ -3,7 +3,7 @@ import { FIRST_VARIANT, variantToKeep, userIdsOf, withUserIds } from 'ordinalset
 import type { Cassandra } from './cassandra-kind.ts';
 import { firstNodes, podName } from './names.ts';
 import { buildRackSet } from './objects.ts';
-import { LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 import { specError } from './validate.ts';
 
 /** Returns the OrdinalSets as they will be in the end, and notes on the steps that lead there. */
@@ -21,7 +21,7 @@ export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) 
 function variantAfter(wanted: Cassandra, live: Cassandra | undefined, rack: string): string {
   const variant = live?.status?.podTemplateVariant ?? FIRST_VARIANT;
   const liveSet = live && buildRackSet(live, rack, { nodes: [], variant });
-  const kept = variantToKeep(liveSet, () => podsOf(wanted, rack, variant));
+  const kept = variantToKeep(liveSet, () => podTemplatesOf(wanted, rack, variant));
   return kept ?? withUserIds(LATEST_VARIANT, userIdsOf(variant));
 }
 

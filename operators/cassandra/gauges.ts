@@ -1,11 +1,11 @@
 // The metrics of a Cassandra, from what a reconciliation has observed anyway.
 import { cronTimes, databaseGauges, type Condition, type JobTimes } from 'ordinalset';
-import { isUp, newDraft, waitUntilUp, type Draft } from './draft.ts';
+import { isUp, newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
 import { podName } from './names.ts';
 import type { Outcome } from './status.ts';
 
 export function gaugesOf({ facts, plan, certificates }: Outcome, conditions: readonly Condition[]) {
-  const draft = facts && plan && newDraft(facts, plan.ledger);
+  const draft = facts && plan && newPlanDraft(facts, plan.ledger);
   return databaseGauges({
     conditions,
     members: draft?.nodes.map((node) => ({
@@ -22,7 +22,7 @@ export function gaugesOf({ facts, plan, certificates }: Outcome, conditions: rea
   });
 }
 
-function repairTimes({ cassandra, ledger, nodes }: Draft): JobTimes {
+function repairTimes({ cassandra, ledger, nodes }: PlanDraft): JobTimes {
   const { repairSchedule } = cassandra.spec;
   const lastMs = ledger.lastRepairTime ? Date.parse(ledger.lastRepairTime) : undefined;
   if (repairSchedule === '' || nodes.length < 2) return { lastMs };

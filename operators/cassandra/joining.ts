@@ -1,7 +1,7 @@
 // The steps that add a node to the ring or replace one. Only one node joins at a time.
 import { isTerminating, needsAction } from 'ordinalset';
-import { queryOtherNode, foreignVolume, isUp, otherNodes, ringEntry } from './draft.ts';
-import { waitUntilNormal, waitUntilUp, type Draft } from './draft.ts';
+import { queryOtherNode, foreignVolumeWait, isUp, otherNodes, ringEntry } from './draft.ts';
+import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
 import type { Facts, Wait } from './facts.ts';
 import { addChores, awaitsHostId, type RingLedger } from './ledger.ts';
 import { podName, purgeCommand, seedList } from './names.ts';
@@ -36,20 +36,20 @@ export function ledgerWithReports({
 }
 
 /** Adds a node to the ledger, after which its rack creates the pod. */
-export function addNode(draft: Draft, node: string): Wait | undefined {
+export function addNode(draft: PlanDraft, node: string): Wait | undefined {
   const claim = draft.claims.get(node);
   const hasVolume = claim && !isTerminating(claim) && claim.status?.phase !== 'Pending';
   // After a restore, the PVC may be a new one that the rack has created in place of a deleted one.
   // It is accepted, because `mustBeEmpty` makes the operator check its contents.
   if (hasVolume && !draft.ledger.isRestored) {
-    return { ...foreignVolume(draft, node), isStable: true };
+    return { ...foreignVolumeWait(draft, node), isStable: true };
   }
   draft.ledger.members[node] = { mustBeEmpty: true };
   return waitUntilUp(draft, [node]);
 }
 
 /** Deletes the volumes of the nodes in `spec.replace`. They then start as empty nodes. */
-export function discardReplacedVolumes(draft: Draft): Wait | undefined {
+export function discardReplacedVolumes(draft: PlanDraft): Wait | undefined {
   const { cassandra, ledger, claims } = draft;
   const { replace } = cassandra.spec;
   ledger.replaced = ledger.replaced.filter((hostId) => replace.includes(hostId));
@@ -76,14 +76,14 @@ export function discardReplacedVolumes(draft: Draft): Wait | undefined {
  * True if the node's data may be deleted. At least one other node must be up for the replacement to
  * stream from. If this node is still up, all other nodes must be up too.
  */
-function canSpareData(draft: Draft, node: string): boolean {
+function canSpareData(draft: PlanDraft, node: string): boolean {
   const others = otherNodes(draft, node);
   const up = others.filter((other) => isUp(draft, other));
   return up.length > 0 && (up.length === others.length || !isUp(draft, node));
 }
 
 /** Tells an empty node whether it founds the ring, joins it or replaces its predecessor. */
-export function startEmptyNode(draft: Draft): Wait | undefined {
+export function startEmptyNode(draft: PlanDraft): Wait | undefined {
   const { ledger, reports, nodes } = draft;
   const replacements = nodes.filter((node) => ledger.members[node]?.isEmpty);
   const node = [...replacements, ...nodes].find((one) => reports.get(one)?.isWaiting);
@@ -103,7 +103,7 @@ export function startEmptyNode(draft: Draft): Wait | undefined {
   return draft.ring ? joinRing(draft, node) : queryOtherNode(draft, node, 'status');
 }
 
-function joinRing(draft: Draft, node: string): Wait | undefined {
+function joinRing(draft: PlanDraft, node: string): Wait | undefined {
   const others = otherNodes(draft, node);
   const seeds = others.filter((other) => isUp(draft, other)).slice(0, MAX_SEEDS);
   const predecessor = ringEntry(draft, node);
@@ -119,7 +119,7 @@ function joinRing(draft: Draft, node: string): Wait | undefined {
 }
 
 function start(
-  draft: Draft,
+  draft: PlanDraft,
   node: string,
   order: { seeds: readonly string[]; replacesAddress?: string },
 ): Wait | undefined {
@@ -132,7 +132,7 @@ function start(
  * Reports a dead ring member that the ledger does not know. This happens when a node's volume was
  * deleted together with the ledger.
  */
-function deadStranger({ ring = [], ledger }: Draft): Wait | undefined {
+function deadStranger({ ring = [], ledger }: PlanDraft): Wait | undefined {
   const known = Object.values(ledger.members).map(({ hostId }) => hostId);
   const stranger = ring.find(({ hostId, state }) => state === 'DN' && !known.includes(hostId));
   if (!stranger) return undefined;
@@ -143,7 +143,7 @@ function deadStranger({ ring = [], ledger }: Draft): Wait | undefined {
   );
 }
 
-function dataLost({ cassandra }: Draft): Wait {
+function dataLost({ cassandra }: PlanDraft): Wait {
   return needsAction(
     'DataLost',
     'The volumes of all nodes are empty. To restore a backup or to start with an empty database, ' +

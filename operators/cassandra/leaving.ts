@@ -1,7 +1,7 @@
 // The steps that take a node out of the ring. Only one node leaves at a time.
 import { needsAction } from 'ordinalset';
 import { queryOtherNode, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
-import { waitUntilNormal, waitUntilUp, type Draft } from './draft.ts';
+import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
 import type { Facts, Wait } from './facts.ts';
 import { addChores } from './ledger.ts';
 import { podName, rackOf } from './names.ts';
@@ -19,7 +19,7 @@ export function decommissionTask({ ledger, reports }: Pick<Facts, 'ledger' | 're
 }
 
 /** Records that a node is to leave, if the other nodes can take over its data. */
-export function beginDecommission(draft: Draft, node: string): Wait {
+export function beginDecommission(draft: PlanDraft, node: string): Wait {
   const { describecluster } = draft.nodetoolOutput;
   if (describecluster === undefined) return queryOtherNode(draft, node, 'describecluster');
   const tooFew = tooFewNodes(draft, node, describecluster);
@@ -31,7 +31,7 @@ export function beginDecommission(draft: Draft, node: string): Wait {
   return { reason: 'Leaving', message: `Decommissioning ${podName(draft.cassandra, node)}` };
 }
 
-function tooFewNodes(draft: Draft, node: string, describecluster: string): Wait | undefined {
+function tooFewNodes(draft: PlanDraft, node: string, describecluster: string): Wait | undefined {
   const { cassandra, desiredNodes } = draft;
   const keyspaces = parseReplicationFactors(describecluster, cassandra.spec.datacenter);
   const found = keyspaces.find(({ factor }) => factor > desiredNodes.length);
@@ -42,7 +42,7 @@ function tooFewNodes(draft: Draft, node: string, describecluster: string): Wait 
   return { ...needsAction('TooFewNodes', message), isStable: true };
 }
 
-function noRoom(draft: Draft, node: string): Wait | undefined {
+function noRoom(draft: PlanDraft, node: string): Wait | undefined {
   const { cassandra, reports } = draft;
   // The leaving node's data move to the other nodes of its rack or, if there are none, to the other
   // racks.
@@ -59,13 +59,13 @@ function noRoom(draft: Draft, node: string): Wait | undefined {
 }
 
 /** Continues the current decommission, or cancels it if the spec includes the node again. */
-export function continueDecommission(draft: Draft): Wait | undefined {
+export function continueDecommission(draft: PlanDraft): Wait | undefined {
   const node = draft.ledger.leaving;
   if (node === undefined) return undefined;
   return draft.desiredNodes.includes(node) ? cancel(draft, node) : decommission(draft, node);
 }
 
-function decommission(draft: Draft, node: string): Wait {
+function decommission(draft: PlanDraft, node: string): Wait {
   const { state, error } = decommissionTask(draft) ?? {};
   const failure = error ? `; the last attempt failed: ${error}` : '';
   const message = `Decommissioning ${podName(draft.cassandra, node)}${failure}`;
@@ -86,7 +86,7 @@ function decommission(draft: Draft, node: string): Wait {
 /**
  * Cancels a decommission by restarting the node, which makes it a normal member of the ring again.
  */
-function cancel(draft: Draft, node: string): Wait {
+function cancel(draft: PlanDraft, node: string): Wait {
   const { ledger } = draft;
   const message = `Restarting ${podName(draft.cassandra, node)} to cancel its decommission`;
   const staying = { reason: 'Staying', message };
@@ -108,7 +108,7 @@ function cancel(draft: Draft, node: string): Wait {
 }
 
 /** A node that is no longer wanted before it could join needs no decommission. */
-export function withdrawUnjoinedNode(draft: Draft): Wait | undefined {
+export function withdrawUnjoinedNode(draft: PlanDraft): Wait | undefined {
   const { ledger, reports, nodes, desiredNodes, ring } = draft;
   const node = nodes.find((one) => !ledger.members[one]?.hostId && !desiredNodes.includes(one));
   if (node === undefined || ledger.stage === 'new') return undefined;
@@ -124,7 +124,7 @@ export function withdrawUnjoinedNode(draft: Draft): Wait | undefined {
   return mayHaveJoined ? undefined : removeFromLedger(draft, node);
 }
 
-function removeFromLedger({ cassandra, ledger }: Draft, node: string): Wait {
+function removeFromLedger({ cassandra, ledger }: PlanDraft, node: string): Wait {
   delete ledger.members[node];
   delete ledger.leaving;
   ledger.chores = ledger.chores.filter((chore) => chore.node !== node);
@@ -136,7 +136,7 @@ function removeFromLedger({ cassandra, ledger }: Draft, node: string): Wait {
  * Deletes the PVC of a node that has left the ring. Its data would keep a later node of the same
  * name from joining.
  */
-export function deleteVolumeOfLeftNode(draft: Draft): Wait | undefined {
+export function deleteVolumeOfLeftNode(draft: PlanDraft): Wait | undefined {
   const { cassandra, ledger, claims, pods } = draft;
   const node = ledger.gone;
   if (node === undefined) return undefined;

@@ -65,7 +65,7 @@ export interface RingLedger {
  * Resets the ledger after a restore in place. All entries of `spec.replace` are marked as handled,
  * because they referred to the data before the restore, which may bring those host IDs back.
  */
-export function afterRestore(
+export function resetLedgerAfterRestore(
   ledger: RingLedger,
   restore: string | undefined,
   replace: readonly string[],

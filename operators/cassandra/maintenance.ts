@@ -1,6 +1,6 @@
 // Plans the chores: snapshots, cleanups, repairs and SSTable upgrades.
 import { cronTimes, type Waiting } from 'ordinalset';
-import { isUp, type Draft } from './draft.ts';
+import { isUp, type PlanDraft } from './draft.ts';
 import { addChores, type MaintenanceTask } from './ledger.ts';
 import { podName } from './names.ts';
 import type { TaskReport } from './node-output.ts';
@@ -14,7 +14,7 @@ const isScheduledRepair = ({ command }: MaintenanceTask) => command === SCHEDULE
 const isSnapshot = ({ command }: MaintenanceTask) => command.includes('snapshot');
 
 /** Adds the chores that the spec and the schedule ask for. */
-export function scheduleChores(draft: Draft, isStable: boolean): void {
+export function scheduleChores(draft: PlanDraft, isStable: boolean): void {
   const { ledger } = draft;
   const { version, snapshots } = draft.cassandra.spec;
   const nodes = Object.keys(ledger.members).filter((node) => ledger.members[node]?.hostId);
@@ -33,7 +33,7 @@ export function scheduleChores(draft: Draft, isStable: boolean): void {
   scheduleRepair(draft, nodes);
 }
 
-function scheduleRepair({ cassandra, ledger, nowMs }: Draft, nodes: readonly string[]): void {
+function scheduleRepair({ cassandra, ledger, nowMs }: PlanDraft, nodes: readonly string[]): void {
   const { repairSchedule } = cassandra.spec;
   ledger.repairBegunMs ??= nowMs;
   if (repairSchedule === '' || nodes.length < 2) return;
@@ -48,7 +48,7 @@ function scheduleRepair({ cassandra, ledger, nowMs }: Draft, nodes: readonly str
  * Only chores up to `lastStoredId` start, so that a task's ID is never used for two commands.
  */
 export function runChores(
-  draft: Draft,
+  draft: PlanDraft,
   { isStable, lastStoredId }: { isStable: boolean; lastStoredId: number },
 ): Waiting | undefined {
   const due = dropFinishedChores(draft);
@@ -72,7 +72,7 @@ export function runChores(
     : { reason: 'Working', message: `Waiting for ${what}; ${due.length} to do in total` };
 }
 
-function dropFinishedChores({ ledger, reports, nowMs }: Draft): ReportedChore[] {
+function dropFinishedChores({ ledger, reports, nowMs }: PlanDraft): ReportedChore[] {
   const all = ledger.chores.map((chore) => ({
     ...chore,
     ...reports.get(chore.node)?.tasks.get(chore.id),

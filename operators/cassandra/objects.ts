@@ -4,7 +4,7 @@ import type { Cassandra } from './cassandra-kind.ts';
 import { awaitsHostId, type RingLedger } from './ledger.ts';
 import { childName, CQL_PORT, firstNodes, labelsOf, nameOf, rackOf, seedList } from './names.ts';
 import { nodeScript } from './node-script.ts';
-import { podsOf, rackLabels } from './pod-template.ts';
+import { podTemplatesOf, rackLabels } from './pod-template.ts';
 
 const MIN_SEEDS = 3;
 /**
@@ -72,7 +72,7 @@ export interface RackOptions {
 export function buildRackSet(cassandra: Cassandra, rack: string, options: RackOptions): OrdinalSet {
   const { racks, storage, storageClassName, minReadySeconds, whenDeleted } = cassandra.spec;
   const labels = rackLabels(cassandra, rack);
-  const pods = podsOf(cassandra, rack, options.variant);
+  const pods = podTemplatesOf(cassandra, rack, options.variant);
   const claimSpec = {
     accessModes: ['ReadWriteOnce'],
     resources: { requests: { storage } },

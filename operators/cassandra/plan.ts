@@ -1,6 +1,6 @@
 // Decides what the operator does next and what the Cassandra waits for. It performs no I/O.
 import { findCondition, needsAction } from 'ordinalset';
-import { newDraft, waitUntilUp, type Draft } from './draft.ts';
+import { newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
 import type { Facts, Plan, Wait } from './facts.ts';
 import { addNode, discardReplacedVolumes, startEmptyNode, ledgerWithReports } from './joining.ts';
 import { beginDecommission, continueDecommission } from './leaving.ts';
@@ -9,7 +9,7 @@ import { runChores, scheduleChores } from './maintenance.ts';
 import { podName } from './names.ts';
 
 export function plan(facts: Facts): Plan {
-  const draft = newDraft(facts, ledgerWithReports(facts));
+  const draft = newPlanDraft(facts, ledgerWithReports(facts));
   const wait =
     invalidSet(draft) ??
     // These steps bring nodes back, so they must not wait until all nodes are up.
@@ -33,7 +33,7 @@ export function plan(facts: Facts): Plan {
   return { ledger: draft.ledger, actions: draft.actions, wait, maintenance };
 }
 
-function invalidSet({ sets }: Draft): Wait | undefined {
+function invalidSet({ sets }: PlanDraft): Wait | undefined {
   const conditions = sets.flatMap(({ status }) => status?.conditions ?? []);
   const { reason, message } =
     conditions.find((one) => one.reason === 'InvalidSpec' || one.reason === 'UpdateRefused') ?? {};
@@ -44,7 +44,7 @@ function invalidSet({ sets }: Draft): Wait | undefined {
 }
 
 /** Runs before the second node joins, so that every replica of the roles gets the superuser. */
-function secureFirstNode({ cassandra, ledger, actions, nodes }: Draft): Wait | undefined {
+function secureFirstNode({ cassandra, ledger, actions, nodes }: PlanDraft): Wait | undefined {
   const [node] = nodes;
   if (node === undefined) return undefined;
   if (ledger.stage === 'new') {
@@ -63,7 +63,7 @@ function secureFirstNode({ cassandra, ledger, actions, nodes }: Draft): Wait | u
  * Waits until the OrdinalSets have updated their pods. They replace a broken pod without waiting
  * for that pod to become ready.
  */
-function waitForRollout({ sets }: Draft): Wait | undefined {
+function waitForRollout({ sets }: PlanDraft): Wait | undefined {
   for (const { metadata, status } of sets) {
     const isObserved = status?.observedGeneration === metadata.generation;
     const progress = isObserved ? findCondition(status?.conditions, 'Progressing') : undefined;
@@ -77,7 +77,7 @@ function waitForRollout({ sets }: Draft): Wait | undefined {
 }
 
 /** Begins to add or remove one node. All nodes are up at this point. */
-function resize(draft: Draft): Wait | undefined {
+function resize(draft: PlanDraft): Wait | undefined {
   const { nodes, desiredNodes } = draft;
   const missing = desiredNodes.find((node) => !nodes.includes(node));
   if (missing !== undefined) return waitForCleanup(draft) ?? addNode(draft, missing);
@@ -90,7 +90,7 @@ function resize(draft: Draft): Wait | undefined {
  * Waits for a running `nodetool cleanup`. It discards the token ranges that its node does not own,
  * so ownership must not change meanwhile.
  */
-function waitForCleanup({ cassandra, ledger, reports }: Draft): Wait | undefined {
+function waitForCleanup({ cassandra, ledger, reports }: PlanDraft): Wait | undefined {
   const running = ledger.chores.find(
     ({ id, node, command }) =>
       command === 'cleanup' && reports.get(node)?.tasks.get(id)?.state === 'running',

@@ -34,7 +34,7 @@ export const memoryMiB = (cassandra: Cassandra) =>
   (memoryBytes(memoryOf(cassandra)) ?? 0) / 2 ** 20;
 
 /** The operator's template and the user's patch, which together determine the pods. */
-export function podsOf(cassandra: Cassandra, rack: string, variant: string) {
+export function podTemplatesOf(cassandra: Cassandra, rack: string, variant: string) {
   const zone = cassandra.spec.zones[rack];
   const template: PodTemplateSpec = {
     metadata: {

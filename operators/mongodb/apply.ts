@@ -18,7 +18,7 @@ import { buildService, buildSet } from './objects.ts';
 import type { Context, Sessions } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
-import { latestVariantFor, podsOf } from './pod-template.ts';
+import { latestVariantFor, podTemplatesOf } from './pod-template.ts';
 import type { RunCommand } from './session.ts';
 import { fcvsOfSpec, fcvToRecord, incompatibleVersion } from './versions.ts';
 import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts';
@@ -112,7 +112,7 @@ async function chooseVariant(
 ): Promise<string> {
   const hasRun = pods.size > 0 || mongodb.status?.wasInitiated === true;
   const ids = chooseUserIds(set, { hasRun, openshift });
-  const kept = variantToKeep(set, (variant) => podsOf(mongodb, variant, stage));
+  const kept = variantToKeep(set, (variant) => podTemplatesOf(mongodb, variant, stage));
   if (kept !== undefined && userIdsOf(kept) === ids) return kept;
   const namespace = namespaceOf(mongodb);
   const ranges = await client.resource(limitRanges).list({ namespace });

@@ -4,7 +4,7 @@ import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, podName } from './names.ts';
 import { buildSet } from './objects.ts';
 import { finalStage } from './pod-stage.ts';
-import { latestEquivalentVariant, LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { latestEquivalentVariant, LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 import { fcvsOfSpec, versionRefusal } from './versions.ts';
 
 /** Returns the OrdinalSet as it will be in the end, and notes on the steps that lead there. */
@@ -50,7 +50,9 @@ function variantAfter(wanted: MongoDB, live: MongoDB | undefined): string {
   if (!live) return LATEST_VARIANT;
   const variant = live.status?.podTemplateVariant ?? FIRST_VARIANT;
   const liveSet = buildSet(live, { ordinals: [], variant });
-  const kept = variantToKeep(liveSet, () => podsOf(wanted, variant, stageAfter(wanted, live)));
+  const kept = variantToKeep(liveSet, () =>
+    podTemplatesOf(wanted, variant, stageAfter(wanted, live)),
+  );
   return kept ?? latestEquivalentVariant(variant);
 }
 

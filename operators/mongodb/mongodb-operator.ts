@@ -32,7 +32,7 @@ import { plan } from './plan.ts';
 import { planTls } from './pod-stage.ts';
 import { buildStatus, type Outcome } from './status.ts';
 import { syncUsers } from './users.ts';
-import { afterRestore } from './volumes.ts';
+import { resetStatusAfterRestore } from './volumes.ts';
 
 /**
  * Default settings, which tests override. The operator polls at these intervals, because MongoDB
@@ -76,7 +76,11 @@ async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, sett
 async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
   await disownSecrets(mongodb, context);
   const set = await readOwnSet(mongodb, context);
-  const known = { mongodb: afterRestore(mongodb, set), set, pods: podsOfSet(set, context) };
+  const known = {
+    mongodb: resetStatusAfterRestore(mongodb, set),
+    set,
+    pods: podsOfSet(set, context),
+  };
   waitForRestore(known.pods.values());
   const keyfile = await syncMemberKeys(known, context);
   const [key = ''] = keyfile.keys;

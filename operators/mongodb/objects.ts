@@ -17,7 +17,7 @@ import {
   SUPPORTED_FCVS,
 } from './names.ts';
 import type { PodStage } from './pod-stage.ts';
-import { podsOf } from './pod-template.ts';
+import { podTemplatesOf } from './pod-template.ts';
 
 const ALL_ORDINALS = '0-399';
 const ARBITER_ORDINAL = 300;
@@ -62,7 +62,7 @@ export function buildSet(mongodb: MongoDB, options: SetOptions) {
   const { ordinals, offline = [], variant } = options;
   const { members, hidden, arbiters, storage, storageLimit, storageClassName } = mongodb.spec;
   const labels = labelsOf(mongodb);
-  const pods = podsOf(mongodb, variant, options.stage);
+  const pods = podTemplatesOf(mongodb, variant, options.stage);
   const chosen = withOrdinals(ordinals);
   const canFailOver = members > 1 && members + hidden + arbiters > 2;
   const spec: OrdinalSetSpec = {

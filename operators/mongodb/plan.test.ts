@@ -13,7 +13,7 @@ import { HEALTHY_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep, plan } from './plan.ts';
 import type { RunCommand } from './session.ts';
-import { afterRestore, blockedOrdinals, identifyMembers } from './volumes.ts';
+import { resetStatusAfterRestore, blockedOrdinals, identifyMembers } from './volumes.ts';
 
 const OURS = 'aa';
 const THEIRS = 'bb';
@@ -331,9 +331,9 @@ describe('the election term', () => {
     const set = {
       metadata: { annotations: { 'ordinal.dev/last-restore': 'a' } },
     } as unknown as OrdinalSet;
-    const restored = afterRestore(factsOf(withTerm(7)).mongodb, set);
+    const restored = resetStatusAfterRestore(factsOf(withTerm(7)).mongodb, set);
     expect(restored.status?.highestTerm).toBe(1007);
-    expect(afterRestore(restored, set)).toBe(restored);
+    expect(resetStatusAfterRestore(restored, set)).toBe(restored);
   });
 });
 

@@ -5,11 +5,11 @@ import { expect, test } from 'vitest';
 import { forecastObjects } from './foresee.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { buildSet } from './objects.ts';
-import { latestVariantFor, LATEST_VARIANT, podsOf } from './pod-template.ts';
+import { latestVariantFor, LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 
 const shop = (spec: Partial<MongoDB['spec']> = {}) => mongodbs.object({ name: 'shop' }, spec);
 const containerOf = (mongodb: MongoDB, variant = LATEST_VARIANT) =>
-  podsOf(mongodb, variant).template.spec?.containers[0];
+  podTemplatesOf(mongodb, variant).template.spec?.containers[0];
 
 test('a new MongoDB has requests, a bounded cache and what the official image needs', () => {
   expect(containerOf(shop())).toMatchObject({
@@ -76,6 +76,6 @@ test.each([[null], [{ name: 'mongod', resources: { limits: { memory: '2GB' } } }
   'the malformed container %j is passed on, so that the set reports it',
   (container) => {
     const template = { spec: { containers: [container as never] } };
-    expect(podsOf(shop({ template }), LATEST_VARIANT).patch).toEqual(template);
+    expect(podTemplatesOf(shop({ template }), LATEST_VARIANT).patch).toEqual(template);
   },
 );

@@ -65,7 +65,7 @@ export function latestVariantFor(
 }
 
 /** The operator's template and the user's patch, which together determine the pods. */
-export function podsOf(mongodb: MongoDB, variant: string, stage = finalStage(mongodb)) {
+export function podTemplatesOf(mongodb: MongoDB, variant: string, stage = finalStage(mongodb)) {
   return { template: podTemplate(mongodb, variant, stage), patch: mongodb.spec.template };
 }
 

@@ -32,7 +32,7 @@ export function claimAnnotations(mongodb: MongoDB, claim: PersistentVolumeClaim,
  * Drops the replica set ID from the status after a restore in place, so that it is taken from the
  * restored volumes, and asks for an election term that running clients accept.
  */
-export function afterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
+export function resetStatusAfterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
   const observedRestore = lastRestoreOf(set);
   if (!mongodb.status || !observedRestore || observedRestore === mongodb.status.observedRestore) {
     return mongodb;
