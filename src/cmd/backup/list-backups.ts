@@ -39,7 +39,7 @@ import { printJson, printUntrusted as print, type OutputOption } from '../print-
 import { textTable } from '../text-table.ts';
 import { warn } from '../until-interrupted.ts';
 import {
-  byCluster,
+  groupByCluster,
   clusterLabels,
   identityOf,
   legacyClusterIdOf,
@@ -110,7 +110,7 @@ export async function printBackups(
   if (maxAgeMs === undefined) return;
   const here = options.thisCluster ? await identityOfCluster(options) : undefined;
   const counted = selectForAgeCheck(named, { ...options, set }, { nowMs, here });
-  if (byCluster(counted.judged).length > 1 && !here)
+  if (groupByCluster(counted.judged).length > 1 && !here)
     warn('this check counts the backups of several clusters; --this-cluster counts only one');
   const limit = { nowMs, maxAgeMs, scopes: counted.scopes, verified, all };
   await checkAge(counted.judged, limit, options);

@@ -5,7 +5,7 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { poll } from '../../core/client/until-seen.ts';
-import { applyObject, placeManifest } from '../explain/try-apply.ts';
+import { applyObject, locateManifest } from '../explain/try-apply.ts';
 import { labelOf } from '../lint/plan/object-names.ts';
 
 export interface Applied {
@@ -36,7 +36,7 @@ export async function applyObjects(
       (await kinds.find(manifest)) ?? (await poll(() => findAgain(manifest), Boolean, SERVED)).last;
     if (!kind) throw new Error(`the API server does not serve ${manifest.kind}`);
     const place = kind.namespaced ? namespaceOf(manifest) || namespace : undefined;
-    const { placed, path } = placeManifest(manifest, kind, place);
+    const { placed, path } = locateManifest(manifest, kind, place);
     const { live, stored } = await applyObject(placed, { client, path });
     if (!live) return { object: stored, kind, outcome: 'created' };
     const isChanged = changedFields(live, stored).length > 0;

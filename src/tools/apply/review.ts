@@ -16,7 +16,7 @@ export interface Refused {
   readonly forecast: Forecast;
 }
 
-export interface Remark {
+export interface ObjectMessage {
   /** `statefulset/web`. */
   readonly object: string;
   readonly message: string;
@@ -26,9 +26,9 @@ export interface Review {
   readonly forecasts: readonly Forecast[];
   readonly refused: readonly Refused[];
   /** What the user has to confirm. */
-  readonly losses: readonly Remark[];
+  readonly losses: readonly ObjectMessage[];
   /** The other errors that the rules of `lint` find in the change. */
-  readonly warnings: readonly Remark[];
+  readonly warnings: readonly ObjectMessage[];
 }
 
 /** Namespaces and CRDs come first, because other objects cannot be created without them. */
@@ -93,7 +93,7 @@ const isLoss = ({ rule, severity, losesData }: Finding) =>
 
 /** An accepted loss counts too, because an acceptance outlasts the change that it was meant for. */
 async function lintRemarks(cluster: OpenCluster, manifests: readonly KubernetesObject[]) {
-  const remarkOf = ({ object, message, rule }: Finding): Remark => ({
+  const remarkOf = ({ object, message, rule }: Finding): ObjectMessage => ({
     object: labelOf(object),
     message: `${message} [${rule}]`,
   });

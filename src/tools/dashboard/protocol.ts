@@ -9,7 +9,7 @@ export interface Ref {
 }
 
 /** `bad`: needs attention; `wait`: progresses by itself; `rest`: nothing runs, as intended. */
-export type Tone = 'ok' | 'wait' | 'bad' | 'rest';
+export type StatusTone = 'ok' | 'wait' | 'bad' | 'rest';
 
 export interface ClusterView {
   readonly context: string;
@@ -31,13 +31,13 @@ export interface ClusterView {
 /** A compact replica card. */
 export interface CompactCard {
   readonly ordinal: number;
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   /** The usage of the member's fullest volume, in percent. */
   readonly full: number | undefined;
 }
 
 export interface Row extends Ref {
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly line: string;
   readonly sinceMs: number | undefined;
   readonly ready: number;
@@ -103,7 +103,7 @@ export interface MemberView {
   readonly name: string;
   /** Absent for pods that are interchangeable. */
   readonly ordinal: number | undefined;
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   /** In a word or two: `ready`, `leaves`, `rests`. */
   readonly state: string;
   readonly hasPod: boolean;
@@ -126,7 +126,7 @@ export interface MemberView {
 
 export interface WorkloadView extends Ref {
   readonly isSet: boolean;
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly summary: string;
   readonly wanted: number;
   /** The worst first. */
@@ -139,7 +139,7 @@ export interface WorkloadView extends Ref {
 export type Phase = 'absent' | 'starting' | 'ready' | 'not ready' | 'ending' | 'ended';
 
 /** A pod's state in the timeline, from `atMs` until the next entry of its lane. */
-export interface Scene {
+export interface TimelineEntry {
   readonly atMs: number;
   readonly phase: Phase;
   /** The name of a revision. */
@@ -165,8 +165,8 @@ export interface StepView {
   readonly takesMs?: number;
 }
 
-export interface FilmView {
-  readonly lanes: readonly { readonly pod: string; readonly scenes: readonly Scene[] }[];
+export interface TimelineView {
+  readonly lanes: readonly { readonly pod: string; readonly scenes: readonly TimelineEntry[] }[];
   /** The number of omitted lanes. */
   readonly more: number;
   readonly planned: readonly StepView[];
@@ -187,7 +187,7 @@ export interface Chart {
   readonly limit: number | undefined;
 }
 
-export interface FiguresView {
+export interface UsageChartsView {
   readonly timesMs: readonly number[];
   readonly charts: readonly Chart[];
   /** Why no metrics are available. */
@@ -240,7 +240,7 @@ export interface VolumeRow extends Ref, ClaimView {
 }
 
 export interface ServiceRow extends Ref {
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly summary: string;
   readonly address: string;
   readonly ports: readonly { readonly port: number; readonly text: string }[];
@@ -251,7 +251,7 @@ export interface ServiceRow extends Ref {
 }
 
 export interface NodeRow extends Ref {
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly summary: string;
   readonly zone: string | undefined;
   readonly version: string | undefined;
@@ -275,7 +275,7 @@ export interface Filter {
 }
 
 /** The first rows of a possibly long list. */
-export interface Listed<T> {
+export interface TruncatedList<T> {
   readonly rows: readonly T[];
   readonly total: number;
 }
@@ -417,16 +417,16 @@ export interface Topics {
   readonly rows: Topic<Nothing, RowsPatch>;
   readonly meters: Topic<Nothing, MetersView>;
   readonly workload: Topic<Ref & { readonly from?: number }, WorkloadView | null>;
-  readonly film: Topic<Ref, FilmView | null>;
-  readonly figures: Topic<Ref, FiguresView | null>;
+  readonly film: Topic<Ref, TimelineView | null>;
+  readonly figures: Topic<Ref, UsageChartsView | null>;
   readonly events: Topic<Ref, readonly EventView[]>;
   readonly happenings: Topic<Ref, readonly ClusterEventView[]>;
-  readonly volumes: Topic<Filter, Listed<VolumeRow>>;
+  readonly volumes: Topic<Filter, TruncatedList<VolumeRow>>;
   /** Changing `round` repeats the audit. */
   readonly audit: Topic<{ readonly namespace: string; readonly round: number }, RiskView>;
-  readonly snapshots: Topic<Filter, Listed<SnapshotRow>>;
-  readonly services: Topic<Filter, Listed<ServiceRow>>;
-  readonly nodes: Topic<Filter, Listed<NodeRow>>;
+  readonly snapshots: Topic<Filter, TruncatedList<SnapshotRow>>;
+  readonly services: Topic<Filter, TruncatedList<ServiceRow>>;
+  readonly nodes: Topic<Filter, TruncatedList<NodeRow>>;
   readonly logs: Topic<Ref & { readonly previous: boolean }, LogBatch>;
   /** The output is in base64. */
   readonly shell: Topic<Ref & { readonly container: string }, string, ShellInput>;

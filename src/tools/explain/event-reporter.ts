@@ -18,7 +18,7 @@ import { logKey, type Facts } from './plan/facts.ts';
 import type { ClusterEvent } from './plan/cluster-event.ts';
 import { newCrashes, describeChange } from './plan/describe-change.ts';
 import { describeNextMember, describeWaits } from './plan/describe-waits.ts';
-import { readFills } from './read-fills.ts';
+import { readClaimUsage } from './read-fills.ts';
 import { withSetDefaults } from './read-for-kind.ts';
 import { readLog } from './read-logs.ts';
 import { explainAll } from './why.ts';
@@ -116,7 +116,7 @@ export class EventReporter {
   look(): void {
     const facts = this.#facts();
     if (this.#looks++ % POLLS_TO_MEASURE === 0) {
-      void readFills(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
+      void readClaimUsage(this.#options.client, facts.pods).then((fills) => (this.#fills = fills));
     }
     this.#reportTurns(facts.sets ?? []);
     for (const [key, clusterEvent] of explainAll(facts).flatMap((one) => [...describeWaits(one)])) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { buildSet } from '../../statefulset/controller/plan/testing/set-builder.ts';
-import { notesOnNamesake } from './forecast.ts';
+import { notesOnSameNamedSet } from './forecast.ts';
 import { memberOf, observed } from './plan/facts.fixture.ts';
 import { writeStep } from './written.ts';
 
@@ -10,7 +10,7 @@ it('a manifest that still has the kind StatefulSet gets a warning first', () => 
     const owner = { apiVersion: 'v1', kind, name: 'web', uid: 'other', controller: true };
     const pod = memberOf(set, 0);
     const pods = [{ ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } }];
-    return notesOnNamesake(set, pods, writeStep);
+    return notesOnSameNamedSet(set, pods, writeStep);
   };
   expect(notesWith('OrdinalSet')?.[0]).toMatch(/^warning: Helm .* delete the running OrdinalSet/);
   expect(notesWith('ReplicaSet')).toBeUndefined();

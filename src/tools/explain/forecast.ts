@@ -17,8 +17,8 @@ import type { Client } from '../../core/client/client.ts';
 import { ordinalSetKind, STATEFUL_SETS } from '../../statefulset/controller/set-kind.ts';
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
-import { wordsFor } from './plan/command.ts';
-import { warningsOfRelease } from './plan/deleted-claims.ts';
+import { objectArguments } from './plan/command.ts';
+import { terminatingClaimWarnings } from './plan/deleted-claims.ts';
 import { checkReplacement } from '../../statefulset/controller/acceptance/check-replacement.ts';
 import type { Facts } from './plan/facts.ts';
 import {
@@ -33,7 +33,7 @@ import { immutableChanges } from './plan/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';
-import { placeManifest, tryApply, tryCreate } from './try-apply.ts';
+import { locateManifest, tryApply, tryCreate } from './try-apply.ts';
 import { notesOnRollout } from './unfinished-rollout.ts';
 import { writeForecast, writeStep, type WriteStep } from './written.ts';
 
@@ -69,10 +69,10 @@ export interface ForecastOptions {
   readonly foresee?: (
     wanted: KubernetesObject,
     live: KubernetesObject | undefined,
-  ) => Foreseen | undefined;
+  ) => OperatorForecast | undefined;
 }
 
-export interface Foreseen {
+export interface OperatorForecast {
   /** The final state of the operator's sets. Each gets a forecast after the custom resource. */
   readonly sets: readonly KubernetesObject[];
   readonly notes: readonly string[];
@@ -161,9 +161,9 @@ interface Target {
 async function forecastOne(
   manifest: KubernetesObject,
   { client, kind, namespace, clock, write, foresee, applied, given, manifests }: Target,
-): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<Foreseen, 'sets'>>> {
+): Promise<Omit<Forecast, 'object' | 'namespace'> & Partial<Pick<OperatorForecast, 'sets'>>> {
   const nowMs = clock.now();
-  const { placed, path } = placeManifest(manifest, kind, namespace);
+  const { placed, path } = locateManifest(manifest, kind, namespace);
   const { live, wanted, refusal, untried } = await tryApply(placed, {
     client,
     path,
@@ -214,7 +214,8 @@ async function forecastOne(
   if (faults.length > 0) return { ...known, change: 'refused', refusal: faults.join('; ') };
   const { facts } = await readFacts({ client, namespace, nowMs, forPodsToCome: true });
   const spansClusters = [live, wantedSet].some((set) => set && isDivided(set));
-  const taken = live || spansClusters ? undefined : notesOnNamesake(wantedSet, facts.pods, write);
+  const taken =
+    live || spansClusters ? undefined : notesOnSameNamedSet(wantedSet, facts.pods, write);
   if (taken) return { ...known, notes: taken };
   const running = live && kindOfSet.read(runningSet(live, facts));
   const claim = (name: string) => facts.claims?.find((one) => nameOf(one) === name);
@@ -262,7 +263,7 @@ async function notesOnClaims(
   const found = await Promise.all(
     names.map((name) => api.get({ namespace, name }).catch(ignoring(isNotFoundOrForbidden))),
   );
-  return warningsOfRelease(
+  return terminatingClaimWarnings(
     found.filter((one) => one !== undefined),
     'its pods',
   );
@@ -272,7 +273,7 @@ async function notesOnClaims(
  * Warns if a set of the other kind (StatefulSet or OrdinalSet) with the same name already owns the
  * pods that `set` would need.
  */
-export function notesOnNamesake(
+export function notesOnSameNamedSet(
   set: AnySet,
   pods: readonly Pod[],
   write: WriteStep,
@@ -281,7 +282,7 @@ export function notesOnNamesake(
   const isOfNamesake = (pod: Pod) =>
     controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === nameOf(set);
   if (!pods.some(isOfNamesake)) return undefined;
-  const args = ['adopt', ...wordsFor({ ...set, kind })];
+  const args = ['adopt', ...objectArguments({ ...set, kind })];
   const [command] = write({ how: '', commands: [{ program: 'ordinal', args }] }).commands;
   return [
     `warning: Helm and tools that prune would delete the running ${kind}; check the kind in the manifest`,

@@ -8,7 +8,7 @@ import {
   type NodeSummary,
 } from '../../core/client/node-summary.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
-import type { VolumeFill } from './plan/facts.ts';
+import type { ClaimUsageStats } from './plan/facts.ts';
 
 /** Limits the requests, because each stats summary covers all pods of its node. */
 const NODES_MAX = 10;
@@ -19,10 +19,10 @@ const TIMEOUT_MS = 2000;
  * Returns usage by `namespace/claim`, reading unready pods first. Few users have the permission
  * (nodes/proxy), so unreadable volumes are omitted.
  */
-export async function readFills(
+export async function readClaimUsage(
   client: Client,
   pods: readonly Pod[],
-): Promise<ReadonlyMap<string, VolumeFill>> {
+): Promise<ReadonlyMap<string, ClaimUsageStats>> {
   const names = pods
     .filter((pod) => claimNames(pod).length > 0)
     .toSorted((left, right) => Number(isRunningReady(left)) - Number(isRunningReady(right)))
@@ -35,8 +35,8 @@ export async function readFills(
   return claimUsageIn(summaries);
 }
 
-export function claimUsageIn(summaries: readonly NodeSummary[]): Map<string, VolumeFill> {
-  const fills = new Map<string, VolumeFill>();
+export function claimUsageIn(summaries: readonly NodeSummary[]): Map<string, ClaimUsageStats> {
+  const fills = new Map<string, ClaimUsageStats>();
   for (const { key, stats } of summaries.flatMap(mountedClaims)) {
     const { capacityBytes, availableBytes } = stats;
     if (capacityBytes === undefined || availableBytes === undefined) continue;

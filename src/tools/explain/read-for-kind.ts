@@ -29,9 +29,9 @@ import type { ExplainedKind } from './plan/explain-any.ts';
 import { isFull } from './plan/explain-full-volume.ts';
 import type { Facts } from './plan/facts.ts';
 import { readFacts, readRoles, readServer, unlessForbidden } from './read-facts.ts';
-import { readFills } from './read-fills.ts';
+import { readClaimUsage } from './read-fills.ts';
 
-export interface Question {
+export interface FactsRequest {
   readonly client: Client;
   readonly nowMs: number;
   /** Undefined for all namespaces. */
@@ -41,14 +41,14 @@ export interface Question {
   readonly name: string | undefined;
 }
 
-export interface Read {
+export interface FactsResult {
   readonly facts: Facts;
   /** Resources that the reader may not see. */
   readonly unread: readonly string[];
 }
 
 /** Throws StatusError where the reader may not see pods, or the kind that is asked for. */
-export async function readForKind(question: Question): Promise<Read> {
+export async function readForKind(question: FactsRequest): Promise<FactsResult> {
   const { client, namespace, nowMs, kind, name } = question;
   if (kind === 'Node') return readForNodes(question);
   if (kind === 'CustomResourceDefinition') return readForDefinitions(question);
@@ -84,7 +84,7 @@ export async function readForKind(question: Question): Promise<Read> {
   ]);
   const { daemonSets = [], ingresses = [] } = lists;
   const asked = base.facts.pods.filter(isWanted);
-  const fills = readFills(client, asked.length > 0 ? asked : base.facts.pods);
+  const fills = readClaimUsage(client, asked.length > 0 ? asked : base.facts.pods);
   const more = await allOf({
     fills,
     roles: ordinal.some(isDivided) ? readRoles(client, selection) : undefined,
@@ -116,7 +116,7 @@ const WITH_CLAIMS: readonly (ExplainedKind | undefined)[] = [
  * Reads the Released volumes that are retained. They only add notes, and few users may list them,
  * so a missing permission is not reported.
  */
-async function readReleased({ client, kind }: Question, { claims, volumes }: Facts) {
+async function readReleased({ client, kind }: FactsRequest, { claims, volumes }: Facts) {
   if (!claims?.length || !WITH_CLAIMS.includes(kind)) return undefined;
   const all =
     volumes ?? (await listOf(client, persistentVolumes, {}).catch(ignoring(isNotFoundOrForbidden)));
@@ -175,7 +175,7 @@ async function listOrdinalSets(client: Client, selection: ListSelection): Promis
 }
 
 async function oneOrAll<T extends KubernetesObject>(
-  { client, name }: Question,
+  { client, name }: FactsRequest,
   resource: ResourceDefinition<T>,
 ): Promise<T[]> {
   return name === undefined
@@ -183,7 +183,7 @@ async function oneOrAll<T extends KubernetesObject>(
     : [await client.resource(resource).get({ name })];
 }
 
-async function readForNodes(question: Question): Promise<Read> {
+async function readForNodes(question: FactsRequest): Promise<FactsResult> {
   const { client, nowMs, name } = question;
   const unread: string[] = [];
   const onIt = name === undefined ? {} : { fieldSelector: `spec.nodeName=${name}` };
@@ -198,7 +198,7 @@ async function readForNodes(question: Question): Promise<Read> {
 }
 
 /** For a single CRD, also reads the backends of its conversion webhook. */
-async function readForDefinitions(question: Question): Promise<Read> {
+async function readForDefinitions(question: FactsRequest): Promise<FactsResult> {
   const { client, nowMs, name } = question;
   const definitions = await oneOrAll(question, others.customResourceDefinitions);
   const webhook = definitions[0]?.spec.conversion?.webhook?.clientConfig?.service;

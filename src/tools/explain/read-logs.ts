@@ -4,7 +4,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/ob
 import { redact, redactNamed, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
-import { LOOP } from './plan/explain-crash.ts';
+import { CRASH_LOOP_THRESHOLDS } from './plan/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
 import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
 
@@ -58,7 +58,7 @@ function crashesOf(pod: Pod): Crash[] {
 
 function isCrashed({ state, lastState, restartCount }: ContainerStatus): boolean {
   if (state?.running)
-    return restartCount >= LOOP.restartsMin && lastState?.terminated !== undefined;
+    return restartCount >= CRASH_LOOP_THRESHOLDS.restartsMin && lastState?.terminated !== undefined;
   // If a container is waiting to restart, its last exit counts as a crash, whatever the exit code.
   if (state?.waiting) return lastState?.terminated !== undefined;
   return (state?.terminated?.exitCode ?? 0) !== 0;

@@ -173,7 +173,7 @@ export const NO_NAMESPACE = 'its namespace does not exist yet';
 export const NO_PERMISSION = 'you have no permission to change it';
 
 /** Puts the manifest into the namespace, or into none, and returns the path of its collection. */
-export function placeManifest(manifest: KubernetesObject, kind: ServedKind, namespace?: string) {
+export function locateManifest(manifest: KubernetesObject, kind: ServedKind, namespace?: string) {
   const { namespace: _given, ...metadata } = manifest.metadata;
   const place = namespace === undefined ? {} : { namespace };
   const scope = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;

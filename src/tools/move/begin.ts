@@ -9,7 +9,7 @@ import { copyRequestOf } from './copy-order.ts';
 import type { PodOperations } from './pod-operations.ts';
 import { overriddenFieldManagersOf } from './plan/held-owners.ts';
 import { emptyTargetSet } from './plan/new-objects.ts';
-import { obstaclesOf, remarksOn, sharedClaims } from './plan/obstacles.ts';
+import { obstaclesOf, moveWarningsOf, sharedClaims } from './plan/obstacles.ts';
 import type { Survey, MoveSettings } from './plan/obstacles.ts';
 import {
   annotationOf,
@@ -26,7 +26,7 @@ import {
   type MoveRecord,
 } from '../../core/api/ordinal/move-record.ts';
 import { hasOverriddenFields, overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
-import { gatePatch } from './plan/placeholders.ts';
+import { schedulingGatePatch } from './plan/placeholders.ts';
 import { hashesOf } from './plan/updates.ts';
 import { changeSet, patchSet, objectNameOf, readSet, setClientOf, isSameSet } from './site.ts';
 import { surveyClusters, type Route } from './survey.ts';
@@ -83,7 +83,7 @@ export async function beginMove(
       .catch(ignoring(isNotFound));
     return false;
   }
-  for (const remark of remarksOn(survey, options)) options.warn(remark);
+  for (const remark of moveWarningsOf(survey, options)) options.warn(remark);
   await createTargetObjects(route, survey, options.warn);
   const away = await makeTwin(route, survey, options);
   const record: MoveRecord = {
@@ -116,7 +116,7 @@ async function makeTwin(
       ? annotationOf(twin, PLACEHOLDER_FOR_ANNOTATION)!
       : uidOf(set);
     const annotations = { [PLACEHOLDER_FOR_ANNOTATION]: mark };
-    const spec = { ...overriddenFieldsPatch(twin, shape), ...gatePatch(twin, false) };
+    const spec = { ...overriddenFieldsPatch(twin, shape), ...schedulingGatePatch(twin, false) };
     twin = await changeSet(to, twin, { annotations, spec });
   } else {
     const classes = { known: survey.target.classes, chosen: settings.storageClass };

@@ -25,7 +25,7 @@ import { drainBudgetNameOf } from './plan/budgets.ts';
 import { ownersAfterMove } from './plan/held-owners.ts';
 import { COPIED_FROM } from './plan/new-objects.ts';
 import type { SideView, View } from './plan/view.ts';
-import { gatePatch } from './plan/placeholders.ts';
+import { schedulingGatePatch } from './plan/placeholders.ts';
 import { overriddenFieldsPatch, specForRunning } from './plan/shape.ts';
 import { changeSet, deletePod, type MoveCluster } from './site.ts';
 
@@ -44,7 +44,7 @@ export async function finishMove(
   // again, so that applying the old manifest cannot attach the remaining PVCs to new pods.
   if (!hasMovedGate(empty.spec?.template.spec)) {
     const shape = overriddenFieldsPatch(empty, specForRunning(empty.kind, record.own, []));
-    const spec = { ...shape, ...gatePatch(empty, true) };
+    const spec = { ...shape, ...schedulingGatePatch(empty, true) };
     return void (await changeSet(sites[left], empty, { spec }));
   }
   await release(sites.away, away, record);
@@ -94,12 +94,12 @@ export async function finishMoveAtSource(
 }
 
 async function release(site: MoveCluster, side: SideView, record: MoveRecord): Promise<void> {
-  await releaseHolds(site, side, record);
+  await releaseBudgetAndClaims(site, side, record);
   for (const pod of side.placeholders) await deletePod(site, pod);
 }
 
 /** Removes the PodDisruptionBudget of the move, and its owner references on PVCs. */
-export async function releaseHolds(
+export async function releaseBudgetAndClaims(
   site: MoveCluster,
   side: SideView,
   record: MoveRecord,

@@ -30,7 +30,7 @@ import { checkTools } from '../../core/volume-copy/volume-archive.ts';
 import { timeoutOf, type OperationContext } from '../../core/volume-copy/operation-context.ts';
 import { runHook } from '../../core/workload/run-hook.ts';
 import type { Copy, CopyRequest, PodOperations } from './pod-operations.ts';
-import { COPIES_FOR } from './plan/claim-users.ts';
+import { COPIES_FOR_LABEL } from './plan/claim-users.ts';
 import type { MoveCluster } from './site.ts';
 import { checkTarget } from './target-admission.ts';
 import { humanDuration } from '../../core/api/meta/duration.ts';
@@ -62,7 +62,7 @@ export function helperPodOperations(options: HelperPodOptions): PodOperations {
   return {
     async fence({ client }) {
       const { namespace } = set;
-      const ours = { namespace, labelSelector: `${COPIES_FOR}=${markOf(set)}` };
+      const ours = { namespace, labelSelector: `${COPIES_FOR_LABEL}=${markOf(set)}` };
       const left = await client.resource(jobs).list(ours);
       for (const job of left.items) {
         await client
@@ -112,7 +112,7 @@ function helperRequests({ clusterOf, set }: HelperPodOptions) {
     const common = (role: Role) => ({
       namespace: set.namespace,
       volumes: mountAll(mountsOf(claims), { readOnly: role === 'send' }),
-      labels: { [COPIES_FOR]: markOf(set), [ROLE]: role },
+      labels: { [COPIES_FOR_LABEL]: markOf(set), [ROLE]: role },
       memoryLimit: MEMORY_LIMIT,
       findUser,
     });

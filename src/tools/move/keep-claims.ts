@@ -8,7 +8,7 @@ import { isNamespace, keptClaims } from './plan/kept-claims.ts';
 import type { SideView } from './plan/view.ts';
 import type { MoveCluster } from './site.ts';
 
-export async function keepClaims(site: MoveCluster, claims: readonly PersistentVolumeClaim[]) {
+export async function protectClaims(site: MoveCluster, claims: readonly PersistentVolumeClaim[]) {
   const name = namespaceOf(claims[0]!);
   const uid = uidOf(await site.client.resource(namespaces).get({ name }));
   const owner = { apiVersion: 'v1', kind: 'Namespace', name, uid };

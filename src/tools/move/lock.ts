@@ -28,7 +28,7 @@ export interface LockOptions {
   readonly signal: AbortSignal;
 }
 
-export const anotherMover = ({ name }: SetName) =>
+export const moveBusyError = ({ name }: SetName) =>
   new OrdinalError('ORD_MOVE_BUSY', `another command is moving ${name}`, {
     action: 'wait until it has finished, or stop it',
   });
@@ -57,10 +57,10 @@ export async function lock(site: MoveCluster, set: SetName, options: LockOptions
     await sleep(clock, POLL_MS, signal);
     signal.throwIfAborted();
     seen = await read();
-    if (seen && times.add(seen.spec?.renewTime).size > 2) throw anotherMover(set);
+    if (seen && times.add(seen.spec?.renewTime).size > 2) throw moveBusyError(set);
   }
   await write(seen).catch((error: unknown) => {
-    throw isConflict(error) || isAlreadyExists(error) ? anotherMover(set) : error;
+    throw isConflict(error) || isAlreadyExists(error) ? moveBusyError(set) : error;
   });
   const ending = new AbortController();
   const renew = async () => {

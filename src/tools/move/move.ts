@@ -18,10 +18,10 @@ import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
 import { beginMove } from './begin.ts';
 import { createTargetObjects } from './bring-objects.ts';
 import { VolumeTransfer, type Pass } from './carrier.ts';
-import { finishMove, finishMoveAtSource, releaseHolds } from './end.ts';
-import { keepClaims } from './keep-claims.ts';
+import { finishMove, finishMoveAtSource, releaseBudgetAndClaims } from './end.ts';
+import { protectClaims } from './keep-claims.ts';
 import type { PodOperations } from './pod-operations.ts';
-import { anotherMover, lock } from './lock.ts';
+import { moveBusyError, lock } from './lock.ts';
 import { drainBlockingBudget } from './plan/new-objects.ts';
 import { nextStep } from './plan/next-step.ts';
 import type { Transfer, Step, View } from './plan/view.ts';
@@ -53,7 +53,7 @@ import {
   type MoveInProgress,
 } from './situation.ts';
 import { surveyClusters } from './survey.ts';
-import { Waiter } from './waiter.ts';
+import { MovePoller } from './waiter.ts';
 
 export type MoveEvent =
   | { readonly type: 'waits'; readonly what: string }
@@ -126,7 +126,7 @@ class Mover {
   readonly carrier: VolumeTransfer;
   readonly #request: MoveRequest;
   readonly #options: MoveOptions;
-  #waiter: Waiter;
+  #waiter: MovePoller;
   /** The UIDs of the sets that were seen with this command's mover ID. */
   readonly #taken = new Set<string>();
   #isFenced = false;
@@ -221,7 +221,7 @@ class Mover {
     for (const side of sides) {
       const set = sets[side];
       if (this.#isOurs(set)) this.#taken.add(uidOf(set));
-      else if (this.#taken.has(uidOf(set))) throw anotherMover(this.#request.name);
+      else if (this.#taken.has(uidOf(set))) throw moveBusyError(this.#request.name);
       else {
         await changeSet(sites[side], set, {
           annotations: { [MOVE_OWNER_ANNOTATION]: this.#options.mover },
@@ -340,12 +340,12 @@ class Mover {
     // it has just created, because nobody else will.
     const now = await readMoveState(this.#request);
     if (now.type === 'under-way' && !now.record.isEnding) return;
-    await releaseHolds(site, await readSideView(site, set), view.record);
+    await releaseBudgetAndClaims(site, await readSideView(site, set), view.record);
   }
 
   async #keepClaims(site: MoveCluster, claims: readonly PersistentVolumeClaim[]): Promise<void> {
     try {
-      await keepClaims(site, claims);
+      await protectClaims(site, claims);
     } catch (error) {
       if (!isForbidden(error) && !isInvalid(error)) throw error;
       this.#cannotKeepClaims = true;
@@ -446,10 +446,10 @@ class Mover {
     }
   }
 
-  #waiterFor(limits: Pick<MoveOptions, 'signal' | 'timeoutMs'>): Waiter {
+  #waiterFor(limits: Pick<MoveOptions, 'signal' | 'timeoutMs'>): MovePoller {
     const { clock, tell } = this.#options;
     const onLongWait = (what: string) => tell({ type: 'waits', what });
-    return new Waiter({ ...limits, clock, onLongWait, onIdle: () => this.carrier.age() });
+    return new MovePoller({ ...limits, clock, onLongWait, onIdle: () => this.carrier.age() });
   }
 }
 

@@ -4,7 +4,7 @@ import { checkAdmission, refuseObstacles } from './begin.ts';
 import { copyRequestOf } from './copy-order.ts';
 import type { PodOperations } from './pod-operations.ts';
 import type { ForecastFacts } from './plan/forecast.ts';
-import { remarksOn, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
+import { moveWarningsOf, sharedClaims, type MoveSettings } from './plan/obstacles.ts';
 import {
   overriddenFieldsOf,
   membersOnSide,
@@ -62,6 +62,6 @@ export async function preview(
     record,
     ordinals: membersOf(record).toReversed(),
     objects: [...objects, ...exported, `${set.kind}/${nameOf(set)}`],
-    remarks: remarksOn(survey, settings),
+    remarks: moveWarningsOf(survey, settings),
   };
 }

@@ -20,7 +20,7 @@ export interface WaiterOptions {
   readonly onIdle: () => void;
 }
 
-export class Waiter {
+export class MovePoller {
   readonly signal: AbortSignal;
   readonly #options: WaiterOptions;
   #waiting: { what: string; sinceMs: number; isTold: boolean } | undefined;

@@ -6,7 +6,12 @@ import type { Client } from '../../core/client/client.ts';
 import { retryOnConflict } from '../../core/client/retry-on-conflict.ts';
 import { apiOf } from './find-owners.ts';
 import { FIELD_MANAGER, isSuspendedFor, resumeCommands, resumePatch } from './plan/suspension.ts';
-import { suspendCommands, suspendPatch, type Owner, type Purpose } from './plan/suspension.ts';
+import {
+  suspendCommands,
+  suspendPatch,
+  type Owner,
+  type SuspensionPurpose,
+} from './plan/suspension.ts';
 import { isSuspended, otherPurposesOf, scaleDownHarm } from './plan/suspension.ts';
 
 /**
@@ -16,7 +21,7 @@ import { isSuspended, otherPurposesOf, scaleDownHarm } from './plan/suspension.t
 const CONFLICTS_MAX = 10;
 
 export interface Suspension {
-  readonly purpose: Purpose;
+  readonly purpose: SuspensionPurpose;
   readonly owners: readonly Owner[];
   readonly report: (message: string) => void;
 }

@@ -18,7 +18,7 @@ import {
   claimOfVolume,
   formerClaimOf,
   isBeingReassigned,
-  markedClaim,
+  claimWithMetadata,
   nextStep,
   type Request,
   type Snapshot,
@@ -60,7 +60,7 @@ export async function reassignVolume(request: Request, options: ReassignOptions)
     const snapshot = await readSnapshot(client, request, volumeName);
     volumeName = snapshot.volume && nameOf(snapshot.volume);
     const step = nextStep(snapshot, request);
-    const marked = markedClaim(snapshot);
+    const marked = claimWithMetadata(snapshot);
     // Owners are reported before running pods, because an owner would undo the scale-down that the
     // user does to stop those pods.
     if (

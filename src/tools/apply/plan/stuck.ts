@@ -1,5 +1,10 @@
 // Decides from the answers of `why` whether waiting longer for a rollout makes sense.
-import { isIntended, needsUser, type Explanation, type Reason } from '../../explain/plan/reason.ts';
+import {
+  isIntendedWait,
+  needsUser,
+  type Explanation,
+  type Reason,
+} from '../../explain/plan/reason.ts';
 
 /** Pods often crash a few times while the servers that they need are starting. */
 const PATIENCE_MS = 30_000;
@@ -25,6 +30,6 @@ export function judgeWaits(answers: readonly Answer[], before: StuckSince, nowMs
     const forMs = nowMs - (troubles.get(object) ?? nowMs);
     return forMs >= (reason === 'ProbeFails' ? PROBE_PATIENCE_MS : PATIENCE_MS);
   });
-  const isHeld = waits.length > 0 && waits.every(([, wait]) => isIntended(wait));
+  const isHeld = waits.length > 0 && waits.every(([, wait]) => isIntendedWait(wait));
   return { troubles, isStuck, isHeld };
 }

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { RULES, type Problem, type RuleName } from '../../lint/plan/finding.ts';
 import { TRAITS } from '../../lint/plan/rule-traits.ts';
 import type { Deleters } from '../../owners/plan/deleters.ts';
-import type { Backups, Search } from './backups/find-backups.ts';
+import type { Backups, SearchedTools } from './backups/find-backups.ts';
 import type { VolumeContent } from './content.ts';
 import type { Store } from './databases.ts';
 import type { Inventory } from './inventory.ts';
@@ -53,7 +53,7 @@ export interface Facts {
   /** The objects for the rules of `lint`. */
   readonly manifests: readonly KubernetesObject[];
   readonly stores: readonly Store[];
-  readonly search: Search;
+  readonly search: SearchedTools;
   readonly nowMs: number;
   /** The maximum age of a backup. If absent, it is derived from each backup's schedule. */
   readonly maxAgeMs?: number | undefined;

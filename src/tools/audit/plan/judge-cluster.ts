@@ -16,7 +16,7 @@ import {
 import type { Inventory } from './inventory.ts';
 import { objectFinder } from './operators.ts';
 import { backups, mergeDatabaseFindings, mergeExpendableFindings } from './rules/backups.ts';
-import { filesOnNodes, persistenceOff } from './rules/databases.ts';
+import { dataOnNodesRule, persistenceOffRule } from './rules/databases.ts';
 import { deletedOnUninstall, terminatingClaims } from './rules/deletions.ts';
 import { backupsBesideData, suspendedBackups } from './rules/fragile-backups.ts';
 import { nearlyFull } from './rules/nearly-full.ts';
@@ -44,11 +44,11 @@ export interface Judgement {
 const REPORTED_BY: Record<OwnRuleName, readonly AuditRule[]> = {
   'restore-unfinished': [restoresUnfinished],
   'pvc-terminating': [terminatingClaims],
-  'no-backup': [backups, filesOnNodes],
+  'no-backup': [backups, dataOnNodesRule],
   'backup-too-old': [backups],
   'backup-suspended': [suspendedBackups],
   'backup-beside-data': [backupsBesideData],
-  'persistence-off': [persistenceOff],
+  'persistence-off': [persistenceOffRule],
   'volume-nearly-full': [nearlyFull],
   'members-on-one-node': [membersOnOneNode],
   'volume-released': [releasedVolumes],

@@ -15,7 +15,7 @@ import {
 import type { Usage } from '../../../core/api/storage/volume-usage.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { labelOf } from '../../lint/plan/object-names.ts';
-import { podsOf } from '../../lint/plan/workload.ts';
+import { podWorkloadOf } from '../../lint/plan/workload.ts';
 import { createdMsOf, listOf, WORKLOAD_RESOURCES, type Inventory } from './inventory.ts';
 import { operatorFinder, type OperatorResource } from './operators.ts';
 
@@ -70,8 +70,8 @@ export function volumesOf(inventory: Inventory): Volume[] {
 
 function referencesIn(inventory: Inventory) {
   const workloads = new Map<string, KubernetesObject[]>();
-  const sets = new Map<string, ReturnType<typeof podsOf>>();
-  for (const workload of listOf(inventory, ...WORKLOAD_RESOURCES).map(podsOf)) {
+  const sets = new Map<string, ReturnType<typeof podWorkloadOf>>();
+  for (const workload of listOf(inventory, ...WORKLOAD_RESOURCES).map(podWorkloadOf)) {
     const { object, namespace } = workload;
     for (const { claims, template, volume } of workload.disks) {
       for (const name of claims) append(workloads, `${namespace}/${name}`, object);
@@ -87,7 +87,7 @@ function referencesIn(inventory: Inventory) {
   return { workloads, sets };
 }
 
-export const POSSIBLE_USERS = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
+export const CLAIM_USER_RESOURCES = ['pods', 'cronjobs.batch', ...WORKLOAD_RESOURCES];
 
 export const isUsed = ({ pods, workloads }: Volume) => pods.length + workloads.length > 0;
 

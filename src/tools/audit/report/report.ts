@@ -2,7 +2,7 @@
 import type { Content } from '../../catalog/plan/contents.ts';
 import type { UnreadResource } from '../plan/inventory.ts';
 import type { WrittenFinding } from '../../lint/report/report.ts';
-import type { Search } from '../plan/backups/find-backups.ts';
+import type { SearchedTools } from '../plan/backups/find-backups.ts';
 import { INLINE_STORAGE } from '../plan/databases.ts';
 import type { AuditRuleName } from '../plan/finding.ts';
 
@@ -50,7 +50,7 @@ export interface AuditReport {
   readonly accepted: readonly (Finding & { readonly reason: string })[];
   /** The worst first. */
   readonly volumes: readonly VolumeRow[];
-  readonly backupTools: Search;
+  readonly backupTools: SearchedTools;
   /** `accepted` is the user's reason. */
   readonly notExamined: readonly (UnreadResource & { readonly accepted?: string })[];
   /** The namespace is absent if all were examined. */

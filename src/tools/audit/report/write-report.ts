@@ -16,7 +16,7 @@ import { append } from '../../../core/base/pure/lists.ts';
 import type { Command } from '../../lint/plan/finding.ts';
 import { identityOf, labelOf } from '../../lint/plan/object-names.ts';
 import type { WrittenStep } from '../../lint/report/report.ts';
-import { nodeLoss } from '../../owners/plan/deleters.ts';
+import { nodeLossEvents } from '../../owners/plan/deleters.ts';
 import { inlineVolumesOf, type InlineVolume } from '../plan/databases.ts';
 import type { AuditedVolume, AuditFinding, Facts } from '../plan/finding.ts';
 import { objectsOf, WORKLOAD_RESOURCES } from '../plan/inventory.ts';
@@ -148,7 +148,7 @@ const releasedRow = (volume: PersistentVolume): Omit<VolumeRow, 'findings'> => (
   reclaimPolicy: volume.spec?.persistentVolumeReclaimPolicy ?? null,
   backup: 'unknown',
   lastBackup: null,
-  deletedBy: nodeLoss(volume),
+  deletedBy: nodeLossEvents(volume),
 });
 
 /** The row of a volume that has no PVC. */

@@ -18,8 +18,8 @@ import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import { backupBeingWritten } from '../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { backUpFromSnapshots, type NamespaceBackup } from './backup-snapshots.ts';
-import { backUpWithoutSnapshots, REPAIR_MEMBER } from './backup-stopped.ts';
-import { copyInUse } from './copy-directly.ts';
+import { backUpWithoutSnapshots, REPAIR_MEMBER_ADVICE } from './backup-stopped.ts';
+import { copyWhileInUse } from './copy-directly.ts';
 import { claimsOfSameApplications } from './plan-copies.ts';
 import { discardVolumes } from './write-volumes.ts';
 import { isExcluded } from '../plan/excluded-claims.ts';
@@ -146,7 +146,7 @@ async function dropUnconfirmed(
 const isLasting = (error: unknown) =>
   error instanceof OrdinalError &&
   (error.code === 'ORD_BACKUP_HOOK' ||
-    [WITHOUT_SNAPSHOTS, REPAIR_MEMBER].includes(error.action ?? ''));
+    [WITHOUT_SNAPSHOTS, REPAIR_MEMBER_ADVICE].includes(error.action ?? ''));
 
 function hasValidExclusions(claim: PersistentVolumeClaim, onFailure: OnFailure): boolean {
   try {
@@ -232,7 +232,7 @@ async function backUpRunning(
   if (direct.length === 0) return;
   const pods = await listPods(cluster.client, namespaceOf(direct[0]!));
   for (const user of claimUsers(direct, { objects, pods })) {
-    await copyInUse(cluster, { ...user, output, hooks }, work).catch((error: unknown) => {
+    await copyWhileInUse(cluster, { ...user, output, hooks }, work).catch((error: unknown) => {
       onFailure(user.claims, error);
     });
   }

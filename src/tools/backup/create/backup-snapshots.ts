@@ -19,7 +19,7 @@ import { withHooks } from './backup-hooks.ts';
 import { claimGroups } from './claim-groups.ts';
 import { claimUsers, type ClaimUser } from '../objects/claim-users.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { omissionTime } from './omitted-files.ts';
+import { omissionCutoff } from './omitted-files.ts';
 import type { BackupOutput } from './part-writer.ts';
 import type { BackupHooks } from './plan-hooks.ts';
 import { deleteRetainedCopies, stopRetainingVolumes } from './retained-copies.ts';
@@ -65,7 +65,7 @@ export async function backUpFromSnapshots(
   const [first] = users.map((user) => snapshotReaderRequest(cluster, user, output.volumes.helper));
   if (!first) return undefined;
   const plan = await planSnapshots(client, claimGroups(claims, objects));
-  const omitsUnchangedSince = mayOmit ? await omissionTime(claims, output.earlier) : undefined;
+  const omitsUnchangedSince = mayOmit ? await omissionCutoff(claims, output.earlier) : undefined;
   const template = await planHelper(client, first, work);
   // This Job has no pod. It owns the snapshots, which outlive the helpers of single members.
   const request = { namespace, name: newJobName(), template, parallelism: 0 };

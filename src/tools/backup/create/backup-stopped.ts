@@ -13,7 +13,7 @@ import type { NamespaceBackup } from './backup-snapshots.ts';
 import {
   preCopyWhileRunning,
   copyDeployment,
-  copyInUse,
+  copyWhileInUse,
   copyStopped,
   copyIfUnchanged,
 } from './copy-directly.ts';
@@ -39,7 +39,7 @@ const ATTEMPTS_MAX = 2;
  * The advice when an unready member prevents a copy. Errors with this advice are not retried,
  * because that would only stop the other members again.
  */
-export const REPAIR_MEMBER = 'run `ordinal why` for the unready member, or use snapshots';
+export const REPAIR_MEMBER_ADVICE = 'run `ordinal why` for the unready member, or use snapshots';
 /**
  * If an unready member fails with one of these errors, for example because its node is lost, the
  * other members can still be copied.
@@ -75,7 +75,7 @@ export async function backUpWithoutSnapshots(
     const deployment = await stoppableDeployments(cluster, { ...user, objects }, work);
     const copying = { ...user, output, hooks };
     if (deployment) await copyDeployment(cluster, { ...copying, stoppable: deployment }, work);
-    else await copyInUse(cluster, copying, work);
+    else await copyWhileInUse(cluster, copying, work);
   };
   const rest = users.filter(({ set }) => !set).flatMap((user) => user.claims);
   for (const user of await currentUsers(cluster, backup, rest))
@@ -138,7 +138,7 @@ type MembersBackup = ApplicationBackup & { readonly leadership: Leadership };
 /** Thrown when a member's volumes cannot be copied, because another member is not ready. */
 class MemberLeftOut extends OrdinalError {
   constructor(message: string) {
-    super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER });
+    super('ORD_BACKUP_STOP', message, { action: REPAIR_MEMBER_ADVICE });
   }
 }
 

@@ -19,7 +19,7 @@ import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { withHooks } from './backup-hooks.ts';
 import type { NamespaceBackup } from './backup-snapshots.ts';
 import type { Stoppable } from './stop-member.ts';
-import { watchChanges } from './watch-changes.ts';
+import { watchFileChanges } from './watch-changes.ts';
 import { discardVolumes } from './write-volumes.ts';
 
 export type DirectCopy = ClaimUser & Pick<NamespaceBackup, 'output' | 'hooks'>;
@@ -132,7 +132,7 @@ async function refuseDoomedClaims({ client }: OpenCluster, pod: Pod): Promise<vo
  * Copies volumes without stopping their pods. tar fails by itself if a file changes while it is
  * being read.
  */
-export async function copyInUse(
+export async function copyWhileInUse(
   cluster: OpenCluster,
   copying: DirectCopy,
   work: OperationContext,
@@ -143,7 +143,7 @@ export async function copyInUse(
     const isWatched = isInUse && !!output.volumes.copyAhead;
     if (isWatched) await output.volumes.copyAhead?.(helper, { claims }, work);
     await withHooks(cluster, { claims, hooks, work }, async () => {
-      const hasChanged = isWatched ? await watchChanges(helper, claims) : undefined;
+      const hasChanged = isWatched ? await watchFileChanges(helper, claims) : undefined;
       await output.volumes.write(helper, { claims }, work);
       if (!(await hasChanged?.())) return;
       for (const key of claims.map(keyOf))
@@ -176,7 +176,7 @@ export async function copyIfUnchanged(
 ): Promise<boolean> {
   const { claims, output, hooks } = copying;
   const writeWatched = async (helper: Shell) => {
-    const hasChanged = await watchChanges(helper, claims);
+    const hasChanged = await watchFileChanges(helper, claims);
     if (await hasChanged()) return false;
     try {
       await output.volumes.write(helper, { claims }, work);

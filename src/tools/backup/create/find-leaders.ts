@@ -79,7 +79,7 @@ export function hasBecomeFollower(leader: Pod, later: Pod): boolean {
  * Returns an ID for one leadership term. A restart of the leader counts as a new term, because the
  * leader was then elected again.
  */
-export function termOf(leader: Pod): string {
+export function leadershipTermOf(leader: Pod): string {
   const statuses = leader.status?.containerStatuses ?? [];
   return `${uidOf(leader)} ${statuses.reduce((sum, one) => sum + one.restartCount, 0)}`;
 }

@@ -12,7 +12,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
 import type { WatchEvent } from '../../../core/client/transport.ts';
 import { listPods } from '../objects/list-pods.ts';
-import { findLeaders, hasBecomeFollower, termOf } from './find-leaders.ts';
+import { findLeaders, hasBecomeFollower, leadershipTermOf } from './find-leaders.ts';
 
 /**
  * The polling interval. Polling is needed when a Service selects the leader, and when the user may
@@ -59,11 +59,11 @@ export async function followLeadership(
   const start = sets.length > 0 ? await listAll(api, { namespace }) : undefined;
   const first = start ? await read(start.items) : [];
   const isKnown = first.length > 0 || sets.some(({ spec }) => spec?.leader?.selector);
-  const terms = new Set(first.map(termOf));
+  const terms = new Set(first.map(leadershipTermOf));
   let change: string | undefined;
   let isPolled = isKnown;
   const note = (leaders: readonly Pod[]) => {
-    const successor = leaders.find((pod) => !terms.has(termOf(pod)));
+    const successor = leaders.find((pod) => !terms.has(leadershipTermOf(pod)));
     if (successor) change ??= `${nameOf(successor)} has become the leader`;
   };
   const isUnchanged = async (pods?: readonly Pod[]) => {

@@ -14,7 +14,7 @@ export class OmittedFileNeeded extends Error {}
  * Returns a ctime: snapshots may omit large files that have not changed since then. Undefined if
  * full snapshots are needed.
  */
-export async function omissionTime(
+export async function omissionCutoff(
   claims: readonly PersistentVolumeClaim[],
   earlier: PreviousBackup | undefined,
 ): Promise<number | undefined> {

@@ -9,7 +9,7 @@ import { coveredScopes } from '../objects/named-objects.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { findHistoryBreaks, unrecordedBackups } from '../retention/find-breaks.ts';
 import { historyBreakText, releaseCommand, restoreAdvice } from '../retention/holds.ts';
-import { measureUnrecorded } from '../retention/read-history.ts';
+import { measureLegacyBackups } from '../retention/read-history.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { volumeRecords, type ReadVolumes } from './volume-records.ts';
 import { inOrderOfTime } from '../format/future-backups.ts';
@@ -37,7 +37,7 @@ export async function withHistory(
       .filter(isClaim)
       .map((one) => [keyOf(one), Date.parse(one.metadata.creationTimestamp ?? '')]),
   );
-  const unrecorded = await measureUnrecorded(place, unrecordedBackups({ name, info, earlier }));
+  const unrecorded = await measureLegacyBackups(place, unrecordedBackups({ name, info, earlier }));
   const breaks = findHistoryBreaks({ name, info, earlier, createdMs, unrecorded });
   return { ...info, ...(breaks.length > 0 && { breaks }) };
 }

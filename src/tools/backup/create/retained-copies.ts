@@ -82,7 +82,7 @@ export async function volumeNamesOf(client: Client, namespace: string, claims: r
   });
 }
 
-/** Like `stopRetaining`, for the volumes that `volumeNamesOf` has returned. */
+/** Like `setContentPolicyDelete`, for the volumes that `volumeNamesOf` has returned. */
 export async function stopRetainingVolumes(client: Client, names: readonly string[]) {
   const change = async (name: string) => {
     const volume = await client.resource(persistentVolumes).get({ name });
@@ -107,7 +107,7 @@ async function setReclaimPolicyDelete(client: Client, volume: PersistentVolume):
  * Gives the content of a temporary snapshot the policy `Delete`, so that it is deleted with the
  * snapshot even if the command is killed. `deleteRetainedCopies` reports what this could not do.
  */
-export async function stopRetaining(
+export async function setContentPolicyDelete(
   client: Client,
   snapshot: VolumeSnapshot | VolumeGroupSnapshot,
 ): Promise<void> {

@@ -34,7 +34,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { stopRetaining } from './retained-copies.ts';
+import { setContentPolicyDelete } from './retained-copies.ts';
 import { driverOf, snapshotClasses, type SnapshotClass } from './snapshot-classes.ts';
 
 /** Snapshots of large volumes take their time. */
@@ -133,7 +133,7 @@ export async function takeSnapshots(
     }
     return await awaitAll(client, { taken, onFailure, isCutEnough: false }, work);
   } finally {
-    await Promise.all(created.map((snapshot) => stopRetaining(client, snapshot)));
+    await Promise.all(created.map((snapshot) => setContentPolicyDelete(client, snapshot)));
   }
 }
 

@@ -10,7 +10,7 @@ import { excludedPaths } from '../objects/exclusions.ts';
  * file has changed since the end of the first second. A raw volume has no file times, so it always
  * counts as changed.
  */
-export async function watchChanges(shell: Shell, claims: readonly PersistentVolumeClaim[]) {
+export async function watchFileChanges(shell: Shell, claims: readonly PersistentVolumeClaim[]) {
   if (claims.some((claim) => dataKindOf(claim) === 'raw')) return () => Promise.resolve(true);
   // After the flush, the next write through `mmap` changes the times of its file.
   const flush = `sync -f ${claims.map((_, index) => mountPathOf(index)).join(' ')}`;

@@ -3,7 +3,7 @@ import type { Secret } from '../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import { groupKindOf, titleOf } from '../objects/stored-objects.ts';
-import { isRestic, OWN_ACCESS } from '../plan/restic-names.ts';
+import { isRestic, NAMESPACE_ACCESS_NAME } from '../plan/restic-names.ts';
 import type { BackupObjects } from './backup-objects.ts';
 
 export function withoutCredentials(
@@ -15,7 +15,7 @@ export function withoutCredentials(
     if (groupKindOf(object) !== '/Secret') return false;
     const password = Buffer.from((object as Secret).data?.['RESTIC_PASSWORD'] ?? '', 'base64');
     const isOurs = password.length > 0 && password.toString() === environment['RESTIC_PASSWORD'];
-    return isOurs || nameOf(object) === OWN_ACCESS;
+    return isOurs || nameOf(object) === NAMESPACE_ACCESS_NAME;
   };
   const reason = 'it has credentials of this location, so it is not in the backup; keep a copy';
   const notes = read.objects.filter(opens).map((one) => ({ what: titleOf(one), reason }));

@@ -26,7 +26,7 @@ import {
   OBJECTS_FILE,
   OWNERS_FILE,
 } from '../format/backup-format.ts';
-import { RAW_FORMAT, scopeOf, SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
+import { RAW_FORMAT, scopeOf, SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { EXTENDED_FORMAT, isEncrypted } from '../format/backup-format.ts';
 import type { BackupInfo, ClusterIdentity, OmittedItem } from '../format/backup-format.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
@@ -37,7 +37,7 @@ import { groupKindOf, isClaim } from '../objects/stored-objects.ts';
 import type { NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { BackupOutput, PartWriterOptions } from './part-writer.ts';
 import { warnOfHistoryBreaks, withHistory } from './record-history.ts';
-import { describeRelated } from '../retention/read-history.ts';
+import { describeRelatedBackups } from '../retention/read-history.ts';
 import { removeOld } from '../retention/remove-old.ts';
 import type { RetentionPolicy } from '../retention/retention.ts';
 import { isSet } from '../objects/set-objects.ts';
@@ -95,7 +95,7 @@ export async function writeBackup(
   const draft = await place.create(name, work.warn);
   const written = { bytes: 0, newBytes: 0 };
   const idleWork = new DeferredTasks();
-  const describeEarlier = idleWork.add(() => describeRelated(place, scopeOf(name), names));
+  const describeEarlier = idleWork.add(() => describeRelatedBackups(place, scopeOf(name), names));
   idleWork.add(loadYamlWriter);
   const stopChecking = checkWhileWaiting(earlier, idleWork);
   const output = {
@@ -215,7 +215,7 @@ async function findEarlier(
 ): Promise<(PreviousBackup & { readonly info: BackupInfo }) | undefined> {
   let found;
   for (const backup of names.toReversed()) {
-    const description = await readDescription(place, backup).catch(unlessDamaged);
+    const description = await readDescription(place, backup).catch(ignoreDamaged);
     const isOwn = originOf(description?.info, here) === 'own';
     if (description && (isOwn || !found)) found = { ...description, place, backup };
     if (isOwn) break;

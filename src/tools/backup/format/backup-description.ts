@@ -6,7 +6,7 @@ import {
   INFO_FILE,
   parseSums,
   SUMS_FILE,
-  unlessDamaged,
+  ignoreDamaged,
   RELEASED_NAMESPACES_FILE,
 } from './backup-format.ts';
 import { isArchived, RELEASE_FILE, sha256, type BackupInfo, type Sums } from './backup-format.ts';
@@ -81,7 +81,7 @@ export async function describeBackups(
 }
 
 async function describeBackup(place: BackupLocation, name: string): Promise<DescribedBackup> {
-  const read = (file: string) => place.read(name, file).catch(unlessDamaged);
+  const read = (file: string) => place.read(name, file).catch(ignoreDamaged);
   const [release, namespaces] = await Promise.all([
     read(RELEASE_FILE),
     scopeOf(name) === 'all' ? read(RELEASED_NAMESPACES_FILE) : undefined,
@@ -93,7 +93,7 @@ async function describeBackup(place: BackupLocation, name: string): Promise<Desc
   };
   return await Promise.all([readDescription(place, name), readVerifications(place, name)]).then(
     ([description, verifications]) => ({ ...known, info: description?.info, verifications }),
-    (error: unknown) => ({ ...known, info: unlessDamaged(error), isArchived: isArchived(error) }),
+    (error: unknown) => ({ ...known, info: ignoreDamaged(error), isArchived: isArchived(error) }),
   );
 }
 
@@ -107,13 +107,13 @@ export const failureOf = ({ verifications = [] }: DescribedBackup) =>
   verifications.findLast(({ failure }) => failure !== undefined);
 
 export const isVerified = (backup: DescribedBackup) =>
-  isGood(backup) && !!backup.verifications?.length;
+  isUsableBackup(backup) && !!backup.verifications?.length;
 
 /**
  * Whether the description shows a usable backup: it is complete, is not data that a restore has
  * replaced, and has failed no verification.
  */
-export const isGood = (backup: DescribedBackup) =>
+export const isUsableBackup = (backup: DescribedBackup) =>
   !!backup.info && !isPartial(backup.info) && !backup.info.previous && !failureOf(backup);
 
 function parseInfo(text: Buffer): BackupInfo | undefined {

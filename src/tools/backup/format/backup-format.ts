@@ -297,7 +297,7 @@ export const isArchived = (error: unknown) =>
   error instanceof OrdinalError && error.code === 'ORD_BACKUP_ARCHIVED';
 
 /** For `catch`: a damaged or archived file counts as missing. All other errors are passed on. */
-export function unlessDamaged(error: unknown): undefined {
+export function ignoreDamaged(error: unknown): undefined {
   const isDamaged = error instanceof OrdinalError && error.code === 'ORD_BACKUP_DAMAGED';
   if (!isDamaged && !isArchived(error)) throw error;
 }

@@ -67,7 +67,7 @@ interface WithInfo {
 }
 
 /** Groups the backups by their cluster, in their order. Those that record none are left out. */
-export function byCluster<T extends WithInfo>(backups: readonly T[]): T[][] {
+export function groupByCluster<T extends WithInfo>(backups: readonly T[]): T[][] {
   let clusters: { identities: Map<string, ClusterIdentity>; members: Set<T> }[] = [];
   for (const backup of backups) {
     const identity = backup.info ? recordedIdentity(backup.info) : {};
@@ -94,7 +94,7 @@ export function byCluster<T extends WithInfo>(backups: readonly T[]): T[][] {
  */
 export function clusterLabels(backups: readonly WithInfo[]): Map<string, string> {
   return new Map(
-    byCluster(backups).flatMap((ofCluster) => {
+    groupByCluster(backups).flatMap((ofCluster) => {
       const identities = ofCluster.map(({ info }) => recordedIdentity(info!));
       const id = legacyClusterIdOf(identities.find(({ system }) => system) ?? identities[0]!);
       return ofCluster.map(({ name }) => [name, `${id}`.slice(0, 8)] as const);

@@ -29,7 +29,7 @@ import { identityOf, originOf } from './cluster-id.ts';
 import { keyError, openDecryption, type DecryptionOptions } from './encryption.ts';
 import { withFieldOwners, type FieldOwners } from './field-owners.ts';
 import { checkHistoryBreaks } from '../retention/holds.ts';
-import { describeRelated } from '../retention/read-history.ts';
+import { describeRelatedBackups } from '../retention/read-history.ts';
 import { failureText, lastBackup, type Preferences } from '../retention/last-backup.ts';
 import { parseNamespaceFacts, type NamespaceFacts } from '../objects/namespace-facts.ts';
 import type { OpenedLocation } from '../storage/open-place.ts';
@@ -220,7 +220,7 @@ export async function lastName(
     !info.cluster ||
     (info.setKind !== undefined) === isOperated;
   const nowMs = systemClock.now();
-  const related = inOrderOfTime(await describeRelated(place, scope ?? 'all', names), nowMs);
+  const related = inOrderOfTime(await describeRelatedBackups(place, scope ?? 'all', names), nowMs);
   const near = related.filter(({ name }) => isExact(name) || isWider(name));
   const ofKind = near.filter((one) => !isExact(one.name) || isOfKind(one));
   const candidates = scope === undefined ? ofKind : backupViewsWithScope(ofKind, scope);

@@ -3,7 +3,7 @@
 import { systemClock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { unlessDamaged, VERIFICATION_FILE } from './backup-format.ts';
+import { ignoreDamaged, VERIFICATION_FILE } from './backup-format.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 import { COMMAND_FAILED } from '../verify/plan/verdict.ts';
 
@@ -27,7 +27,7 @@ export const readVerifications = async (place: BackupLocation, backup: string) =
   (await readEntries(place, backup)).filter(({ failure }) => failure !== MERE_TIMEOUT);
 
 async function readEntries(place: BackupLocation, backup: string): Promise<Verification[]> {
-  const content = await place.read(backup, VERIFICATION_FILE).catch(unlessDamaged);
+  const content = await place.read(backup, VERIFICATION_FILE).catch(ignoreDamaged);
   try {
     const all = JSON.parse(content?.toString() ?? '[]') as Verification[];
     return all.filter(({ scope, time }) => typeof scope === 'string' && typeof time === 'string');

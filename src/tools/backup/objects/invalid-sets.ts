@@ -9,7 +9,7 @@ import { validationErrorsOf } from '../../../core/api/ordinal/ordinalset-validat
 const read = withDefaults({ featureGates: new Map(), emulatedVersion: DEFAULT_VERSION });
 
 /** The set with the annotation that the policy lets pass. Undefined for any other object. */
-export function markedIfInvalid(object: KubernetesObject): KubernetesObject | undefined {
+export function withInvalidSetAnnotation(object: KubernetesObject): KubernetesObject | undefined {
   if (
     object.kind !== 'OrdinalSet' ||
     validationErrorsOf(read(structuredClone(object))).length === 0

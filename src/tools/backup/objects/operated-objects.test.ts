@@ -3,7 +3,12 @@ import { defineResource } from '../../../core/api/define-resource.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { controllerReference, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimGroups } from '../create/claim-groups.ts';
-import { isRestoredWith, namedObjects, ownerOfSets, renameOperated } from './operated-objects.ts';
+import {
+  isRestoredWithOwner,
+  namedObjects,
+  ownerOfSets,
+  renameOperated,
+} from './operated-objects.ts';
 
 const custom = defineResource({ group: 'example.com', version: 'v1', kind: 'Db', plural: 'dbs' });
 const object = (kind: string, name: string, more: object = {}, metadata: object = {}) => {
@@ -55,7 +60,7 @@ test('the claims of all its sets are copied at one moment', () => {
 
 test('a restore under another name renames the data and owned objects, but not referenced ones', () => {
   const renamed = renameOperated(kept, { owner, name: 'copy' });
-  const restored = renamed.filter((_, at) => isRestoredWith(owner, kept[at] ?? owner));
+  const restored = renamed.filter((_, at) => isRestoredWithOwner(owner, kept[at] ?? owner));
   expect(namesOf(restored).join(' ')).toBe(
     'copy copy-state copy-keys shop-licence data-copy-a-0 data-copy-b-0',
   );

@@ -11,7 +11,7 @@ import {
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isCustom } from '../../catalog/plan/judge-recovery.ts';
 import { groupKindOf, isClaim } from './stored-objects.ts';
-import { retargeted, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
+import { withCopySelector, selectsPods, withMetadata, withPodLabels } from './renamed-objects.ts';
 import type { SetName } from './set-name.ts';
 import { isSet, memberClaimParts, setObjects } from './set-objects.ts';
 
@@ -100,7 +100,7 @@ export const holdsData = (object: KubernetesObject) =>
  * True if the object is restored together with its owner. Of the objects that the owner controls,
  * only those with data are restored; the operator recreates the rest with the right names.
  */
-export function isRestoredWith(owner: KubernetesObject, object: KubernetesObject): boolean {
+export function isRestoredWithOwner(owner: KubernetesObject, object: KubernetesObject): boolean {
   return !isControlledBy(object, owner) || holdsData(object);
 }
 
@@ -134,7 +134,7 @@ export function renameOperated(
     // templates to place the volumes.
     const relabelled = isSet(object) ? withPodLabels(object, relabel) : object;
     const renamed = selectsPods(object)
-      ? retargeted(object, relabel, { old, name })
+      ? withCopySelector(object, relabel, { old, name })
       : withMetadata(relabelled, { name: newName(object) });
     return withMetadata(renamed, {
       ...(labels && { labels: relabel(labels) }),

@@ -77,7 +77,7 @@ export function renameSet(
       const { labels } = renamed.metadata;
       return labels ? withMetadata(renamed, { labels: relabel(labels) }) : renamed;
     }
-    if (selectsPods(object)) return retargeted(object, relabel, { old, name });
+    if (selectsPods(object)) return withCopySelector(object, relabel, { old, name });
     if (!isSet(renamed)) return object;
     return renamedSet(withPodLabels(renamed, relabel), { rename, claimName });
   });
@@ -94,7 +94,7 @@ export const selectsPods = (object: KubernetesObject) =>
   );
 
 /** A Service, PodDisruptionBudget or NetworkPolicy for the pods of the copy. */
-export function retargeted(
+export function withCopySelector(
   object: KubernetesObject,
   relabel: Relabel,
   renaming: Renaming,

@@ -17,7 +17,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../core/client/until-seen.ts';
 import type { OmittedItem } from '../format/backup-format.ts';
 import { isUnexpectedObjectError, titleOf } from './stored-objects.ts';
-import { markedIfInvalid } from './invalid-sets.ts';
+import { withInvalidSetAnnotation } from './invalid-sets.ts';
 import { listPods } from './list-pods.ts';
 import type { ReadObjects } from './read-objects.ts';
 import { isRevision, ordinalInName, setAtRevision } from './set-objects.ts';
@@ -146,7 +146,7 @@ export async function resumeRollout(client: Client, set: AnySet, signal?: AbortS
     timeoutMs: FIRST_STATUS_MS_MAX,
     ...(signal && { signal }),
   });
-  const marked = markedIfInvalid(set) && {
+  const marked = withInvalidSetAnnotation(set) && {
     op: 'add',
     path: `/metadata/annotations/${RESTORED_INVALID.replace('/', '~1')}`,
     value: 'true',

@@ -8,7 +8,7 @@ import {
   groupKindOf,
   isTemporaryObject,
   isFinishedPodOrJob,
-  isRecreated,
+  isRecreatedByController,
 } from './stored-objects.ts';
 
 /**
@@ -24,7 +24,10 @@ const isJob = (object: KubernetesObject): object is Job => groupKindOf(object) =
  * waits for them by name.
  */
 export const isFinishedJob = (object: KubernetesObject) =>
-  isJob(object) && isFinishedPodOrJob(object) && !isRecreated(object) && !isTemporaryObject(object);
+  isJob(object) &&
+  isFinishedPodOrJob(object) &&
+  !isRecreatedByController(object) &&
+  !isTemporaryObject(object);
 
 export const finishedJobsOf = (namespace: string) => `finished Jobs of namespace ${namespace}`;
 

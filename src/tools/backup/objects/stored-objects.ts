@@ -121,12 +121,12 @@ export const isBackedUp = (object: KubernetesObject) =>
 
 /** True for an object that a user or an operator has created, even if it is being deleted. */
 export function isUserCreated(object: KubernetesObject): boolean {
-  if (!isBackedUpKind(groupKindOf(object)) || isRecreated(object)) return false;
+  if (!isBackedUpKind(groupKindOf(object)) || isRecreatedByController(object)) return false;
   return !isBuiltIn(object) && !isFinishedPodOrJob(object) && !isTemporaryObject(object);
 }
 
 /** True if the controller that owns the object creates another one when it is missing. */
-export function isRecreated(object: KubernetesObject): boolean {
+export function isRecreatedByController(object: KubernetesObject): boolean {
   const controller = controllerOf(object);
   return !!controller && RECREATED_BY[groupKindOf(controller)]?.test(object.kind) === true;
 }

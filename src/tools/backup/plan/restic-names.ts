@@ -7,4 +7,4 @@ export const RESTIC_IMAGE = 'docker.io/restic/restic:0.18.1';
 /** The labels of pods that run restic, so that a NetworkPolicy can let them reach the storage. */
 export const RESTIC_LABELS = { 'ordinal.dev/restic': 'true' };
 /** A Secret or a ServiceAccount with which a namespace reaches its own repository. */
-export const OWN_ACCESS = 'ordinal-restic';
+export const NAMESPACE_ACCESS_NAME = 'ordinal-restic';

@@ -13,7 +13,11 @@ import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.t
 import { INCOMPLETE, RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
-import { claimsOfBlocker, isStillNeeded, HELD_BY } from '../restore/plan/blocker-pod.ts';
+import {
+  claimsOfBlocker,
+  isBlockerNeeded,
+  RESTORED_BY_ANNOTATION,
+} from '../restore/plan/blocker-pod.ts';
 import {
   FILLED_FROM,
   isSource,
@@ -44,7 +48,7 @@ export interface UnfinishedRestore {
   readonly suspended: readonly Owner[];
 }
 
-export const isHeldMember = ({ metadata }: Pod) =>
+export const isStoppedForRestore = ({ metadata }: Pod) =>
   metadata.finalizers?.includes(RESTORE_FINALIZER) === true;
 
 const annotationOf = ({ metadata }: KubernetesObject, key: string) => metadata.annotations?.[key];
@@ -60,7 +64,7 @@ interface Objects {
  */
 export function findUnfinished(all: Objects): UnfinishedRestore[] {
   const groups = new Map<string, Pod[]>();
-  for (const pod of all.pods.filter((one) => isHeldMember(one) || isBlocker(one))) {
+  for (const pod of all.pods.filter((one) => isStoppedForRestore(one) || isBlocker(one))) {
     const key = [namespaceOf(pod), backupOf(pod), recordOf(pod)?.set].join(' ');
     groups.set(key, [...(groups.get(key) ?? []), pod]);
   }
@@ -87,8 +91,11 @@ export const backupBeingWritten = (
   ].find(Boolean);
 
 /** True if the volumes may have a directory with unpacked files beside their data. */
-export function mayHaveUnpacked({ metadata: { annotations = {} } }: Pod): boolean {
-  return UNPACKING in annotations || (HELD_BY in annotations && !(RESTORE_RECORD in annotations));
+export function mayHaveUnpackedFiles({ metadata: { annotations = {} } }: Pod): boolean {
+  return (
+    UNPACKING in annotations ||
+    (RESTORED_BY_ANNOTATION in annotations && !(RESTORE_RECORD in annotations))
+  );
 }
 
 const backupOf = (pod: Pod) =>
@@ -104,7 +111,7 @@ function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   const names = [...new Set(pods.flatMap(listed))];
   const claims = near.claims.filter((claim) => names.includes(nameOf(claim)));
   const lacksData =
-    pods.some((pod) => isBlocker(pod) && isStillNeeded(pod, near)) ||
+    pods.some((pod) => isBlocker(pod) && isBlockerNeeded(pod, near)) ||
     claims.filter((claim) => !isTerminating(claim) && !isUnexamined(claim)).length < names.length;
   const data = backupBeingWritten(pods, claims) ? 'replaced' : lacksData ? 'missing' : 'untouched';
   return {

@@ -10,7 +10,7 @@ import {
   damaged,
   INFO_FILE,
   SUMS_FILE,
-  unlessDamaged,
+  ignoreDamaged,
 } from '../format/backup-format.ts';
 import { verifySnapshotReadable, DamageMarks } from './damage-marks.ts';
 import { backupOf, tagsOf } from './leftovers.ts';
@@ -45,7 +45,7 @@ export interface StoredDescription {
   readonly contents: Contents | 'damaged';
 }
 
-export class Descriptions {
+export class DescriptionSnapshots {
   readonly namespaces = new Set<string>();
   /**
    * False if restic has skipped an unreadable snapshot. That snapshot may describe any backup, so
@@ -149,7 +149,7 @@ export class Descriptions {
   }
 
   async #learn(id: string, backup: string): Promise<StoredDescription['contents']> {
-    const files = await this.#filesOf(id, backup).catch(unlessDamaged);
+    const files = await this.#filesOf(id, backup).catch(ignoreDamaged);
     if (!files) return 'damaged';
     const index = files.get(INDEX);
     if (!index) return {};

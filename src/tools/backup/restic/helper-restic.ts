@@ -6,7 +6,7 @@ import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { OWN_ACCESS, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
+import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { scriptWaitingForFile } from './gate.ts';
 import { FILE_VARIABLES, type Variables } from './file-variables.ts';
 import { expiryError, HelperKeys } from './helper-keys.ts';
@@ -43,7 +43,7 @@ export const helperNeeds = ({ environment }: Repositories): HelperNeeds => ({
   defaultImage: RESTIC_IMAGE,
   memoryLimit: MEMORY_LIMIT,
   labels: RESTIC_LABELS,
-  account: OWN_ACCESS,
+  account: NAMESPACE_ACCESS_NAME,
 });
 
 export interface HelperCall {

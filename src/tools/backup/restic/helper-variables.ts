@@ -5,9 +5,9 @@ import { secrets, serviceAccounts } from '../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
-import { OWN_ACCESS, RESTIC } from '../plan/restic-names.ts';
+import { NAMESPACE_ACCESS_NAME, RESTIC } from '../plan/restic-names.ts';
 import { s3Settings, type Keys } from '../storage/s3/s3-settings.ts';
-import { limitedKeys } from './limited-keys.ts';
+import { requestTemporaryKeys } from './limited-keys.ts';
 import { bucketOf, parseLocation, volumeRepository } from './location.ts';
 import type { Repositories } from './repositories.ts';
 import { withContents, type Variables } from './file-variables.ts';
@@ -85,7 +85,7 @@ async function credentialsFor(
   const credentials = CREDENTIALS[base.split(':')[0]!]!;
   const unlessHidden = ignoring(isNotFoundOrForbidden);
   for (const one of new Set([owner, namespace])) {
-    const name = { namespace: one, name: OWN_ACCESS };
+    const name = { namespace: one, name: NAMESPACE_ACCESS_NAME };
     const secret = await client.resource(secrets).get(name).catch(unlessHidden);
     if (!secret) continue;
     const values = Object.entries(secret.data ?? {}).map(
@@ -98,13 +98,13 @@ async function credentialsFor(
       SETTINGS,
       PROXIES,
     );
-    return { variables, advice: `check the Secret ${OWN_ACCESS} in namespace ${one}` };
+    return { variables, advice: `check the Secret ${NAMESPACE_ACCESS_NAME} in namespace ${one}` };
   }
   const account = await client
     .resource(serviceAccounts)
-    .get({ namespace, name: OWN_ACCESS })
+    .get({ namespace, name: NAMESPACE_ACCESS_NAME })
     .catch(unlessHidden);
-  const ofAccount = `check that the storage trusts the ServiceAccount ${namespace}/${OWN_ACCESS} of this cluster, or use keys with --share-credentials`;
+  const ofAccount = `check that the storage trusts the ServiceAccount ${namespace}/${NAMESPACE_ACCESS_NAME} of this cluster, or use keys with --share-credentials`;
   if (account && !work.shareCredentials) return { variables: {}, advice: ofAccount };
   const prefix = bucketOf(volumeRepository(base, owner));
   const s3 = prefix && (await s3Settings(environment).catch(() => undefined));
@@ -116,7 +116,7 @@ async function credentialsFor(
   // There are no keys to pass on, so this machine uses a cloud identity. The nodes may have such an
   // identity too.
   if (Object.keys(own).every((name) => /^AZURE_(CLIENT|TENANT)_ID$/.test(name))) {
-    const ofNode = `create the ServiceAccount ${OWN_ACCESS} with a workload identity in namespace ${namespace}, because this command has no keys that it could pass on`;
+    const ofNode = `create the ServiceAccount ${NAMESPACE_ACCESS_NAME} with a workload identity in namespace ${namespace}, because this command has no keys that it could pass on`;
     return account
       ? { variables: companions, advice: ofAccount }
       : { variables: { ...own, ...companions }, advice: ofNode };
@@ -127,19 +127,19 @@ async function credentialsFor(
   }
   if (!prefix || !keys) throw notShared(namespace, 'they cannot be limited to its repository');
   const tls = await withContents(picked(environment, /^RESTIC_(CACERT|TLS_CLIENT_CERT)$/));
-  const limited = await limitedKeys(prefix, {
+  const limited = await requestTemporaryKeys(prefix, {
     keys,
     environment: { ...environment, ...tls },
   }).catch((error: unknown) => {
     throw notShared(namespace, `the storage has issued no limited ones (${errorMessage(error)})`);
   });
-  const advice = `a client certificate or a role to assume needs the Secret ${OWN_ACCESS} or --share-credentials`;
+  const advice = `a client certificate or a role to assume needs the Secret ${NAMESPACE_ACCESS_NAME} or --share-credentials`;
   return { variables: variablesOf(limited), advice };
 }
 
 function notShared(namespace: string, reason: string): OrdinalError {
   const message = `your storage credentials would let whoever controls namespace ${namespace} delete other backups, and ${reason}`;
-  const action = `create the Secret ${OWN_ACCESS} there, with credentials for that namespace's repository only, or add --share-credentials`;
+  const action = `create the Secret ${NAMESPACE_ACCESS_NAME} there, with credentials for that namespace's repository only, or add --share-credentials`;
   return new OrdinalError('ORD_RESTIC', message, { action });
 }
 

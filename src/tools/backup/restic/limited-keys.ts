@@ -40,7 +40,7 @@ function tlsOf({ RESTIC_CACERT: ca, RESTIC_TLS_CLIENT_CERT: own }: Environment) 
  * Requests the temporary keys. In `environment`, restic's file variables must hold contents, not
  * paths. Throws an Error with the service's reason.
  */
-export async function limitedKeys(
+export async function requestTemporaryKeys(
   wanted: Prefix,
   { keys, environment }: { keys: S3Credentials; environment: Environment },
 ): Promise<Keys> {

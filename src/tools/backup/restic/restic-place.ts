@@ -3,10 +3,10 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { Environment } from '../../../core/client/connection/proxy.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
-import { SUMS_FILE, unlessDamaged } from '../format/backup-format.ts';
+import { SUMS_FILE, ignoreDamaged } from '../format/backup-format.ts';
 import { namespaceOfSnapshot } from '../format/restic-snapshot.ts';
 import type { BackupDraft, BackupLocation } from '../storage/backup-place.ts';
-import { Descriptions } from './descriptions.ts';
+import { DescriptionSnapshots } from './descriptions.ts';
 import { maintain } from './maintain.ts';
 import { Repositories } from './repositories.ts';
 import { resticReader } from './restic-reader.ts';
@@ -21,9 +21,11 @@ export async function resticLocation(
   work: OperationContext,
 ): Promise<BackupLocation> {
   const repositories = new Repositories(base, environment, work);
-  const descriptions = new Descriptions(repositories, { exists: await repositories.open() });
+  const descriptions = new DescriptionSnapshots(repositories, {
+    exists: await repositories.open(),
+  });
   const snapshotsOf = async (backup: string) =>
-    (await readDescription(place, backup).catch(unlessDamaged))?.info.snapshots ?? [];
+    (await readDescription(place, backup).catch(ignoreDamaged))?.info.snapshots ?? [];
   const place: BackupLocation = {
     async list() {
       const finished = (await descriptions.list()).filter(
@@ -72,7 +74,7 @@ export async function resticLocation(
 }
 
 /** The files stay in memory, so that no Secret is ever on this machine's disk. */
-function draftOf(descriptions: Descriptions, backup: string): BackupDraft {
+function draftOf(descriptions: DescriptionSnapshots, backup: string): BackupDraft {
   const files = new Map<string, Content>();
   return {
     write: async (file, content) => void files.set(file, content),

@@ -3,7 +3,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { describeBackups } from '../format/backup-description.ts';
 import type { ResticSnapshot } from '../format/restic-snapshot.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
-import type { Descriptions } from './descriptions.ts';
+import type { DescriptionSnapshots } from './descriptions.ts';
 import { leftovers } from './leftovers.ts';
 import { volumeRepository } from './location.ts';
 import { lastErrorsOf, EXIT, listSnapshots, type Snapshot } from './outcome.ts';
@@ -12,7 +12,7 @@ import type { Repositories } from './repositories.ts';
 export interface ResticStore {
   readonly place: BackupLocation;
   readonly repositories: Repositories;
-  readonly descriptions: Descriptions;
+  readonly descriptions: DescriptionSnapshots;
 }
 
 /** The snapshots of each backup, the oldest first. Undefined if its description is damaged. */

@@ -15,7 +15,7 @@ import {
   scopeName,
   scopeOf,
   storedVolumes,
-  unlessDamaged,
+  ignoreDamaged,
   namespaceScope,
   namespaceIn,
 } from '../format/backup-format.ts';
@@ -36,7 +36,7 @@ import type { VolumeRecord } from '../format/volume-record.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
 import { systemClock } from '../../../core/base/clock.ts';
-import type { CommandFor } from '../retention/candidates.ts';
+import type { CommandForBackup } from '../retention/candidates.ts';
 
 export interface BackupSource extends Partial<OperationContext>, DecryptionOptions {
   /** A backup location, which selects its latest backup, or the path of one backup in it. */
@@ -50,7 +50,7 @@ export interface BackupSource extends Partial<OperationContext>, DecryptionOptio
   /** Take the last backup of the whole cluster, even if that of an application is newer. */
   readonly allNamespaces?: boolean | undefined;
   /** For the error that lists several backups to choose from. */
-  readonly commandFor?: CommandFor | undefined;
+  readonly commandFor?: CommandForBackup | undefined;
 }
 
 export interface OpenBackup {
@@ -133,7 +133,7 @@ async function begunBackup(
     if (scopeOf(name) === scope) return name;
     // The backup of a cluster, a namespace or a release counts too, if the unfinished restore
     // includes a PVC of this subject.
-    const { info } = (await readDescription(place, name).catch(unlessDamaged)) ?? {};
+    const { info } = (await readDescription(place, name).catch(ignoreDamaged)) ?? {};
     const isWider = scopeOf(name) === 'all' || info?.covers?.includes(scope);
     const isBegun = ({ claim, scopes }: VolumeRecord) =>
       scopes.includes(scope) && claimNames.includes(claim.split('/')[1] ?? '');
@@ -152,7 +152,7 @@ async function scopeWithClaim({ place, backup }: OpenedLocation, { namespace, na
   const isNear = (one: string) =>
     scopeOf(one) === 'all' || scopeOf(one).startsWith(`${namespace}.`);
   for (const one of (await place.list()).filter(isNear).toReversed()) {
-    const description = await readDescription(place, one).catch(unlessDamaged);
+    const description = await readDescription(place, one).catch(ignoreDamaged);
     const volumes = description && !description.info.previous ? storedVolumes(description) : [];
     if (!volumes.some((volume) => volume.namespace === namespace && volume.claim === name))
       continue;

@@ -20,7 +20,7 @@ import { warnOfMissingRelease } from './objects/release-hint.ts';
 import { replaceData } from './in-place/replace-data.ts';
 import { assertClaimsStillExist } from './claims/claim-identity.ts';
 import { reportOwners } from './report-owners.ts';
-import { fitStorage } from './claims/fit-storage.ts';
+import { adaptToClusterStorage } from './claims/fit-storage.ts';
 import { isOnlyOperatedMember } from './in-place/operated-sets.ts';
 import { restoreInPlace } from './in-place/restore-in-place.ts';
 import { missingMembers, restoreMember } from './in-place/restore-member.ts';
@@ -186,7 +186,9 @@ async function openParts(cluster: OpenCluster, options: RestoreOptions) {
     return { ...replacing, options: { ...options, ordinal: undefined, inPlace: true } };
   }
   if (options.inPlace || ordinal !== undefined) return { ...replacing, options };
-  const parts = split(await fitStorage(cluster.client, backup, { ...options, set, ...work }));
+  const parts = split(
+    await adaptToClusterStorage(cluster.client, backup, { ...options, set, ...work }),
+  );
   for (const part of parts) warnOfFinishedJobs(part, set, work);
   return { set, backup, parts, refusals, options };
 }

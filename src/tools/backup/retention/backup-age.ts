@@ -1,6 +1,6 @@
 // `backup list --max-age`: whether each application has a good backup that is recent. Pure.
 import { humanDuration } from '../../../core/api/meta/duration.ts';
-import { isVerified, type DescribedBackup, isGood } from '../format/backup-description.ts';
+import { isVerified, type DescribedBackup, isUsableBackup } from '../format/backup-description.ts';
 import { timeOfName, namespaceIn, namespaceScope } from '../format/backup-format.ts';
 import {
   scopeText,
@@ -34,7 +34,7 @@ export function clusterScopes(
   backups: readonly DescribedBackup[],
   excluded: readonly string[] = [],
 ): string[] {
-  const complete = backups.findLast((one) => isGood(backupViewForScope(one, 'all')));
+  const complete = backups.findLast((one) => isUsableBackup(backupViewForScope(one, 'all')));
   const namespaces = namespacesIn([complete ?? [], backups.at(-1) ?? []].flat());
   return ['all', ...namespaces.filter((one) => !excluded.includes(one)).map(namespaceScope)];
 }
@@ -43,11 +43,11 @@ export function clusterScopes(
 export function staleBackups(backups: readonly DescribedBackup[], limit: AgeLimit): string[] {
   const { nowMs, maxAgeMs, scopes, all = backups } = limit;
   const ofCluster = scopes.includes('all')
-    ? backupViewsWithScope(backups, 'all').findLast(isGood)
+    ? backupViewsWithScope(backups, 'all').findLast(isUsableBackup)
     : undefined;
   return scopes.flatMap((scope) => {
     const [last, subject] = [
-      backupViewsWithScope(backups, scope).findLast(isGood),
+      backupViewsWithScope(backups, scope).findLast(isUsableBackup),
       scopeText(scope),
     ];
     const breaks = last && scope !== 'all' ? unresolvedBreaks(last, all, scope) : [];

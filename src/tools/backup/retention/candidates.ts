@@ -4,12 +4,12 @@ import { timeOfName, type ClusterIdentity } from '../format/backup-format.ts';
 import { clusterLabels, originOf } from '../format/cluster-id.ts';
 
 /** Writes the command that was given, with the name of this backup added to its source. */
-export type CommandFor = (backup: string) => string;
+export type CommandForBackup = (backup: string) => string;
 
 interface Listing {
   readonly all: readonly DescribedBackup[];
   readonly here: ClusterIdentity;
-  readonly commandFor?: CommandFor | undefined;
+  readonly commandFor?: CommandForBackup | undefined;
 }
 
 /** One line for each backup. Each line begins with a line break. */

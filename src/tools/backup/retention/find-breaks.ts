@@ -3,7 +3,7 @@
 // backups between them. Pure.
 import { isPartial, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName, type BackupInfo } from '../format/backup-format.ts';
-import { byCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
+import { groupByCluster, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { mayLackClaimData } from '../format/gaps.ts';
 import type { HistoryBreak, Loss, VolumeMeasure, VolumeRecord } from '../format/volume-record.ts';
 import { isReleasedFor } from './holds.ts';
@@ -110,7 +110,7 @@ function baselinesAmong(backups: readonly Recorded[], group: string, own: Backup
   const chosen =
     certain.length > 0
       ? lastOfLine({ line, certain }, group)
-      : [backups, ...byCluster(backups)].flatMap((all) =>
+      : [backups, ...groupByCluster(backups)].flatMap((all) =>
           lastOfLine({ line: all, certain: all }, group),
         );
   return backups.filter((one) => chosen.includes(one)).toReversed();

@@ -2,7 +2,7 @@
 // has to ask whether the user wants the data from before or after a break. Pure.
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { isGood, type DescribedBackup } from '../format/backup-description.ts';
+import { isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, namespaceIn, type BackupInfo } from '../format/backup-format.ts';
 import { clusterLabels, originOf, recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewsWithScope, scopesIn, backupViewForScope } from '../format/scope-view.ts';
@@ -102,8 +102,8 @@ function heldFor(
     scopeOf(name) === scopeOf(before) &&
     (!last.info || originOf(info, recordedIdentity(last.info)) !== 'other');
   const scope = scopes.find((one) => scopesIn(last).includes(one)) ?? scopeOf(before);
-  if (isGood(backupViewForScope(last, scope))) return [before];
-  const good = backupViewsWithScope(all.filter(isOfLine), scope).findLast(isGood);
+  if (isUsableBackup(backupViewForScope(last, scope))) return [before];
+  const good = backupViewsWithScope(all.filter(isOfLine), scope).findLast(isUsableBackup);
   return good && !isReleasedFor(good, group) ? [good.name, before] : [before];
 }
 

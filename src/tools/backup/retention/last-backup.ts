@@ -3,14 +3,14 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import {
   failureOf,
-  isGood,
+  isUsableBackup,
   isPartial,
   type DescribedBackup,
 } from '../format/backup-description.ts';
 import { scopeOf, type ClusterIdentity, namespaceIn } from '../format/backup-format.ts';
-import { byCluster, originOf } from '../format/cluster-id.ts';
+import { groupByCluster, originOf } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
-import { candidateLines, type CommandFor } from './candidates.ts';
+import { candidateLines, type CommandForBackup } from './candidates.ts';
 
 export interface Choice {
   readonly name: string;
@@ -28,7 +28,7 @@ export interface Preferences {
    * backup is used instead of throwing.
    */
   readonly isRehearsal?: boolean | undefined;
-  readonly commandFor?: CommandFor | undefined;
+  readonly commandFor?: CommandForBackup | undefined;
 }
 
 const NAME_ONE = 'add the name of the backup that you want to the source';
@@ -56,7 +56,7 @@ export function lastBackup(
   const isAlike = ({ name }: DescribedBackup) => !!scope || scopeOf(name) === scopeOf(newest.name);
   const last = eligible.findLast((one) => !hasFailed(one) && isAlike(one));
   if (!last) throw allFailed(newest);
-  const complete = eligible.findLast(isGood);
+  const complete = eligible.findLast(isUsableBackup);
   if (!last.info) throw unreadable(last, complete);
   if (!hasOwn) refuseSeveralClusters(backups, preferences);
   const newer = backups.slice(backups.indexOf(last) + 1).filter(isAlike);
@@ -118,7 +118,7 @@ function refuseSeveralClusters(
   backups: readonly DescribedBackup[],
   { here, allowFailed, commandFor }: Preferences,
 ): void {
-  const names = byCluster(backups).map(
+  const names = groupByCluster(backups).map(
     (own) => (own.findLast((one) => allowFailed || !failureOf(one)) ?? own.at(-1)!).name,
   );
   if (names.length < 2) return;

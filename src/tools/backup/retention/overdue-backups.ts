@@ -1,5 +1,5 @@
 // `backup list --max-age` with --keep options: finds the backups that retention has left behind.
-import { isGood, isVerified, type DescribedBackup } from '../format/backup-description.ts';
+import { isUsableBackup, isVerified, type DescribedBackup } from '../format/backup-description.ts';
 import { scopeOf, timeOfName } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
@@ -28,7 +28,7 @@ export async function overdueBackups(
     const own = due
       .filter(({ name }) => scopeOf(name) === scope)
       .map((one) => backupViewForScope(one, scope));
-    const { name, info } = own.findLast(verified ? isVerified : isGood) ?? {};
+    const { name, info } = own.findLast(verified ? isVerified : isUsableBackup) ?? {};
     if (!name || !info) continue;
     const { removable } = await planRemoval(
       { name, info, here: recordedIdentity(info), policy },

@@ -1,7 +1,7 @@
 // Decides which backups retention deletes. Each namespace of a cluster is judged by itself, and a
 // backup stays as long as one of them needs it.
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
-import { type DescribedBackup, isVerified, isGood } from '../format/backup-description.ts';
+import { type DescribedBackup, isVerified, isUsableBackup } from '../format/backup-description.ts';
 import {
   type ClusterIdentity,
   isInFuture,
@@ -14,8 +14,8 @@ import { originOf } from '../format/cluster-id.ts';
 import { scopesIn, namespacesIn, scopeText, backupViewForScope } from '../format/scope-view.ts';
 import { lossText, releaseCommand, heldBackups } from './holds.ts';
 import {
-  expiredPrevious,
-  lastWithData,
+  expiredReplacedData,
+  lastBackupsWithData,
   expiredBackups,
   type RetentionPolicy,
 } from './retention.ts';
@@ -79,7 +79,7 @@ export async function planRemoval(
       `${lossText(hold!)} after it; to let --keep delete it, run ${releaseCommand(name, hold!)}`,
     );
   for (const [scope, views] of histories) {
-    const good = views.filter(isGood).map(({ name }) => name);
+    const good = views.filter(isUsableBackup).map(({ name }) => name);
     if (good.includes(newest) || !good.some((name) => expired.has(name))) continue;
     for (const name of good.toReversed()) {
       const intact = await isIntact(name, scope);
@@ -90,11 +90,11 @@ export async function planRemoval(
   }
   for (const [scope, name] of lastVerified(ours))
     keep(name, `it is the last verified one${of(scope)}`);
-  for (const [{ name }, claim] of lastWithData(ours))
+  for (const [{ name }, claim] of lastBackupsWithData(ours))
     keep(name, `it is the last one of PVC ${claim}`);
   for (const { info } of related.filter(({ name }) => name > newest))
     keep(info?.previous?.replacedBy, 'no backup has followed its restore yet');
-  const replaced = expiredPrevious(related, { newest, here, policy, nowMs });
+  const replaced = expiredReplacedData(related, { newest, here, policy, nowMs });
   return { removable: [...replaced, ...ours.filter(({ name }) => expired.has(name))], remarks };
 }
 

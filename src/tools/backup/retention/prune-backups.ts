@@ -2,7 +2,7 @@
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
-import { describeBackups, isGood } from '../format/backup-description.ts';
+import { describeBackups, isUsableBackup } from '../format/backup-description.ts';
 import { type BackupInfo, isInFuture, scopeOf } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import { backupViewForScope } from '../format/scope-view.ts';
@@ -38,7 +38,8 @@ export async function pruneBackups(
   const nowMs = systemClock.now();
   for (const warning of futureWarnings(names, nowMs)) work.warn(warning);
   const good = described.filter(
-    (one) => !isInFuture(one.name, nowMs) && isGood(backupViewForScope(one, scopeOf(one.name))),
+    (one) =>
+      !isInFuture(one.name, nowMs) && isUsableBackup(backupViewForScope(one, scopeOf(one.name))),
   );
   for (const { name, info } of good.toReversed()) {
     if (!info || done.some((own) => isOfSameSeries(info, own, recordedIdentity(own)))) continue;

@@ -1,12 +1,12 @@
 // Reads what the earlier backups in a location say about the volumes of a new one.
 import { describeBackups, readDescription } from '../format/backup-description.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
-import { scopeOf, unlessDamaged, volumesOf } from '../format/backup-format.ts';
+import { scopeOf, ignoreDamaged, volumesOf } from '../format/backup-format.ts';
 import type { VolumeMeasure } from '../format/volume-record.ts';
 import type { BackupLocation } from '../storage/backup-place.ts';
 
 /** The backups that may have volumes in common with one of `scope`, the oldest first. */
-export async function describeRelated(
+export async function describeRelatedBackups(
   place: BackupLocation,
   scope: string,
   names: readonly string[],
@@ -24,10 +24,10 @@ export async function describeRelated(
  * Measures the volumes of backups whose descriptions list no volumes. The result is keyed by backup
  * and PVC.
  */
-export async function measureUnrecorded(place: BackupLocation, names: readonly string[]) {
+export async function measureLegacyBackups(place: BackupLocation, names: readonly string[]) {
   const all = new Map<string, Map<string, VolumeMeasure>>();
   for (const name of names) {
-    const description = await readDescription(place, name).catch(unlessDamaged);
+    const description = await readDescription(place, name).catch(ignoreDamaged);
     if (!description) continue;
     const sizes = await place.sizes(name);
     const measures = volumesOf(description.sums).map(({ namespace, claim, compression, files }) => {

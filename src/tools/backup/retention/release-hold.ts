@@ -9,7 +9,7 @@ import {
 } from '../format/backup-format.ts';
 import type { OpenedLocation } from '../storage/open-place.ts';
 import { heldBackups } from './holds.ts';
-import { describeRelated } from './read-history.ts';
+import { describeRelatedBackups } from './read-history.ts';
 
 interface Release {
   readonly released: string;
@@ -30,7 +30,7 @@ export async function releaseHold(
     const message = '`backup release` needs the name of a backup at the end of the source';
     throw new OrdinalError('ORD_BACKUP_WHAT', message, { action });
   }
-  const all = await describeRelated(place, scopeOf(backup), await place.list());
+  const all = await describeRelatedBackups(place, scopeOf(backup), await place.list());
   const found = all.find(({ name }) => name === backup);
   if (!found) {
     throw new OrdinalError('ORD_BACKUP_MISSING', `the backup ${backup} does not exist`, { action });

@@ -10,12 +10,12 @@ import { readDescription } from '../format/backup-description.ts';
 import {
   scopeOf,
   storedVolumes,
-  unlessDamaged,
+  ignoreDamaged,
   type VolumeFiles,
 } from '../format/backup-format.ts';
 import { readIntact, type BackupLocation } from '../storage/backup-place.ts';
 import { planRemoval, type Retention } from './plan-removal.ts';
-import { describeRelated } from './read-history.ts';
+import { describeRelatedBackups } from './read-history.ts';
 import { hasRules, PREVIOUS_DAYS } from './retention.ts';
 
 /**
@@ -56,7 +56,7 @@ async function removable(
   { warn, signal }: OperationContext,
 ) {
   const plan = await planRemoval(retention, {
-    related: await describeRelated(place, scopeOf(retention.name), await place.list()),
+    related: await describeRelatedBackups(place, scopeOf(retention.name), await place.list()),
     nowMs: systemClock.now(),
     isIntact: (backup, scope) =>
       isIntact(place, { backup, scope }, signal).catch(ignoring(isUnreachable)),
@@ -84,7 +84,7 @@ export async function isIntact(
   for (const volume of reader ? all.filter(isWanted) : []) {
     const isRead = await reader
       ?.check(volume, operationContextOf({ signal }))
-      .then(() => true, unlessDamaged);
+      .then(() => true, ignoreDamaged);
     if (!isRead) return false;
   }
   return true;

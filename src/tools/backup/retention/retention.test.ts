@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { staleBackups } from './backup-age.ts';
 import type { DescribedBackup } from '../format/backup-description.ts';
 import type { BackupInfo } from '../format/backup-format.ts';
-import { expiredBackups, expiredPrevious, lastWithData } from './retention.ts';
+import { expiredBackups, expiredReplacedData, lastBackupsWithData } from './retention.ts';
 
 const on = (day: string, failure?: string): DescribedBackup => ({
   name: `2026${day}T020000.000Z-shop.db`,
@@ -37,7 +37,8 @@ test('replaced data expires after seven days, and only behind a good backup of i
     old: object,
     later = at('09'),
     { nowMs = Date.UTC(2026, 2, 9, 1), policy = {} } = {},
-  ) => expiredPrevious([at('02', old), later], { newest: later.name, here, policy, nowMs }).length;
+  ) =>
+    expiredReplacedData([at('02', old), later], { newest: later.name, here, policy, nowMs }).length;
   expect(expired({ previous })).toBe(1);
   expect(expired({ previous }, at('08'), { nowMs: Date.UTC(2026, 2, 8, 23) })).toBe(0);
   expect(expired({ previous }, at('09'), { policy: { keepWithin: 30 * 86_400_000 } })).toBe(0);
@@ -60,5 +61,5 @@ test('an application that keeps failing costs the cluster neither its history no
   };
   const later = ['1001', '1031', '1101'].map((day) => of(day, partial));
   expect(expiredBackups([stored, ...later], { keepMonthly: 2 })).toEqual([later[0]]);
-  expect([...lastWithData([stored, ...later])]).toEqual([[stored, 'shop/data']]);
+  expect([...lastBackupsWithData([stored, ...later])]).toEqual([[stored, 'shop/data']]);
 });

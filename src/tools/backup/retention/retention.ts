@@ -1,5 +1,5 @@
 // Which backups of one set a retention policy keeps. Pure.
-import { failureOf, isGood, type DescribedBackup } from '../format/backup-description.ts';
+import { failureOf, isUsableBackup, type DescribedBackup } from '../format/backup-description.ts';
 import { timeOfName, type ClusterIdentity, scopeOf } from '../format/backup-format.ts';
 import { originOf } from '../format/cluster-id.ts';
 import { isClaimIncomplete, mayLackClaimData } from '../format/gaps.ts';
@@ -53,7 +53,7 @@ export function expiredBackups(
   for (const backup of backups) if (timeOfName(backup.name) >= sinceMs) kept.add(backup);
   // The periodic rules also apply to partial backups. Otherwise one volume that keeps failing would
   // leave all other data without a history.
-  for (const candidates of [newestFirst.filter(isGood), working.filter(({ info }) => info)])
+  for (const candidates of [newestFirst.filter(isUsableBackup), working.filter(({ info }) => info)])
     for (const backup of lastOfPeriods(candidates, policy)) kept.add(backup);
   return backups.filter((backup) => !kept.has(backup));
 }
@@ -73,7 +73,9 @@ function lastOfPeriods(newestFirst: readonly DescribedBackup[], policy: Retentio
  * For each PVC that the newest backup may lack, finds the last backup with any of its data and the
  * last backup with all of it.
  */
-export function lastWithData(backups: readonly DescribedBackup[]): Map<DescribedBackup, string> {
+export function lastBackupsWithData(
+  backups: readonly DescribedBackup[],
+): Map<DescribedBackup, string> {
   const newest = backups.at(-1)?.info;
   const claims = new Set(
     backups.flatMap(({ info }) => info?.volumes ?? []).map(({ claim }) => claim),
@@ -107,7 +109,7 @@ interface Moment {
  * Returns the backups of replaced data that may be deleted, because they are old enough and a good
  * backup has followed them.
  */
-export function expiredPrevious(
+export function expiredReplacedData(
   all: readonly DescribedBackup[],
   { newest, here, policy, nowMs }: Moment,
 ): DescribedBackup[] {
@@ -121,7 +123,7 @@ export function expiredPrevious(
   };
   const isFollowed = (scope: string) =>
     scopesIn(later).includes(scope) &&
-    isGood(backupViewForScope(later, scope)) &&
+    isUsableBackup(backupViewForScope(later, scope)) &&
     unresolvedBreaks(later, all, scope).length === 0;
   const beforeMs = nowMs - Math.max(PREVIOUS_DAYS * DAY_MS, policy.keepWithin ?? 0);
   return all.filter(

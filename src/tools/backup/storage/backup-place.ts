@@ -1,6 +1,6 @@
 // The interface between backups and the location that stores them: a folder, a file, a bucket or
 // a restic repository.
-import { sha256, unlessDamaged } from '../format/backup-format.ts';
+import { sha256, ignoreDamaged } from '../format/backup-format.ts';
 import type { ExternalVolumeStore } from '../format/volume-data.ts';
 import type { Content } from '../format/content.ts';
 
@@ -63,6 +63,6 @@ export async function readIntact(
   place: BackupLocation,
   { backup, file, digest }: StoredFile,
 ): Promise<Buffer | undefined> {
-  const content = await place.read(backup, file).catch(unlessDamaged);
+  const content = await place.read(backup, file).catch(ignoreDamaged);
   return content && sha256(content) === digest ? content : undefined;
 }

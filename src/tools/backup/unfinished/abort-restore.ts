@@ -25,14 +25,14 @@ import { otherSubject } from '../objects/set-name.ts';
 import {
   restoreAffects,
   type UnfinishedRestore,
-  isHeldMember,
-  mayHaveUnpacked,
+  isStoppedForRestore,
+  mayHaveUnpackedFiles,
 } from '../plan/unfinished-restore.ts';
 import { removeBlocker, replacePendingPods, patchPod } from '../restore/blockers/blocker.ts';
 import { listWorkloads } from '../restore/blockers/claim-workloads.ts';
 import { viewNamespace } from '../restore/claims/claim-facts.ts';
 import { releaseMember } from '../restore/in-place/held-member.ts';
-import { HELD_BY } from '../restore/plan/blocker-pod.ts';
+import { RESTORED_BY_ANNOTATION } from '../restore/plan/blocker-pod.ts';
 import { purposeOf, readUnfinished } from './read-unfinished.ts';
 
 /**
@@ -78,7 +78,7 @@ async function onceEnded(
     for (const pod of restores
       .filter(({ data }) => data === 'untouched')
       .flatMap((one) => one.pods)) {
-      const name = pod.metadata.annotations?.[HELD_BY];
+      const name = pod.metadata.annotations?.[RESTORED_BY_ANNOTATION];
       const job =
         name &&
         (await client
@@ -126,12 +126,12 @@ async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: O
   );
   try {
     for (const pod of restore.pods) await takeOver(client, pod, job.owner.name);
-    if (restore.pods.some(mayHaveUnpacked))
+    if (restore.pods.some(mayHaveUnpackedFiles))
       for (const user of users) await removeUnpacked(cluster, user, work);
     work.signal.throwIfAborted();
     // The pods go last, so that a repeated command still finds the restore.
     await resumeOwners(client, { purpose: purposeOf(restore), owners, report: work.warn });
-    for (const pod of restore.pods.filter(isHeldMember))
+    for (const pod of restore.pods.filter(isStoppedForRestore))
       await releaseMember(client, { namespace, name: nameOf(pod) }, job.owner.name);
     const blockers = restore.pods.filter(isBlocker);
     for (const blocker of blockers) await removeBlocker(client, blocker);
@@ -143,7 +143,10 @@ async function callOff(cluster: OpenCluster, restore: UnfinishedRestore, work: O
 
 async function takeOver(client: Client, pod: Pod, job: string): Promise<void> {
   const { resourceVersion } = pod.metadata;
-  if (await patchPod(client, pod, { resourceVersion, annotations: { [HELD_BY]: job } })) return;
+  if (
+    await patchPod(client, pod, { resourceVersion, annotations: { [RESTORED_BY_ANNOTATION]: job } })
+  )
+    return;
   const action = 'run this command again';
   throw new OrdinalError('ORD_RESTORE_ABORT', `pod ${nameOf(pod)} has changed meanwhile`, {
     action,

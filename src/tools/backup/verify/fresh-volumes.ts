@@ -8,7 +8,7 @@ import { listVolumes } from '../../../core/volume-guard/guard.ts';
 import { isClaim } from '../objects/stored-objects.ts';
 import { handWrittenVolumeError } from '../restore/claims/new-volumes.ts';
 import {
-  provisions,
+  provisionsVolumes,
   withClass,
   classesIn,
   defaultClassOf,
@@ -18,7 +18,7 @@ import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
 /**
  * Gives the copy the default storage class in place of each class that does not provision volumes.
  */
-export async function onFreshVolumes(
+export async function withProvisioningClasses(
   client: Client,
   all: readonly ObjectToRestore[],
   { warn }: OperationContext,
@@ -30,7 +30,7 @@ export async function onFreshVolumes(
     ...claims.map(classOf),
     ...all.flatMap(({ object }) => classesIn(object)),
   ])) {
-    if ((await provisions(client, name)) !== false) continue;
+    if ((await provisionsVolumes(client, name)) !== false) continue;
     replaced.push(name);
     warn(
       `the copy gets the default storage class, because the class "${name}" provisions no volumes`,
@@ -61,7 +61,7 @@ export async function refuseExistingVolumes(
     const existing = findMatchingVolume({ claim, volumes: volumes ?? [] });
     // A user who may not read classes cannot know the default one.
     const isKnown = !!volumes || classOf(claim) !== '';
-    if (existing || (isKnown && (await provisions(client, classOf(claim))) === false))
+    if (existing || (isKnown && (await provisionsVolumes(client, classOf(claim))) === false))
       throw handWrittenVolumeError(claim, existing && nameOf(existing));
   }
 }

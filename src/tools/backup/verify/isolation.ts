@@ -26,7 +26,7 @@ import { sha256 } from '../format/backup-format.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 
 /** The label of the NetworkPolicies. Its value is the name of the main one. */
-export const ISOLATES = 'ordinal.dev/isolates';
+export const ISOLATION_LABEL = 'ordinal.dev/isolates';
 const FETCHES_FOR = 'ordinal.dev/fetches-for';
 /** The policy treats the probe that has this label as a pod of another namespace. */
 const OUTSIDE = 'ordinal.dev/outside';
@@ -83,7 +83,7 @@ export async function isolate(
     const policy: NetworkPolicy = {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
-      metadata: { ...metadata, namespace, labels: { [ISOLATES]: name } },
+      metadata: { ...metadata, namespace, labels: { [ISOLATION_LABEL]: name } },
       spec,
     };
     // A restore that is run again finds its policies.

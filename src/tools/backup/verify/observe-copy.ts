@@ -17,7 +17,7 @@ import type { SetName } from '../objects/set-name.ts';
 import { awaitWorkloads, belongsTo } from '../restore/await-members.ts';
 import { containerWithData } from './plan/server-crash.ts';
 import type { MemberResult, Observation } from './plan/verdict.ts';
-import type { TrialParts } from './trial-parts.ts';
+import type { VerificationScope } from './trial-parts.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4000;
 /**
@@ -30,7 +30,7 @@ const LOG_LIMITS = { tailLines: '200', limitBytes: `${2 ** 20}` };
 /** A node that is lost does not answer. */
 const LOG_MS_MAX = 10_000;
 
-export interface Copy extends TrialParts {
+export interface Copy extends VerificationScope {
   readonly original: SetName;
   readonly namespace: string;
   readonly run?: string | undefined;

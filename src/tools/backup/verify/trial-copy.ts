@@ -58,8 +58,8 @@ export function trialCopy(wanted: readonly ObjectToRestore[], trial: Trial): Obj
   const members = { claims, cluster: trial.cluster };
   return wanted.filter(isCopied).map(({ object, earlier, skipped, ...rest }) => ({
     ...rest,
-    object: withOwner(unpaused(withOperatorCa(confine(object, members))), trial.owner),
-    earlier: earlier && confine(earlier, members),
+    object: withOwner(unpaused(withOperatorCa(confineToNamespace(object, members))), trial.owner),
+    earlier: earlier && confineToNamespace(earlier, members),
     skipped: skipped?.by === 'operator' ? skipped : undefined,
   }));
 }
@@ -86,7 +86,7 @@ function withOwner(object: KubernetesObject, owner: OwnerReference): KubernetesO
 }
 
 /** Removes what would let the object affect anything outside its namespace. */
-export function confine<T extends KubernetesObject>(
+export function confineToNamespace<T extends KubernetesObject>(
   object: T,
   { claims, cluster }: Pick<Trial, 'cluster'> & { readonly claims: readonly string[] },
 ): T {
@@ -100,7 +100,7 @@ export function confine<T extends KubernetesObject>(
   return { ...withPodSpec(confined(local), confinedPod), metadata } as T;
 }
 
-export const isAlias = (object: KubernetesObject) =>
+export const isExternalName = (object: KubernetesObject) =>
   (object as Service).spec?.type === 'ExternalName';
 
 function confined(object: KubernetesObject): KubernetesObject {

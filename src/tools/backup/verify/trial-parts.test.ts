@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { VolumeFiles } from '../format/backup-format.ts';
-import { trialParts } from './trial-parts.ts';
+import { verificationScopeOf } from './trial-parts.ts';
 
 const one = (apiVersion: string, title: string, more: object = {}) => {
   const [kind, name] = title.split(' ');
@@ -54,7 +54,7 @@ const all = [
   claim('old'),
 ];
 const partsOf = (runIn?: string) =>
-  trialParts(all, { kind: 'Namespace', namespace: 'shop', name: 'shop' }, runIn);
+  verificationScopeOf(all, { kind: 'Namespace', namespace: 'shop', name: 'shop' }, runIn);
 
 test('the copy of a namespace has nothing that acts on its own, and names it', () => {
   expect(partsOf()).toMatchObject({

@@ -8,9 +8,9 @@ import { isSetName, type SetName } from '../objects/set-name.ts';
 import { isSet, overrideVariantsOf, workloadObjects } from '../objects/set-objects.ts';
 import { groupKindOf, groupOf } from '../objects/stored-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { isAlias, isWorkload, isolationLeakOf } from './trial-copy.ts';
+import { isExternalName, isWorkload, isolationLeakOf } from './trial-copy.ts';
 
-export interface TrialParts {
+export interface VerificationScope {
   readonly wanted: readonly ObjectToRestore[];
   /** The sets and Deployments that have to work. */
   readonly workloads: readonly KubernetesObject[];
@@ -35,11 +35,11 @@ const hasPods = (object: KubernetesObject) =>
   isSet(object) ? activeOrdinalsOf(object).length > 0 : (object as Deployment).spec?.replicas !== 0;
 
 /** Throws OrdinalError `ORD_BACKUP_WHAT` if `runIn` names none of the workloads. */
-export function trialParts(
+export function verificationScopeOf(
   all: readonly ObjectToRestore[],
   subject: SetName,
   runIn?: string,
-): TrialParts {
+): VerificationScope {
   const isOfSets = isSetName(subject) || !!subject.custom;
   const candidates = all
     .filter(({ object }) => (isOfSets ? isSet(object) : isWorkload(object)) && hasPods(object))
@@ -52,7 +52,9 @@ export function trialParts(
   );
   const needed = new Set(started.flatMap(({ needs }) => needs));
   const wanted = all.filter((one) =>
-    groupKindOf(one.object) === '/Service' ? !isAlias(one.object) : isOfSets || needed.has(one),
+    groupKindOf(one.object) === '/Service'
+      ? !isExternalName(one.object)
+      : isOfSets || needed.has(one),
   );
   const left = all.filter((one) => !wanted.includes(one));
   const workloads = started.map(({ object }) => object);
@@ -67,7 +69,7 @@ export function trialParts(
     apiUsers: isOfSets && all.some(isBinding) ? [{}] : selectors,
     notStarted: left
       .map(({ object }) => object)
-      .filter((one) => templateOf(one).length > 0 || isCustom(one) || isAlias(one))
+      .filter((one) => templateOf(one).length > 0 || isCustom(one) || isExternalName(one))
       .map(shortTitle),
     unused: left.filter(({ volume }) => volume),
   };

@@ -18,7 +18,7 @@ import { assertClaimsStillExist } from '../restore/claims/claim-identity.ts';
 import { deleteUnexaminedClaim, cleanupContextOf } from '../restore/claims/new-volumes.ts';
 import { restoreObjects } from '../restore/objects/restore-objects.ts';
 import type { ObjectToRestore } from '../restore/objects/restore-selection.ts';
-import { refuseExistingVolumes, onFreshVolumes } from './fresh-volumes.ts';
+import { refuseExistingVolumes, withProvisioningClasses } from './fresh-volumes.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers, type Isolation } from './isolation.ts';
 import { observeCopy, type Copy } from './observe-copy.ts';
 import type { Observation } from './plan/verdict.ts';
@@ -44,7 +44,7 @@ export async function tryCopy(
   const { client } = cluster;
   const provisionsAll = attempt.storageClass === undefined;
   const placed = provisionsAll
-    ? await onFreshVolumes(client, attempt.wanted, work)
+    ? await withProvisioningClasses(client, attempt.wanted, work)
     : attempt.wanted;
   // PVCs that get no data are always checked here, because the restore does not examine their
   // volumes.

@@ -11,7 +11,7 @@ import {
   type OperationContext,
 } from '../../../core/volume-copy/operation-context.ts';
 import { readDescription } from '../format/backup-description.ts';
-import { DamagedBackup, scopeName, scopeOf, unlessDamaged } from '../format/backup-format.ts';
+import { DamagedBackup, scopeName, scopeOf, ignoreDamaged } from '../format/backup-format.ts';
 import { recordedIdentity } from '../format/cluster-id.ts';
 import type { ReadBackup } from '../format/read-backup.ts';
 import { commandFailureOf, storeFailure, storeSuccess } from '../format/verifications.ts';
@@ -20,7 +20,7 @@ import { CLAIM_SUBJECT, otherSubject, setKeyOf, type SetName } from '../objects/
 import { isSet } from '../objects/set-objects.ts';
 import { groupOf } from '../objects/stored-objects.ts';
 import { missingProbeCaveat } from '../restore/await-working.ts';
-import { fitStorage } from '../restore/claims/fit-storage.ts';
+import { adaptToClusterStorage } from '../restore/claims/fit-storage.ts';
 import { selectObjects } from '../restore/objects/restore-selection.ts';
 import { openBackup, warnOfGaps, type BackupSource } from '../restore/open-backup.ts';
 import { removeOld } from '../retention/remove-old.ts';
@@ -29,7 +29,7 @@ import { openLocation } from '../storage/open-place.ts';
 import type { ObservedPod } from './plan/server-crash.ts';
 import { verdictOf, type MemberResult, type Observation, type Verdict } from './plan/verdict.ts';
 import { newScratchName } from './scratch-namespace.ts';
-import { trialParts } from './trial-parts.ts';
+import { verificationScopeOf } from './trial-parts.ts';
 import { tryCopy } from './try-copy.ts';
 
 export interface VerifyOptions extends BackupSource, RetentionPolicy {
@@ -162,13 +162,13 @@ async function examine(
   const inClass =
     options.storageClass === undefined
       ? backup
-      : await fitStorage(cluster.client, backup, {
+      : await adaptToClusterStorage(cluster.client, backup, {
           storageClass: options.storageClass,
           set: original,
           warn: () => {},
         });
   const selected = selectObjects(inClass, { set: original, newNamespace: namespace });
-  const parts = trialParts(selected, original, options.runIn);
+  const parts = verificationScopeOf(selected, original, options.runIn);
   report.notExamined =
     parts.notStarted.length > 0 ? [`not started: ${parts.notStarted.join(', ')}`] : [];
   for (const { object, volume } of parts.unused) {
@@ -221,7 +221,7 @@ async function storeUnreadable(error: DamagedBackup, options: VerifyOptions) {
     options.environment ?? {},
     operationContextOf(options),
   );
-  const { info } = (await readDescription(place, backup).catch(unlessDamaged)) ?? {};
+  const { info } = (await readDescription(place, backup).catch(ignoreDamaged)) ?? {};
   const affected = info?.set ? info.covers : info?.volumes?.flatMap(({ scopes }) => scopes);
   return await storeFailure(
     { place, backup, scope: scopeOf(backup), affected },

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CATALOG, DATABASE_OF_WORKLOAD, entryOf, PROTOCOLS } from './catalog.ts';
-import { familyOf } from './families.ts';
+import { imageFamilyOf } from './families.ts';
 import { LOGGED_CAUSES } from './log-signs.ts';
 import { versionOf } from './versions.ts';
 import { WORKLOAD_NAMES } from './workload-names.ts';
@@ -49,7 +49,11 @@ test.each([
   ['hashicorp/vault-k8s:1.4', ''],
 ])('%s is "%s"', (image, expected) => {
   const entry = entryOf({ image });
-  const facts = entry && [entry.name, versionOf(image, entry)?.join('.'), familyOf(image, entry)];
+  const facts = entry && [
+    entry.name,
+    versionOf(image, entry)?.join('.'),
+    imageFamilyOf(image, entry),
+  ];
   expect(facts?.filter(Boolean).join(' ') ?? '').toBe(expected);
 });
 

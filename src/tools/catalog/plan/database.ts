@@ -103,11 +103,11 @@ export interface Versions {
 }
 
 /** Who has built an image. The families differ in their directories, users and variables. */
-export type Family = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
+export type ImageFamily = 'official' | 'Bitnami' | 'Red Hat' | 'Percona' | 'Spilo' | 'Crunchy Data';
 
 export interface Files {
   /** Where the images keep the files unless a setting moves them. */
-  readonly directories?: Partial<Record<Family, string | ((major: number) => string)>>;
+  readonly directories?: Partial<Record<ImageFamily, string | ((major: number) => string)>>;
   /** The volume that the official image declares for the data files. */
   readonly volume?: string | ((major: number) => string);
   /** The variable that moves them. */
@@ -133,7 +133,9 @@ export interface Files {
   /**
    * By image family: why other families cannot use its files, and the setting with which they can.
    */
-  readonly boundTo?: Partial<Record<Family, { readonly why: string; readonly unless: RegExp }>>;
+  readonly boundTo?: Partial<
+    Record<ImageFamily, { readonly why: string; readonly unless: RegExp }>
+  >;
   /** What happens to the files when the C library changes between glibc and Alpine's musl. */
   readonly onOtherLibc?: string;
   /**

@@ -1,5 +1,5 @@
 // Identifies the vendor of a database image, and the directory and owner of its data files.
-import type { Database, Family } from './database.ts';
+import type { Database, ImageFamily } from './database.ts';
 import { parseImage } from './image.ts';
 import { versionOf } from './versions.ts';
 
@@ -7,7 +7,7 @@ import { versionOf } from './versions.ts';
  * The pattern of each image family, which is matched against `OWNER/NAME:TAG`. A mirror of a
  * Bitnami image has another owner, so it is recognized by the form of its tag.
  */
-const FAMILIES: readonly (readonly [Family, RegExp])[] = [
+const FAMILIES: readonly (readonly [ImageFamily, RegExp])[] = [
   ['Bitnami', /^bitnami\w*\/|-(debian|photon|ol)-\d+(-r\d+)?$/],
   ['Red Hat', /^(sclorg|rhscl|rhel\d+|centos\d*|fedora)\//],
   ['Percona', /^percona(lab)?\/|\/percona/],
@@ -18,7 +18,10 @@ const FAMILIES: readonly (readonly [Family, RegExp])[] = [
 /**
  * Returns the image's family. Undefined for an unknown image, which may be a copy from any family.
  */
-export function familyOf(image: string | undefined, { official }: Database): Family | undefined {
+export function imageFamilyOf(
+  image: string | undefined,
+  { official }: Database,
+): ImageFamily | undefined {
   const { owner, name, tag } = parseImage(image);
   const [family] = FAMILIES.find(([, pattern]) => pattern.test(`${owner}/${name}:${tag}`)) ?? [];
   const isOfficial = ['library', name].includes(owner) || official?.test(`${owner}/${name}`);
@@ -27,7 +30,7 @@ export function familyOf(image: string | undefined, { official }: Database): Fam
 
 /** Where the files are unless a setting moves them. */
 export function directoryOf(image: string | undefined, database: Database): string | undefined {
-  const family = familyOf(image, database);
+  const family = imageFamilyOf(image, database);
   const directory = family && database.files?.directories?.[family];
   if (typeof directory !== 'function') return directory;
   return directory(versionOf(image, database)?.[0] ?? 0);
@@ -37,7 +40,7 @@ export function directoryOf(image: string | undefined, database: Database): stri
  * The volume that the image declares for the files. Undefined unless its name and tag identify it.
  */
 export function imageVolumeOf(image: string | undefined, database: Database): string | undefined {
-  const volume = familyOf(image, database) === 'official' ? database.files?.volume : undefined;
+  const volume = imageFamilyOf(image, database) === 'official' ? database.files?.volume : undefined;
   if (typeof volume !== 'function') return volume;
   const [major] = versionOf(image, database) ?? [];
   return major === undefined ? undefined : volume(major);
@@ -57,7 +60,7 @@ export function ownerOfFiles(
   runAsUser: number | undefined,
 ): number | undefined {
   if (!database || (runAsUser !== undefined && runAsUser !== 0)) return runAsUser;
-  if (familyOf(image, database) === 'Bitnami') return runAsUser ?? BITNAMI_USER;
+  if (imageFamilyOf(image, database) === 'Bitnami') return runAsUser ?? BITNAMI_USER;
   // The official images start as root, and then switch to a user of their own.
   const owner = isDockerOfficial(image) ? database.files?.owner : undefined;
   return (isAlpine(image) ? owner?.onAlpine : undefined) ?? owner?.user ?? runAsUser;

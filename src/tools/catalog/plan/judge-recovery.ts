@@ -8,10 +8,10 @@ import type { Match, Path } from './recovery.ts';
 type Typed = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
 
 export const isCustom = ({ apiVersion }: Typed) => /\..*(?<!\.k8s\.io)\//.test(apiVersion);
-export const recoveryOf = ({ apiVersion }: Typed) =>
+export const operatorRecoveryOf = ({ apiVersion }: Typed) =>
   RECOVERIES.find(({ groups }) => groups.some((group) => apiVersion.startsWith(`${group}/`)));
 export const storeOf = (object: Typed) =>
-  recoveryOf(object)?.stores?.find(({ kind }) => kind === object.kind);
+  operatorRecoveryOf(object)?.stores?.find(({ kind }) => kind === object.kind);
 
 export const statusOf = (object: KubernetesObject) => (object as { status?: JsonObject }).status;
 export const conditionsOf = (object: KubernetesObject) =>
@@ -32,7 +32,7 @@ export const isMatch = (object: unknown, { path, value }: Match) =>
 /** True for an object of an unknown operator whose name suggests a one-time action. */
 export const looksLikeOneTimeAction = (object: KubernetesObject) =>
   isCustom(object) &&
-  !recoveryOf(object) &&
+  !operatorRecoveryOf(object) &&
   OTHER_ACTIONS.kind.test(object.kind) &&
   !OTHER_ACTIONS.schedules.some((path) => isMatch(object, { path }));
 
@@ -40,9 +40,9 @@ export const looksLikeOneTimeAction = (object: KubernetesObject) =>
  * Whether the object is a one-time action that has already run. An action of a known kind counts in
  * any state, because one that was running during the backup has ended since.
  */
-export function isPastAction(object: KubernetesObject): boolean {
+export function isFinishedAction(object: KubernetesObject): boolean {
   if (looksLikeOneTimeAction(object)) return Object.keys(statusToBackUp(object)!).length > 0;
-  return (recoveryOf(object)?.actions ?? []).some(
+  return (operatorRecoveryOf(object)?.actions ?? []).some(
     (one) =>
       one.kinds.includes(object.kind) &&
       (!one.if || isMatch(object, one.if)) &&

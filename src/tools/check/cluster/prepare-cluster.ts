@@ -8,7 +8,11 @@ import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { Application } from '../observe/application.ts';
 import { diagnose } from '../observe/diagnose.ts';
 import { runsPlainProcesses } from '../observe/node-runtime.ts';
-import { areServersListening, recordListeningPorts, silentMembers } from '../observe/ports.ts';
+import {
+  areServersListening,
+  recordListeningPorts,
+  membersNotListening,
+} from '../observe/ports.ts';
 import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { whatIsNotReady, type ApplicationState } from '../plan/application-state.ts';
 import { imagesOf, isProbed, targetsOf } from '../plan/layout.ts';
@@ -228,7 +232,7 @@ export class Preparer {
       const waits = await untilReady(application, { timeoutMs, settleMs: COPY_SETTLE_MS }, options);
       if (waits.length > 0) throw new Error(waits.join('; '));
       const isListening = (silent: string[]) => silent.length === 0;
-      const { last } = await poll(() => silentMembers(application), isListening, {
+      const { last } = await poll(() => membersNotListening(application), isListening, {
         timeoutMs,
         signal: options.signal,
       });

@@ -67,7 +67,7 @@ export async function recordListeningPorts(application: Application): Promise<vo
 }
 
 /** The members that do not listen on one of the remembered ports. */
-export async function silentMembers(application: Application): Promise<string[]> {
+export async function membersNotListening(application: Application): Promise<string[]> {
   const { ports } = application.installation;
   if ([...ports.values()].every(({ size }) => size === 0)) return [];
   const tests = (await application.read()).groups.flatMap(({ object, members }) =>

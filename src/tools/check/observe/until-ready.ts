@@ -56,7 +56,7 @@ export interface ReadyWait {
 }
 
 /** Each poll lists several kinds, so a wait in which nothing changes polls less often. */
-export const pauseAfter = (waitedMs: number): number =>
+export const pollDelayMs = (waitedMs: number): number =>
   Math.min(Math.max(waitedMs / 8, POLL_MS), POLL_MS_MAX);
 
 export function readinessWaits(state: ApplicationState): string[] {
@@ -126,7 +126,7 @@ export async function untilReady(
     }
     if (nowMs - progressMs > 2 * limitMs + wait.settleMs) return ['the members keep restarting'];
     if (waits.join() !== lastWaits) [lastWaits, changedMs] = [waits.join(), nowMs];
-    await sleep(systemClock, pauseAfter(waits.length > 0 ? nowMs - changedMs : 0), options.signal);
+    await sleep(systemClock, pollDelayMs(waits.length > 0 ? nowMs - changedMs : 0), options.signal);
   }
 }
 

@@ -61,5 +61,7 @@ export function outcomeOf(stores: readonly StoreEvidence[]): Outcome {
     : { result: 'unverified', stores };
 }
 
-export const weakestOf = (all: readonly { readonly verified: EvidenceLevel }[]): EvidenceLevel =>
+export const weakestEvidenceOf = (
+  all: readonly { readonly verified: EvidenceLevel }[],
+): EvidenceLevel =>
   EVIDENCE.find((kind) => all.some(({ verified }) => verified === kind)) ?? 'nothing';

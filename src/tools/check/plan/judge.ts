@@ -1,7 +1,7 @@
 // Computes the result of a run from its history.
 import { groupOfFinding } from './advice/advice.ts';
 import { advise } from './advice/advise.ts';
-import { evidenceOf, outcomeOf, weakestOf } from './evidence.ts';
+import { evidenceOf, outcomeOf, weakestEvidenceOf } from './evidence.ts';
 import { eventsOf, type History } from './history.ts';
 import { countOf, without } from './id-ranges.ts';
 import {
@@ -57,7 +57,7 @@ export function judge(history: History, rerun: string): ScenarioResult {
   return {
     name: history.name,
     ...outcome,
-    verified: weakestOf(stores),
+    verified: weakestEvidenceOf(stores),
     compared: skip ? [] : compared,
     ...(skip && { skipReason: skip.cause }),
     ...(skip?.isError && { isError: true }),

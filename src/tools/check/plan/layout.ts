@@ -4,7 +4,7 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { applicationOf, type Application } from '../../lint/plan/application.ts';
 import { directoriesOffPvc, outlivesPod, serverIn } from '../../lint/plan/data-directories.ts';
-import { podsOf } from '../../lint/plan/workload.ts';
+import { podWorkloadOf } from '../../lint/plan/workload.ts';
 import { mainContainerOf } from './application-state.ts';
 import { isSet, type PodGroup, type Subject } from './subject.ts';
 import type { Database } from './workloads/find-databases.ts';
@@ -73,7 +73,7 @@ function hasDataOnEmptyDir({ isStore, podSpec }: PodGroup): boolean {
 }
 
 function transientDirectoriesOf({ members: [member] }: PodGroup, application: Application) {
-  const server = member && serverIn(podsOf(member.pod), application);
+  const server = member && serverIn(podWorkloadOf(member.pod), application);
   const directories = server ? directoriesOffPvc(server) : [];
   return directories.filter((one) => !outlivesPod(one)).map(({ path }) => path);
 }

@@ -2,7 +2,7 @@
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
 import { counted } from '../../../core/base/pure/text.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
-import { comparedCountOf, isPassing, weakestOf } from './evidence.ts';
+import { comparedCountOf, isPassing, weakestEvidenceOf } from './evidence.ts';
 import type { History } from './history.ts';
 import { imagesOf, storesOf, type GroupLayout } from './layout.ts';
 import { EVIDENCE, type CheckedStore, type ScenarioResult, type StoreSummary } from './report.ts';
@@ -93,7 +93,7 @@ function storeOf(group: GroupLayout, all: readonly JudgedRun[]): CheckedStore {
   // runs have failed.
   const completed = runs.filter(({ result }) => result.result !== 'failed');
   const strongest = EVIDENCE.findLast((kind) => runs.some((one) => one.verified === kind));
-  const verified = completed.length > 0 ? weakestOf(completed) : (strongest ?? 'nothing');
+  const verified = completed.length > 0 ? weakestEvidenceOf(completed) : (strongest ?? 'nothing');
   const alike = [...completed, ...runs].filter((one) => one.verified === verified);
   const [first] = alike;
   if (verified === 'writes') return { object, images, verified, ...writesOf(group, alike) };

@@ -1,7 +1,7 @@
 // Waits after a fault until the application is ready and accepts writes.
 import { steadyMs, systemClock } from '../../../core/base/clock.ts';
 import { isUp } from '../../../core/workload/plan/working-pods.ts';
-import { silentMembers } from '../observe/ports.ts';
+import { membersNotListening } from '../observe/ports.ts';
 import { untilReady, readinessWaits, type ReadyWait } from '../observe/until-ready.ts';
 import { allMembers, type ApplicationState } from '../plan/application-state.ts';
 import { excusedMembersIn } from '../plan/history.ts';
@@ -18,7 +18,7 @@ const RECONNECT_MS = 3000;
 const DAMAGED_MS_MAX = 20_000;
 
 /** Thrown to skip the remaining faults of a run. Its data is still compared. */
-export class FaultsEnded extends Error {}
+export class SkipRemainingFaults extends Error {}
 
 /**
  * Lists what is not ready. A member that has refused to start on damaged data is exempt, and so is
@@ -59,10 +59,10 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
   });
   if (waits.length > 0) throw new Stopped();
   const isListening = async () =>
-    (await silentMembers(application)).every((name) => excusedMembersIn(run).includes(name));
+    (await membersNotListening(application)).every((name) => excusedMembersIn(run).includes(name));
   if (await run.until(isListening, timeoutMs, () => 'a member has not opened its ports again'))
     return;
-  const silent = (await silentMembers(application)).join(', ');
+  const silent = (await membersNotListening(application)).join(', ');
   // The remaining faults cannot be injected, so the run must not pass.
   throw new Error(`${silent} did not open all its ports again after ${lastFaultOf(run)}`);
 }
@@ -70,7 +70,7 @@ export async function untilRecovered(run: Run, settleMs = STEP_SETTLE_MS): Promi
 /** Also waits for writes, so that the next fault never overlaps with this one. */
 export async function recover(run: Run): Promise<void> {
   await untilRecovered(run);
-  if (excusedMembersIn(run).length > 0) throw new FaultsEnded();
+  if (excusedMembersIn(run).length > 0) throw new SkipRemainingFaults();
   if (areWritesStopped(run)) return;
   const { workloads, timeoutMs } = run.setting;
   const written = await Promise.all(
@@ -85,5 +85,5 @@ export async function recover(run: Run): Promise<void> {
       return false;
     }),
   );
-  if (!written.every(Boolean)) throw new FaultsEnded();
+  if (!written.every(Boolean)) throw new SkipRemainingFaults();
 }

@@ -22,7 +22,7 @@ import type { Workload } from '../workload/workload.ts';
 import { compareData } from './compare-data.ts';
 import { followRoles, readRoles } from './follow-roles.ts';
 import { readStartLogs } from './read-start-logs.ts';
-import { FaultsEnded, recover, untilRecovered } from './recover.ts';
+import { SkipRemainingFaults, recover, untilRecovered } from './recover.ts';
 import { secretRedactor, Run, Skipped, Stopped, type RunContext } from './run.ts';
 
 /** How long the application must stay ready at the end. */
@@ -126,7 +126,7 @@ async function finish(run: Run): Promise<void> {
 }
 
 function unlessEnded(error: unknown): void {
-  if (!(error instanceof FaultsEnded)) throw error;
+  if (!(error instanceof SkipRemainingFaults)) throw error;
 }
 
 class Execution {

@@ -10,7 +10,7 @@ import type { Client } from '../../../core/client/client.ts';
 import type { CheckOptions } from '../check-options.ts';
 import type { PreparedCluster } from '../cluster/prepare-cluster.ts';
 import type { Application } from '../observe/application.ts';
-import { pauseAfter } from '../observe/until-ready.ts';
+import { pollDelayMs } from '../observe/until-ready.ts';
 import { waitReporter } from '../observe/wait-reporter.ts';
 import type { HistoryEvent, NewEvent } from '../plan/history.ts';
 import type { Finding, MemberState, RunName } from '../plan/report.ts';
@@ -129,7 +129,7 @@ export class Run {
       const waitedMs = steadyMs(systemClock) - startMs;
       if (waitedMs > timeoutMs) return false;
       if (obstacle) report(obstacle);
-      await this.pause(pauseAfter(waitedMs));
+      await this.pause(pollDelayMs(waitedMs));
     }
     return true;
   }

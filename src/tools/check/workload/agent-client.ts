@@ -9,7 +9,7 @@ import { poll } from '../../../core/client/until-seen.ts';
 import type { WriteRun } from '../plan/traffic.ts';
 import { AGENT_PORT, type AgentCalls, type AnswerLine } from '../plan/workloads/agent-messages.ts';
 import type { AnswerOf, RequestOf } from '../plan/workloads/agent-messages.ts';
-import { containerOf, deleteClientPod, whyGone } from './client-pod.ts';
+import { containerOf, deleteClientPod, whyClientStopped } from './client-pod.ts';
 import type { WorkloadContext } from './workload.ts';
 
 /**
@@ -69,7 +69,8 @@ export class AgentClient {
         (error: unknown) => new Error(errorMessage(error)),
       );
       const cause =
-        line instanceof Error && (await whyGone(this.#setting, this.pod).catch(() => undefined));
+        line instanceof Error &&
+        (await whyClientStopped(this.#setting, this.pod).catch(() => undefined));
       if (cause) throw new AgentGone(cause);
       return line;
     };

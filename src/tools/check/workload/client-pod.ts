@@ -44,7 +44,7 @@ export async function startClientPod(
   const [quotas, ranges] = await Promise.all([
     client.resource(resourceQuotas).list({ namespace }),
     client.resource(limitRanges).list({ namespace }),
-    admitClients(setting, namespace),
+    allowClientTraffic(setting, namespace),
     files &&
       client
         .resource(configMaps)
@@ -71,7 +71,10 @@ function problemOf({ status }: Pod): string | undefined {
 }
 
 /** Returns why a client pod no longer runs, or nothing if it does. */
-export async function whyGone({ cluster }: WorkloadContext, pod: Pod): Promise<string | undefined> {
+export async function whyClientStopped(
+  { cluster }: WorkloadContext,
+  pod: Pod,
+): Promise<string | undefined> {
   const current = await cluster.client
     .resource(pods)
     .get(namespacedName(pod))
@@ -88,7 +91,10 @@ export async function deleteClientPod(
 }
 
 /** An upgrade may add NetworkPolicies, so this is repeated whenever a workload reconnects. */
-export async function admitClients({ cluster }: WorkloadContext, namespace: string): Promise<void> {
+export async function allowClientTraffic(
+  { cluster }: WorkloadContext,
+  namespace: string,
+): Promise<void> {
   const api = cluster.client.resource(networkPolicies);
   for (const policy of clientPolicies((await api.list({ namespace })).items))
     await api.create(policy).catch(ignoring(isAlreadyExists));

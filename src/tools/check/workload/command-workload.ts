@@ -8,9 +8,9 @@ import type { MemberRead, Role, WriteRun } from '../plan/traffic.ts';
 import { commandPod } from '../plan/workloads/client-pods.ts';
 import { commandBaseContainer, type Database } from '../plan/workloads/find-databases.ts';
 import { IdSet } from '../plan/workloads/id-set.ts';
-import { staleNames } from '../plan/workloads/routes.ts';
+import { cachedHostAliases } from '../plan/workloads/routes.ts';
 import { PAUSE_FILE, WriteLog } from '../plan/workloads/write-loop.ts';
-import { containerOf, deleteClientPod, startClientPod, whyGone } from './client-pod.ts';
+import { containerOf, deleteClientPod, startClientPod, whyClientStopped } from './client-pod.ts';
 import type { Workload, WorkloadContext } from './workload.ts';
 
 /** Each client has its own range of IDs. They fit into a 32-bit integer column. */
@@ -72,7 +72,10 @@ export class CommandWorkload implements Workload {
   }
 
   async startOnCutNode(node: string): Promise<() => Promise<void>> {
-    const client = await this.#start(node, staleNames(await this.#setting.readSubject(), node));
+    const client = await this.#start(
+      node,
+      cachedHostAliases(await this.#setting.readSubject(), node),
+    );
     return () => this.#remove(client);
   }
 
@@ -173,7 +176,7 @@ export class CommandWorkload implements Workload {
     };
     let [isAsked, problem] = [false, 'a write does not end'];
     const look = async () => {
-      if (client.log.isPaused || (await whyGone(this.#setting, client.pod))) return true;
+      if (client.log.isPaused || (await whyClientStopped(this.#setting, client.pod))) return true;
       try {
         isAsked ||= (await execInPod(cluster.connection, command)).exitCode === 0;
         await this.#readLog(client, {}, limited);

@@ -13,12 +13,12 @@ import { chooseService, hasService, membersOf, podAddresses } from '../plan/work
 import {
   routeByAddress,
   routeOf,
-  staleNames,
+  cachedHostAliases,
   type ServicePortName,
 } from '../plan/workloads/routes.ts';
 import { findDatabaseAgain, type DatabaseState } from '../plan/workloads/site.ts';
 import { AgentGone, type AgentClient } from './agent-client.ts';
-import { admitClients } from './client-pod.ts';
+import { allowClientTraffic } from './client-pod.ts';
 import { startAgent, type AgentContext } from './start-agent.ts';
 import type { Workload } from './workload.ts';
 
@@ -107,7 +107,7 @@ export class ProtocolWorkload implements Workload {
     const old = this.#agent;
     const isAlive = !old.isClosed && (await old.call('now', null).then(() => true, ignoreGone));
     if (isAlive && node === this.node)
-      await admitClients(this.#setting, this.#site.servers[0].group.namespace);
+      await allowClientTraffic(this.#setting, this.#site.servers[0].group.namespace);
     else {
       this.#agent = await startAgent(this.#setting, this.#site, { node });
       this.#agents.set(this.#agent, false);
@@ -125,7 +125,7 @@ export class ProtocolWorkload implements Workload {
 
   async startOnCutNode(node: string): Promise<() => Promise<void>> {
     await this.#refresh();
-    const hostAliases = staleNames(this.#site.subject, node);
+    const hostAliases = cachedHostAliases(this.#site.subject, node);
     const agent = await startAgent(this.#setting, this.#site, { node, hostAliases });
     this.#agents.set(agent, true);
     await this.#write(agent, routeByAddress(this.#site, this.#service));

@@ -11,7 +11,7 @@ import {
   httpProblemOf,
   type Database,
 } from '../plan/workloads/find-databases.ts';
-import { refusalOf } from '../plan/workloads/refusal.ts';
+import { loginRefusalText } from '../plan/workloads/refusal.ts';
 import {
   balancingService,
   membersOf,
@@ -121,7 +121,11 @@ async function startProtocol(
     return [
       {
         database: site.database,
-        reason: refusalOf(failure, { ...setting, credentials, entry: site.servers[0].entry }),
+        reason: loginRefusalText(failure, {
+          ...setting,
+          credentials,
+          entry: site.servers[0].entry,
+        }),
       },
     ];
   }

@@ -11,7 +11,12 @@ import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resourc
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
 import { ordinalOf } from '../../../statefulset/controller/plan/identity.ts';
-import { kubectl, plainKubectl, wordsFor, type Command } from '../../explain/plan/command.ts';
+import {
+  kubectl,
+  plainKubectl,
+  objectArguments,
+  type Command,
+} from '../../explain/plan/command.ts';
 import type { Reason } from '../../explain/plan/reason.ts';
 import {
   previousRevision,
@@ -99,7 +104,7 @@ const restart: Maker = ({ object, workload }, value) => {
     commands: [
       object.kind === 'OrdinalSet'
         ? patchSet(object, request.patch)
-        : { ...plainKubectl('rollout', 'restart', ...wordsFor(object)), request },
+        : { ...plainKubectl('rollout', 'restart', ...objectArguments(object)), request },
     ],
     note: isByHand
       ? 'Its strategy is OnDelete: a member restarts only when you delete its pod.'
@@ -113,7 +118,7 @@ const restart: Maker = ({ object, workload }, value) => {
  */
 const undo: Maker = ({ object, workload }, value) => {
   const note = 'The pods get the earlier template, as in an update. The data is not rolled back.';
-  const words = ['rollout', 'undo', ...wordsFor(object)];
+  const words = ['rollout', 'undo', ...objectArguments(object)];
   if (!workload?.set) return { commands: [plainKubectl(...words)], note };
   const revisions = revisionsOf(workload.set, workload.facts);
   const wanted =
@@ -225,7 +230,7 @@ function placeOf(value: string): string {
 }
 
 const backup: Maker = ({ object }, value) => ({
-  commands: [ordinal('backup', placeOf(value), ...wordsFor(object))],
+  commands: [ordinal('backup', placeOf(value), ...objectArguments(object))],
   note:
     'The backup contains the set, its related objects and the data of its PVCs. A ' +
     'relative path starts in the directory where the dashboard was started.',
@@ -235,7 +240,7 @@ const restore: Maker = ({ object }, value, other) => {
   demand(NAME.test(other), NAME_RULE);
   demand(other !== nameOf(object), 'The copy needs a different name from the set.');
   return {
-    commands: [ordinal('restore', placeOf(value), ...wordsFor(object), '--new-name', other)],
+    commands: [ordinal('restore', placeOf(value), ...objectArguments(object), '--new-name', other)],
     note:
       'This creates a second set with the data of the latest ' +
       `backup. ${nameOf(object)} is not changed.`,
@@ -246,7 +251,7 @@ const breakIt: Maker = ({ object }, value) => {
   const how = breakageNames.find((name) => name === value && BREAKAGES[name] === object.kind);
   demand(how, `This fault cannot be injected into a ${object.kind}.`);
   return {
-    commands: [ordinal('break', ...wordsFor(object), `--${how}`)],
+    commands: [ordinal('break', ...objectArguments(object), `--${how}`)],
     note:
       how === 'kill'
         ? `The containers of ${nameOf(object)} get SIGKILL, and restart in place.`
@@ -313,7 +318,7 @@ const MAKERS: Partial<Record<ActionType, Maker>> = {
   advice,
   forward,
   break: breakIt,
-  mend: ({ object }) => ({ commands: [ordinal('heal', ...wordsFor(object))], note: '' }),
+  mend: ({ object }) => ({ commands: [ordinal('heal', ...objectArguments(object))], note: '' }),
   discard: ({ object }) => ({
     commands: [kubectl('delete', discarded(object, CONFIRMED), '--wait=false')],
     note: DISCARD_NOTES[object.kind] ?? '',

@@ -6,7 +6,7 @@ import { controllerOf, isTerminating, nameOf, namespaceOf } from '../../../core/
 import { parseTime } from '../../../core/base/pure/time.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import type { Phase, Ref, Scene } from '../protocol.ts';
+import type { Phase, Ref, TimelineEntry } from '../protocol.ts';
 
 const SCENES_MAX = 200;
 /**
@@ -16,12 +16,12 @@ const SCENES_MAX = 200;
 const SETS_MAX = 20_000;
 
 export class TimelineRecorder {
-  readonly #sets = new Map<string, Map<string, Scene[]>>();
+  readonly #sets = new Map<string, Map<string, TimelineEntry[]>>();
   /** The time of each set's last recorded change, keyed by its map of lanes. */
   readonly #lastMs = new WeakMap<object, number>();
 
   /** A set's timeline, with one lane per pod name. */
-  lanesOf({ namespace, name }: Ref): ReadonlyMap<string, readonly Scene[]> {
+  lanesOf({ namespace, name }: Ref): ReadonlyMap<string, readonly TimelineEntry[]> {
     return this.#sets.get(`${namespace}/${name}`) ?? new Map();
   }
 
@@ -32,7 +32,7 @@ export class TimelineRecorder {
     const owner = controllerOf(pod);
     if (owner?.kind !== 'StatefulSet' && owner?.kind !== 'OrdinalSet') return;
     const key = `${namespaceOf(pod)}/${owner.name}`;
-    const lanes = this.#sets.get(key) ?? new Map<string, Scene[]>();
+    const lanes = this.#sets.get(key) ?? new Map<string, TimelineEntry[]>();
     this.#sets.set(key, lanes);
     if (this.#sets.size > SETS_MAX) this.#sets.delete(this.#sets.keys().next().value ?? '');
     if (atMs === undefined) {
@@ -60,10 +60,10 @@ function phaseOf(pod: Pod, before: Phase | undefined): Phase {
   return hasCrashed || before === 'ready' || before === 'not ready' ? 'not ready' : 'starting';
 }
 
-function pastOf(pod: Pod): Scene[] {
+function pastOf(pod: Pod): TimelineEntry[] {
   const revision = revisionOf(pod);
   const createdMs = parseTime(pod.metadata.creationTimestamp) ?? 0;
-  const born: Scene = { atMs: createdMs, phase: 'starting', revision };
+  const born: TimelineEntry = { atMs: createdMs, phase: 'starting', revision };
   const phase = phaseOf(pod, undefined);
   const changed = findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime;
   const atMs = Math.max(parseTime(changed) ?? 0, createdMs);

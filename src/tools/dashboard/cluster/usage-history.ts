@@ -11,7 +11,7 @@ import {
   readNodeSummary,
   type NodeSummary,
 } from '../../../core/client/node-summary.ts';
-import type { VolumeFill } from '../../explain/plan/facts.ts';
+import type { ClaimUsageStats } from '../../explain/plan/facts.ts';
 import { claimUsageIn } from '../../explain/read-fills.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 
@@ -31,7 +31,7 @@ type Note = (figure: UsageMetric, key: string, value: number | bigint | undefine
 export interface Usage {
   readonly timesMs: readonly number[];
   /** As of the last sample, by `namespace/claim`. */
-  readonly fills: ReadonlyMap<string, VolumeFill>;
+  readonly fills: ReadonlyMap<string, ClaimUsageStats>;
   /** One value per sample, NaN where nothing was reported; `key` is `namespace/name`. */
   values(figure: UsageMetric, key: string): readonly number[];
 }
@@ -40,7 +40,7 @@ export class UsageHistory implements Usage {
   readonly timesMs: number[] = [];
   /** The total usage of all pods. */
   readonly totals = { cpu: [] as number[], memory: [] as number[] };
-  fills: ReadonlyMap<string, VolumeFill> = new Map();
+  fills: ReadonlyMap<string, ClaimUsageStats> = new Map();
   /** Why no metrics are available, if so. */
   missing: string | undefined;
   readonly #series = new Map<string, number[]>();

@@ -46,7 +46,7 @@ export const filter = (): Filter => ({ search: search.value, namespace: chosenNa
 export const linkTo = (...words: readonly string[]): string =>
   `#/${words.map(encodeURIComponent).join('/')}`;
 
-export const wordsOf = ({ kind, namespace, name }: Ref): string[] => [kind, namespace, name];
+export const routeOf = ({ kind, namespace, name }: Ref): string[] => [kind, namespace, name];
 
 export const refOf = ({ kind, namespace, name }: Ref): Ref => ({ kind, namespace, name });
 

@@ -10,10 +10,18 @@ import type { WriteStep } from '../../explain/written.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { sum } from '../cluster/usage-history.ts';
 import { factsIn, OWNER_KINDS, refOf, setsIn, type Workload } from '../cluster/workloads.ts';
-import type { ClusterView, Filter, Listed, MetersView, Ref, Tone, VolumeRow } from '../protocol.ts';
+import type {
+  ClusterView,
+  Filter,
+  TruncatedList,
+  MetersView,
+  Ref,
+  StatusTone,
+  VolumeRow,
+} from '../protocol.ts';
 import { eventViews } from '../views/event-views.ts';
-import { figuresView } from '../views/figures-view.ts';
-import { filmView } from '../views/film-view.ts';
+import { usageChartsView } from '../views/figures-view.ts';
+import { timelineView } from '../views/film-view.ts';
 import { allocatableOf, nodeRow } from '../views/node-rows.ts';
 import { serviceRow } from '../views/service-rows.ts';
 import { snapshotRows } from '../views/snapshot-rows.ts';
@@ -69,8 +77,8 @@ export function viewTopics(
     workload: ({ from, ...ref }, channel) =>
       showOf(ref, channel, (workload) => workloadView(workload, { usage, write }, from)),
     film: (ref, channel) =>
-      showOf(ref, channel, (workload) => filmView(workload, state.film.lanesOf(ref))),
-    figures: (ref, channel) => showOf(ref, channel, (workload) => figuresView(workload, usage)),
+      showOf(ref, channel, (workload) => timelineView(workload, state.film.lanesOf(ref))),
+    figures: (ref, channel) => showOf(ref, channel, (workload) => usageChartsView(workload, usage)),
     events: (ref, channel) => show(channel, () => eventViews(eventsOf(state, ref))),
     happenings: (ref, channel) => show(channel, () => state.eventHistory.of(ref)),
     ...listTopics(state, write),
@@ -80,7 +88,7 @@ export function viewTopics(
 function listTopics(state: ClusterState, write: WriteStep): Handlers<Lists> {
   const { cache } = state;
   const { snapshots, services, nodes } = cache.kinds;
-  const show = <Row>(channel: Channel<Listed<Row>>, rows: () => Row[]) =>
+  const show = <Row>(channel: Channel<TruncatedList<Row>>, rows: () => Row[]) =>
     sendOnChange(state, channel, () => (cache.hasSynced ? listed(rows()) : undefined));
   const factsOf = (object: KubernetesObject) =>
     factsIn(cache, namespaceOf(object), state.circumstances());
@@ -109,7 +117,7 @@ const found = <T extends KubernetesObject>(objects: readonly T[], filter: Filter
     .filter((object) => passes(refOf(object), filter))
     .sort((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1));
 
-const badFirst = <T extends { readonly tone: Tone }>(rows: T[]): T[] =>
+const badFirst = <T extends { readonly tone: StatusTone }>(rows: T[]): T[] =>
   rows.sort((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
 
 function namespacesIn({ cache }: ClusterState): string[] {
@@ -119,7 +127,7 @@ function namespacesIn({ cache }: ClusterState): string[] {
   return [...names].sort();
 }
 
-const listed = <T>(rows: readonly T[]): Listed<T> => ({
+const listed = <T>(rows: readonly T[]): TruncatedList<T> => ({
   rows: rows.slice(0, LISTED_MAX),
   total: rows.length,
 });

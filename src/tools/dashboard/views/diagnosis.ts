@@ -19,7 +19,7 @@ import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { Advice, Tone, WaitView } from '../protocol.ts';
+import type { Advice, StatusTone, WaitView } from '../protocol.ts';
 
 export const TONE_OF_SEVERITY = {
   down: 'bad',
@@ -35,7 +35,7 @@ export interface Finding {
 }
 
 export interface Diagnosis {
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly summary: string;
   readonly ready: number;
   readonly wanted: number;
@@ -115,7 +115,10 @@ function worstFirst(findings: readonly Finding[]): Finding[] {
   return findings.toSorted((left, right) => rank(left) - rank(right));
 }
 
-function toneOf(findings: readonly Finding[], counts: { ready: number; wanted: number }): Tone {
+function toneOf(
+  findings: readonly Finding[],
+  counts: { ready: number; wanted: number },
+): StatusTone {
   if (findings.some(({ reason }) => needsUser(reason))) return 'bad';
   if (findings.length > 0 || counts.ready < counts.wanted) return 'wait';
   return counts.wanted === 0 ? 'rest' : 'ok';

@@ -3,17 +3,17 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { keyOf, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { amountOf, sum, type UsageMetric, type Usage } from '../cluster/usage-history.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { Chart, FiguresView } from '../protocol.ts';
+import type { Chart, UsageChartsView } from '../protocol.ts';
 import { claimView, lastOf } from './claim-view.ts';
 import { byName } from './workload-view.ts';
 
 /** More lines would be indistinguishable, so only the top consumers are drawn. */
 const SERIES_MAX = 8;
 
-export function figuresView(
+export function usageChartsView(
   { pods, claims }: Workload,
   usage: Usage & { readonly missing: string | undefined },
-): FiguresView {
+): UsageChartsView {
   const chart = <T extends KubernetesObject>(
     figure: UsageMetric,
     objects: readonly T[],

@@ -1,18 +1,18 @@
 // The timeline of a set's rollout: what was recorded, and what the controller is going to do.
 import type { Workload } from '../cluster/workloads.ts';
-import type { FilmView, Scene } from '../protocol.ts';
+import type { TimelineView, TimelineEntry } from '../protocol.ts';
 import { revisionViews } from './revision-views.ts';
-import { byName, rolloutAhead } from './workload-view.ts';
+import { byName, remainingRollout } from './workload-view.ts';
 
 const LANES_MAX = 24;
 
-export function filmView(
+export function timelineView(
   workload: Workload,
-  recorded: ReadonlyMap<string, readonly Scene[]>,
-): FilmView | null {
+  recorded: ReadonlyMap<string, readonly TimelineEntry[]>,
+): TimelineView | null {
   const { set, facts } = workload;
   if (!set) return null;
-  const rollout = rolloutAhead(set, workload);
+  const rollout = remainingRollout(set, workload);
   const steps = rollout?.steps ?? [];
   const lastMs = (pod: string) => recorded.get(pod)?.at(-1)?.atMs ?? 0;
   const all = [...new Set([...recorded.keys(), ...steps.map(({ pod }) => pod)])];

@@ -12,7 +12,7 @@ import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.t
 import { explainPod, stateOf } from '../../explain/plan/explain-pod.ts';
 import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
-import type { Tone } from '../protocol.ts';
+import type { StatusTone } from '../protocol.ts';
 import { needsUser, type Diagnosis } from './diagnosis.ts';
 
 export interface ReplicaCard {
@@ -21,7 +21,7 @@ export interface ReplicaCard {
   readonly pod: Pod | undefined;
   readonly claims: readonly PersistentVolumeClaim[];
   readonly reasons: readonly Reason[];
-  readonly tone: Tone;
+  readonly tone: StatusTone;
   readonly state: string;
   /** For a set that spans several clusters. */
   readonly cluster?: string | undefined;

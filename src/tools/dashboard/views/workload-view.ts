@@ -120,7 +120,7 @@ const FORESEEN_MEMBERS_MAX = 100;
  * Forecasts the rest of the rollout, assuming that the members which are already updated become
  * ready.
  */
-export function rolloutAhead(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
+export function remainingRollout(set: AnySet, { pods, facts }: Workload): Rollout | undefined {
   const isDone = pods.length === set.spec?.replicas && !isUpdating(set, pods);
   const size = Math.max(pods.length, set.spec?.replicas ?? 1);
   const isInvalid = set.status?.conditions?.some(({ reason }) => reason === 'InvalidSpec');
@@ -145,7 +145,7 @@ const isUpdating = (set: AnySet, pods: readonly Pod[]) =>
 function turnsOf(set: AnySet, workload: Workload): (box: ReplicaCard) => string | undefined {
   // The order of an update depends on pods in other clusters.
   if (isDivided(set) || !isUpdating(set, workload.pods)) return () => undefined;
-  const steps = rolloutAhead(set, workload)?.steps ?? [];
+  const steps = remainingRollout(set, workload)?.steps ?? [];
   const coming = steps.filter(({ does }) => does === 'restart' || does === 'resize');
   return ({ name, pod, tone, state }) => {
     if (tone === 'rest' || state === 'leaving') return 'not part of the rollout';

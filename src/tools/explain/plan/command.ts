@@ -25,14 +25,14 @@ export const safeNameArgument = (name: string): string => (name.startsWith('-') 
 
 /** `kubectl VERB KIND/NAME -n NAMESPACE REST`. */
 export function kubectl(verb: string, object: KubernetesObject, ...rest: string[]): Command {
-  return plainKubectl(verb, ...wordsFor(object), ...rest);
+  return plainKubectl(verb, ...objectArguments(object), ...rest);
 }
 
 /**
  * `statefulset/web -n shop`, the form that all commands take. Cluster-scoped objects get no
  * namespace.
  */
-export function wordsFor(object: KubernetesObject): string[] {
+export function objectArguments(object: KubernetesObject): string[] {
   const namespace = namespaceOf(object);
   const target = `${object.kind.toLowerCase()}/${nameOf(object)}`;
   return namespace === '' ? [target] : [target, '-n', namespace];
@@ -48,11 +48,11 @@ export function logsCommand(pod: KubernetesObject, container: string, previous =
 
 /** `ordinal why deployment/api -n shop`. */
 export function whyCommand(object: KubernetesObject): Command {
-  return { program: 'ordinal', args: ['why', ...wordsFor(object)] };
+  return { program: 'ordinal', args: ['why', ...objectArguments(object)] };
 }
 
 /** A command that removes all finalizers. */
-export function unfinalizeCommand(object: KubernetesObject): Command {
+export function removeFinalizersCommand(object: KubernetesObject): Command {
   return patchCommand(object, { metadata: { finalizers: null } });
 }
 
@@ -73,5 +73,5 @@ export function applyCommand(object: KubernetesObject): Command {
  */
 export function rolloutCommand(verb: string, set: KubernetesObject, ...rest: string[]): Command {
   const program = set.kind === 'StatefulSet' ? 'kubectl' : 'ordinal';
-  return { program, args: ['rollout', verb, ...wordsFor(set), ...rest] };
+  return { program, args: ['rollout', verb, ...objectArguments(set), ...rest] };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import { buildSetWithClaims } from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
-import { isClaimOfSet, warningsOfRelease } from './deleted-claims.ts';
+import { isClaimOfSet, terminatingClaimWarnings } from './deleted-claims.ts';
 import { build, secondsAgo, textAbout } from './objects.fixture.ts';
 
 const claimOf = (phase: string, metadata = {}) =>
@@ -17,9 +17,11 @@ const volumeOf = (namespace: string) =>
 
 test('a PVC that only a pod holds loses its data, unless its volume is retained', () => {
   const deleted = [claimOf('Bound', { deletionTimestamp: secondsAgo(5) })];
-  expect(warningsOfRelease([claimOf('Bound')], 'db-0')).toEqual([]);
-  expect(warningsOfRelease(deleted, 'db-0')[0]).toContain('stops db-0. Its data is deleted');
-  expect(warningsOfRelease(deleted, 'db-0', [volumeOf('shop')])[0]).toContain('old is retained');
+  expect(terminatingClaimWarnings([claimOf('Bound')], 'db-0')).toEqual([]);
+  expect(terminatingClaimWarnings(deleted, 'db-0')[0]).toContain('stops db-0. Its data is deleted');
+  expect(terminatingClaimWarnings(deleted, 'db-0', [volumeOf('shop')])[0]).toContain(
+    'old is retained',
+  );
 });
 
 test('the way back to a retained volume keeps the data of the new PVC', () => {

@@ -7,7 +7,7 @@ import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import type { Facts } from './facts.ts';
 
 /** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
-export function warningsOfRelease(
+export function terminatingClaimWarnings(
   claims: readonly PersistentVolumeClaim[],
   pods: string,
   volumes: Facts['volumes'] = [],
@@ -21,9 +21,13 @@ export function warningsOfRelease(
   });
 }
 
-/** Those of `warningsOfRelease` whose volumes are deleted with their PVCs. */
-export const terminatingClaimLosses: typeof warningsOfRelease = (claims, pods, volumes = []) =>
-  warningsOfRelease(
+/** Those of `terminatingClaimWarnings` whose volumes are deleted with their PVCs. */
+export const terminatingClaimLosses: typeof terminatingClaimWarnings = (
+  claims,
+  pods,
+  volumes = [],
+) =>
+  terminatingClaimWarnings(
     claims.filter((claim) => !isRetained(claim, volumes)),
     pods,
   );
@@ -41,7 +45,7 @@ export function isClaimOfSet(set: AnySet, claim: string): boolean {
 /**
  * Names the retained volumes whose deleted PVC matches `isMeant`, and says how to get each back.
  */
-export function notesOnReleased(
+export function notesOnReleasedVolumes(
   namespace: string,
   isMeant: (claim: string) => boolean,
   { releasedVolumes = [], claims = [] }: Facts,

@@ -25,7 +25,7 @@ const overlapText = (budgets: readonly PodDisruptionBudget[], pod: string) =>
   `the PodDisruptionBudgets ${budgets.map(nameOf).join(' and ')} select ${pod}, and the API server evicts no pod that has more than one`;
 
 /** Explains why overlapping PDBs block the eviction of a pod on a cordoned node. */
-export function explainOverlap(
+export function explainOverlappingBudgets(
   pod: Pod,
   budgets: readonly PodDisruptionBudget[] = [],
 ): Reason | undefined {

@@ -18,7 +18,7 @@ import {
   kubectl,
   plainKubectl,
   patchCommand,
-  unfinalizeCommand,
+  removeFinalizersCommand,
   safeNameArgument,
 } from './command.ts';
 import { pendingResize } from './pending-resize.ts';
@@ -176,7 +176,7 @@ function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason 
       : 'wait for the garbage collector',
     byItself: finalizer === '' || finalizer.startsWith('kubernetes.io/'),
     commands:
-      finalizer && !finalizer.startsWith('kubernetes.io/') ? [unfinalizeCommand(claim)] : [],
+      finalizer && !finalizer.startsWith('kubernetes.io/') ? [removeFinalizersCommand(claim)] : [],
   });
 }
 

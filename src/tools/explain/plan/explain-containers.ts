@@ -2,10 +2,21 @@
 import type { ContainerStatus, Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { explainCrash, LOOP, shortened, wasLostWithNode } from './explain-crash.ts';
+import {
+  explainCrash,
+  CRASH_LOOP_THRESHOLDS,
+  shortenErrorMessage,
+  wasLostWithNode,
+} from './explain-crash.ts';
 import { newestEvent, newestWarning, type Facts } from './facts.ts';
 import { kubectl, plainKubectl, logsCommand, safeNameArgument, type Command } from './command.ts';
-import { containerOf, otherPort, probeCause, probeFailure, probeTarget } from './failed-probe.ts';
+import {
+  containerOf,
+  probePortMismatch,
+  probeCause,
+  probeFailure,
+  probeTarget,
+} from './failed-probe.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { pullAdvice } from './pull-advice.ts';
 
@@ -43,7 +54,8 @@ function explainInit(pod: Pod, status: ContainerStatus, facts: Facts): Reason {
   // An init container that fails slowly is running most of the time, even in a crash loop.
   const ended = status.lastState?.terminated;
   const hasFailed = ended !== undefined && ended.exitCode !== 0 && !wasLostWithNode(ended);
-  if (hasFailed && status.restartCount >= LOOP.restartsMin) return explainCrash(pod, status, facts);
+  if (hasFailed && status.restartCount >= CRASH_LOOP_THRESHOLDS.restartsMin)
+    return explainCrash(pod, status, facts);
   return makeReason('InitContainerRuns', {
     message: `init container ${status.name} has not finished; the other containers start after it`,
     since: status.state.running.startedAt,
@@ -120,7 +132,7 @@ function explainImage(pod: Pod, { name, image, state }: ContainerStatus, facts: 
   const cause = told ? newestEvent(facts, pod, isTold)?.message : said;
   const advice = pullAdvice(`${state?.waiting?.reason} ${cause}`);
   return makeReason('ImageNotPulled', {
-    message: `image ${wanted} cannot be pulled${cause ? `: ${shortened(cause)}` : ''}`,
+    message: `image ${wanted} cannot be pulled${cause ? `: ${shortenErrorMessage(cause)}` : ''}`,
     opens:
       advice ??
       'check the image name, its registry and imagePullSecrets; see the events of the pod:',
@@ -134,7 +146,7 @@ function explainPreparation(pod: Pod, { name }: ContainerStatus, facts: Facts): 
   const warning = newestWarning(facts, pod, PREPARATION_FAULTS);
   if (warning) {
     return makeReason('PreparationFails', {
-      message: `container ${name} cannot start: ${shortened(warning.message ?? '')}`,
+      message: `container ${name} cannot start: ${shortenErrorMessage(warning.message ?? '')}`,
       since: warning.firstTimestamp,
       ...(warning.message?.startsWith('Multi-Attach error')
         ? { opens: ATTACHED_ELSEWHERE, commands: [plainKubectl('get', 'volumeattachments')] }
@@ -177,11 +189,12 @@ function explainProbe(pod: Pod, { name, state, started }: ContainerStatus, facts
   const isStarting = started === false;
   const probe = isStarting ? 'startup' : 'readiness';
   const said = probeFailure(pod, probe, facts);
-  const port = said === undefined ? undefined : otherPort(pod, name, { probe, said });
+  const port = said === undefined ? undefined : probePortMismatch(pod, name, { probe, said });
   // A command that fails without output leaves no message, so name the command instead.
   const command = containerOf(pod, name)?.[`${probe}Probe`]?.exec?.command?.join(' ');
   const cause =
-    probeCause(shortened(said ?? ''), port) || (command ? `it runs ${shortened(command)}` : '');
+    probeCause(shortenErrorMessage(said ?? ''), port) ||
+    (command ? `it runs ${shortenErrorMessage(command)}` : '');
   return makeReason('ProbeFails', {
     message: `the ${probe} probe of container ${name} has not succeeded${probeTarget(pod, name, probe)}${cause && `: ${cause}`}`,
     since: state?.running?.startedAt,
@@ -209,7 +222,7 @@ function explainConditions(pod: Pod, facts: Facts): Reason {
   }
   const warning = newestWarning(facts, pod);
   const node = pod.spec?.nodeName ?? '';
-  const said = warning?.message ? `: ${shortened(warning.message)}` : '';
+  const said = warning?.message ? `: ${shortenErrorMessage(warning.message)}` : '';
   return makeReason(warning ? 'NodeRefuses' : 'PodStarting', {
     message: `node ${node} has not started the pod${said}`,
     opens: 'wait for the node',

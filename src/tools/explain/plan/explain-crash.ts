@@ -8,7 +8,13 @@ import { goDurationMs } from '../../../core/api/meta/go-duration.ts';
 import { formatTime, parseTime } from '../../../core/base/pure/time.ts';
 import { LOGGED_CAUSES } from '../../catalog/plan/log-signs.ts';
 import { suspectedClaims } from './explain-full-volume.ts';
-import { containerOf, killingProbe, otherPort, probeCause, probeTarget } from './failed-probe.ts';
+import {
+  containerOf,
+  killingProbe,
+  probePortMismatch,
+  probeCause,
+  probeTarget,
+} from './failed-probe.ts';
 import { logKey, type Facts } from './facts.ts';
 import { kubectl, logsCommand } from './command.ts';
 import { makeReason, type Reason } from './reason.ts';
@@ -50,13 +56,15 @@ export const wasLostWithNode = ({ reason = '' }: ContainerStateTerminated) =>
  * The thresholds at which a running container counts as crash-looping. It runs between two crashes,
  * and without a probe it is even ready then.
  */
-export const LOOP = { restartsMin: 2, runsMs: 30_000 };
+export const CRASH_LOOP_THRESHOLDS = { restartsMin: 2, runsMs: 30_000 };
 
 export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
   return (pod.status?.containerStatuses ?? []).flatMap((status) => {
     const { name, state, lastState, restartCount } = status;
     const startedMs = parseTime(state?.running?.startedAt) ?? -Infinity;
-    const isFresh = facts.nowMs - startedMs < LOOP.runsMs && restartCount >= LOOP.restartsMin;
+    const isFresh =
+      facts.nowMs - startedMs < CRASH_LOOP_THRESHOLDS.runsMs &&
+      restartCount >= CRASH_LOOP_THRESHOLDS.restartsMin;
     const ended = lastState?.terminated;
     if (!isFresh || !ended || wasLostWithNode(ended)) return [];
     if (ended.exitCode === 0 && !killingProbe(pod, status, facts)) return [];
@@ -76,21 +84,24 @@ export function explainCrashLoops(pod: Pod, facts: Facts): Reason[] {
 export function howItEnded(pod: Pod, status: ContainerStatus, facts: Facts): string {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   const { reason = '', exitCode, message = '' } = ended ?? {};
-  if (NEVER_RAN.includes(reason)) return `cannot be started: ${shortened(message)}`;
+  if (NEVER_RAN.includes(reason)) return `cannot be started: ${shortenErrorMessage(message)}`;
   if (reason === 'OOMKilled') {
     const limit = containerOf(pod, status.name)?.resources?.limits?.['memory'];
     return `was killed because it used more memory than its limit${limit ? ` of ${limit}` : ''}`;
   }
   const deadly = killingProbe(pod, status, facts);
   if (deadly) {
-    const cause = probeCause(shortened(deadly.said), otherPort(pod, status.name, deadly));
+    const cause = probeCause(
+      shortenErrorMessage(deadly.said),
+      probePortMismatch(pod, status.name, deadly),
+    );
     return `was killed because its ${deadly.probe} probe failed${probeTarget(pod, status.name, deadly.probe)}${cause && `: ${cause}`}`;
   }
   const lastLine = lastLinesOf(pod, status, facts).lastLines?.at(-1) ?? '';
   // A termination message that is the end of the log is shown line by line below.
   const isLogged = lastLine !== '' && message.trimEnd().endsWith(`\n${lastLine}`);
   const said = isLogged ? lastLine : message.trim() || lastLine;
-  return `exited with code ${exitCode ?? '?'}${said && `: ${shortened(said)}`}`;
+  return `exited with code ${exitCode ?? '?'}${said && `: ${shortenErrorMessage(said)}`}`;
 }
 
 /** How many log lines are shown. The cause is usually a few lines above the end of the log. */
@@ -151,7 +162,7 @@ function outputOf(pod: Pod, { name, state, lastState }: ContainerStatus, { logs 
  * Whether the container may have crashed because it cannot open its data: the program exited by
  * itself, and nothing points to a cause other than its version.
  */
-export function mayRefuseItsData(pod: Pod, status: ContainerStatus, facts: Facts): boolean {
+export function mayHaveRejectedData(pod: Pod, status: ContainerStatus, facts: Facts): boolean {
   const ended = status.state?.terminated ?? status.lastState?.terminated;
   if (!ended || [0, KILLED].includes(ended.exitCode) || NEVER_RAN.includes(ended.reason ?? '')) {
     return false;
@@ -188,7 +199,8 @@ function remedyOf(pod: Pod, status: ContainerStatus, facts: Facts): { opens: str
   if (logged) return { opens: `${logged.advice} See the logs:` };
   const deadly = killingProbe(pod, status, facts);
   if (deadly) {
-    const remedy = otherPort(pod, status.name, deadly)?.remedy ?? 'give the probe more time';
+    const remedy =
+      probePortMismatch(pod, status.name, deadly)?.remedy ?? 'give the probe more time';
     return { opens: `${remedy}, or check why the application does not respond; see the logs:` };
   }
   if (ended?.exitCode === 0) {
@@ -208,7 +220,7 @@ function nextStart({ state, lastState }: ContainerStatus): string | undefined {
 }
 
 /** Strips the redundant prefixes and RPC details from an error message. */
-export function shortened(message: string): string {
+export function shortenErrorMessage(message: string): string {
   const cause = message
     .replace(/^Back-off pulling image "[^"]*": /, '')
     .replace(/^(ErrImagePull|Failed to pull image "[^"]*"): /, '')

@@ -7,7 +7,7 @@ import { classOf } from '../../../core/api/storage/match-volume.ts';
 import { sharesFileSystem } from '../../../core/api/storage/volume-usage.ts';
 import { patchCommand, kubectl } from './command.ts';
 import { explainBreakage } from './explain-breakage.ts';
-import type { Facts, VolumeFill } from './facts.ts';
+import type { Facts, ClaimUsageStats } from './facts.ts';
 import { pendingResize } from './pending-resize.ts';
 import { makeReason, type Reason } from './reason.ts';
 import { canGrow } from './workarounds.ts';
@@ -19,16 +19,16 @@ const MIB = 2 ** 20;
  */
 const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
 
-function lacksBytes(fill: VolumeFill | undefined): boolean {
+function lacksBytes(fill: ClaimUsageStats | undefined): boolean {
   if (!fill || fill.capacityBytes === 0) return false;
   return fill.availableBytes <= Math.min(fill.capacityBytes * FULL.share, FULL.bytes);
 }
 
-const lacksInodes = (fill: VolumeFill | undefined) =>
+const lacksInodes = (fill: ClaimUsageStats | undefined) =>
   !!fill?.inodes &&
   (fill.inodesFree ?? Infinity) <= Math.min(fill.inodes * FULL.share, FULL.inodes);
 
-export const isFull = (fill: VolumeFill | undefined) => lacksBytes(fill) || lacksInodes(fill);
+export const isFull = (fill: ClaimUsageStats | undefined) => lacksBytes(fill) || lacksInodes(fill);
 
 /** `what` names the volume in the message, such as `its volume`. */
 export function explainFullClaim(

@@ -34,7 +34,7 @@ const OWN: readonly GateName[] = [
 ];
 
 /** Whether the gate blocks only the pod that causes it. */
-export const isOfOne = (gate: GateName) => OF_ONE.has(gate);
+export const blocksOnlyOwnPod = (gate: GateName) => OF_ONE.has(gate);
 
 const OF_ONE: ReadonlySet<GateName> = new Set([
   'PodNotAvailable',
@@ -54,14 +54,16 @@ const OF_ONE: ReadonlySet<GateName> = new Set([
 ]);
 
 /** Returns undefined for gates that are explained elsewhere. */
-export function explainGate(snapshot: Snapshot, wait: Wait): Reason | undefined {
+export function explainWait(snapshot: Snapshot, wait: Wait): Reason | undefined {
   const { gate, waitsFor, object, sinceMs, opensAtMs } = wait;
   if (OWN.includes(gate) || object === setObject(snapshot)) return undefined;
   const [, name = ''] = waitsFor.object.split('/');
   const time = (ms: number | undefined) => (ms === undefined ? undefined : formatTime(ms));
   return makeReason(gate, {
     byItself: true,
-    ...(isOfOne(gate) || !waitsFor.object.startsWith('Pod/') ? {} : { waitsFor: waitsFor.object }),
+    ...(blocksOnlyOwnPod(gate) || !waitsFor.object.startsWith('Pod/')
+      ? {}
+      : { waitsFor: waitsFor.object }),
     ...tell(snapshot, wait, name),
     since: time(sinceMs),
     opensAt: time(opensAtMs),

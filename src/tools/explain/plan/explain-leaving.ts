@@ -158,7 +158,7 @@ export function notesOnLeaving(snapshot: Snapshot, waits: readonly Wait[]): stri
 }
 
 /** The steps to suggest when a forecast stops at a failing `leave` hook. */
-export function stuckAtLeaving({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
+export function stepsForFailingLeave({ set, pods }: Snapshot, waits: readonly Wait[]): Step[] {
   const objects = new Set(waits.filter(isLeavingWait).map(({ object }) => object));
   return pods
     .filter((pod) => objects.has(podObject(nameOf(pod))))

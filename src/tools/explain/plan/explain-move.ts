@@ -14,7 +14,7 @@ import {
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../../core/api/ordinal/move-record.ts';
-import { kubectl, wordsFor, type Command } from './command.ts';
+import { kubectl, objectArguments, type Command } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
 
 export function explainMove(set: AnySet): Reason | undefined {
@@ -56,7 +56,7 @@ function explainSource(set: AnySet, record: MoveRecord): Reason {
   // option.
   const resume: Command = {
     program: 'ordinal',
-    args: ['move', ...wordsFor(set), `--to=${record.to}`],
+    args: ['move', ...objectArguments(set), `--to=${record.to}`],
   };
   return makeReason('MoveUnderWay', {
     message: facts.filter(Boolean).join('; '),

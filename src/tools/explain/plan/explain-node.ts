@@ -7,7 +7,7 @@ import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object
 import { counted } from '../../../core/base/pure/text.ts';
 import { POD_NAME_LABEL } from '../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../statefulset/controller/plan/fencing/guard-container.ts';
-import { explainOverlap } from './explain-budgets.ts';
+import { explainOverlappingBudgets } from './explain-budgets.ts';
 import type { Facts } from './facts.ts';
 import { kubectl, plainKubectl, safeNameArgument, patchCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
@@ -78,7 +78,7 @@ export function explainSilentNode(pod: Pod, facts: Facts): Reason | undefined {
 /** Explains a blocked drain: the node is cordoned, and a PDB prevents the pod's eviction. */
 export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   if (nodeOf(pod, facts)?.spec?.unschedulable !== true) return undefined;
-  const overlap = explainOverlap(pod, facts.budgets);
+  const overlap = explainOverlappingBudgets(pod, facts.budgets);
   if (overlap) return overlap;
   const budget = facts.budgets?.find(
     ({ spec, status }) =>

@@ -4,7 +4,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { notesOnReleased } from './deleted-claims.ts';
+import { notesOnReleasedVolumes } from './deleted-claims.ts';
 import { explainClaim } from './explain-claim.ts';
 import { explainFullClaim } from './explain-full-volume.ts';
 import { explainPod, stateOf } from './explain-pod.ts';
@@ -61,7 +61,7 @@ export function explainClaimObject(claim: PersistentVolumeClaim, facts: Facts): 
       ...(own ? [own] : ofUsers),
     ],
     works: isBound,
-    notes: notesOnReleased(namespaceOf(claim), (name) => name === nameOf(claim), facts),
+    notes: notesOnReleasedVolumes(namespaceOf(claim), (name) => name === nameOf(claim), facts),
   });
 }
 

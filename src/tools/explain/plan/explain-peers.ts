@@ -17,7 +17,7 @@ const INIT_MS = 10_000;
  * Returns a reason if there is evidence that the members use the DNS names of their peers.
  * Otherwise it returns only a note, because the names may be in a file that we cannot see.
  */
-export function explainPeers(
+export function explainPeerDnsWait(
   { set, pods }: Snapshot,
   members: readonly MemberReport[],
   facts: Facts,

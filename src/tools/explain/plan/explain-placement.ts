@@ -30,7 +30,12 @@ import type { Facts } from './facts.ts';
 import { kubectl, plainKubectl, whyCommand } from './command.ts';
 import { recoveriesOf } from './lost-volume.ts';
 import { makeReason, type Reason } from './reason.ts';
-import { explainUnfitNodes, isOnlyCordoned, PERMANENT_REASONS, TOLERABLE } from './unfit-nodes.ts';
+import {
+  explainUnfitNodes,
+  isOnlyCordoned,
+  PERMANENT_REASONS,
+  TOLERABLE_REASONS,
+} from './unfit-nodes.ts';
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 
 /** What keeps the pod from getting a node. */
@@ -194,7 +199,7 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
   const tolerant = podFacts({ ...pod, spec });
   const [same, others]: [UnfitNode[], UnfitNode[]] = [[], []];
   for (const one of unfit) {
-    const decision = one.reasons.some((reason) => TOLERABLE.includes(reason))
+    const decision = one.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
       ? chooseNode(tolerant, { ...view, nodes: [one.node] })
       : undefined;
     const [deeper] = !decision || decision.node ? [] : decision.unfit;

@@ -16,7 +16,7 @@ import { explainFullClaims } from './explain-full-volume.ts';
 import { explainEviction, explainLostNode, explainSilentNode } from './explain-node.ts';
 import { explainPlacement } from './explain-placement.ts';
 import type { Facts } from './facts.ts';
-import { kubectl, unfinalizeCommand } from './command.ts';
+import { kubectl, removeFinalizersCommand } from './command.ts';
 import { makeReason, type MemberState, type Reason } from './reason.ts';
 
 export function stateOf(pod: Pod | undefined): MemberState {
@@ -98,7 +98,7 @@ function explainTermination(pod: Pod, facts: Facts): Reason {
       opens:
         `wait for the controller that added ${finalizer}. Remove the ` +
         'finalizer only if that controller is permanently gone:',
-      commands: [unfinalizeCommand(pod)],
+      commands: [removeFinalizersCommand(pod)],
     });
   }
   if (!isOver) {

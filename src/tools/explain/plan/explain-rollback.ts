@@ -10,8 +10,8 @@ import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { templateAtRevision } from '../../../statefulset/controller/plan/revisions.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
 import { parseImage } from '../../catalog/plan/image.ts';
-import { kubectl, rolloutCommand, wordsFor } from './command.ts';
-import { mayRefuseItsData } from './explain-crash.ts';
+import { kubectl, rolloutCommand, objectArguments } from './command.ts';
+import { mayHaveRejectedData } from './explain-crash.ts';
 import type { Facts } from './facts.ts';
 import type { Reason, Step } from './reason.ts';
 import { needsDeletion } from './replacement.ts';
@@ -43,7 +43,7 @@ export function explainRollback(
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const crashed = [...initContainerStatuses, ...containerStatuses].find(
     (status) =>
-      mayRefuseItsData(pod, status, facts) &&
+      mayHaveRejectedData(pod, status, facts) &&
       facts.nowMs - createdMs(pod) <= (status.restartCount + 1) * CRASH_PERIOD_MS,
   );
   const used = claimNames(pod).find((name) => {
@@ -123,7 +123,10 @@ function restoreStep(set: AnySet): Step {
   return {
     how: 'or restore a backup in SOURCE from before the upgrade; all members are down meanwhile, and lose what was written since:',
     commands: [
-      { program: 'ordinal', args: ['restore', 'SOURCE', ...wordsFor(subject), '--in-place'] },
+      {
+        program: 'ordinal',
+        args: ['restore', 'SOURCE', ...objectArguments(subject), '--in-place'],
+      },
     ],
   };
 }

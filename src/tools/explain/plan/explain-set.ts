@@ -23,18 +23,18 @@ import {
 import { severalLeaders } from '../../../statefulset/controller/plan/rollout/conditions.ts';
 import { podObject } from '../../../statefulset/controller/plan/waits/waits.ts';
 import { kubectl } from './command.ts';
-import { isClaimOfSet, notesOnReleased } from './deleted-claims.ts';
+import { isClaimOfSet, notesOnReleasedVolumes } from './deleted-claims.ts';
 import { membersOf, runningSet, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
 import { explainCreation } from './explain-creation.ts';
-import { explainGate, isOfOne } from './explain-gate.ts';
+import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
 import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
 import { explainMove } from './explain-move.ts';
-import { explainPeers } from './explain-peers.ts';
+import { explainPeerDnsWait } from './explain-peers.ts';
 import { explainPod, stateOf, stateSince } from './explain-pod.ts';
 import { explainRollback } from './explain-rollback.ts';
 import { explainSetService } from './explain-set-service.ts';
-import { explainWhole } from './explain-whole.ts';
+import { explainSetWaits } from './explain-whole.ts';
 import type { Facts } from './facts.ts';
 import { withHelmRemedies } from './helm-remedies.ts';
 import { explainDivided } from './kinds/explain-divided.ts';
@@ -113,12 +113,16 @@ function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
     };
   });
   const members = mergeMembers(reports);
-  const whole = explainWhole(snapshot, decided);
+  const whole = explainSetWaits(snapshot, decided);
   const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
   const service = explainSetService(set, facts, isQuiet);
-  const peers = explainPeers(snapshot, members, facts);
+  const peers = explainPeerDnsWait(snapshot, members, facts);
   const move = explainMove(set);
-  const released = notesOnReleased(namespaceOf(set), (name) => isClaimOfSet(set, name), facts);
+  const released = notesOnReleasedVolumes(
+    namespaceOf(set),
+    (name) => isClaimOfSet(set, name),
+    facts,
+  );
   const notes = [...notesOnFailure(set), ...peers.notes, ...released];
   notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
   const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
@@ -215,13 +219,13 @@ function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
 function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
   const found = new Map<number, Reason[]>();
   for (const wait of waits) {
-    const reason = troubleOfHelper(wait, facts) ?? explainGate(snapshot, wait);
+    const reason = troubleOfHelper(wait, facts) ?? explainWait(snapshot, wait);
     if (!reason) continue;
     const { first, last } = rangeOf(wait);
     for (let ordinal = first; ordinal <= last; ordinal++) {
       // A pod whose update waits for that same pod is explained in replacement.ts.
       const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
-      if (isItself && !isOfOne(wait.gate)) continue;
+      if (isItself && !blocksOnlyOwnPod(wait.gate)) continue;
       found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);
     }
   }

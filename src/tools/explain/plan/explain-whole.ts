@@ -9,11 +9,11 @@ import {
 } from '../../../statefulset/controller/plan/rollout/conditions.ts';
 import type { Plan, Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
 import { explainSilentController } from './controller-silence.ts';
-import { kubectl, unfinalizeCommand } from './command.ts';
+import { kubectl, removeFinalizersCommand } from './command.ts';
 import { listed, makeReason, type Reason } from './reason.ts';
 import { updatePaceText } from './restarts.ts';
 
-export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
+export function explainSetWaits(snapshot: Snapshot, { refusal, stages }: Plan): Reason[] {
   const { set } = snapshot;
   const { deletionTimestamp, finalizers = [] } = set.metadata;
   const [finalizer = ''] = finalizers;
@@ -29,7 +29,7 @@ export function explainWhole(snapshot: Snapshot, { refusal, stages }: Plan): Rea
           : `wait for the controller that added ${finalizer}. Remove the ` +
             'finalizer only if that controller is permanently gone; the pods are then deleted too:',
         byItself: isOurs,
-        commands: isOurs ? [] : [unfinalizeCommand(set)],
+        commands: isOurs ? [] : [removeFinalizersCommand(set)],
       }),
     ];
   }

@@ -62,12 +62,12 @@ export interface Facts {
   readonly unfitSecrets?: ReadonlyMap<string, UnusableSecret> | undefined;
   readonly definitions?: readonly CustomResourceDefinition[] | undefined;
   /** How full the volumes of claims are, by `namespace/claim`. */
-  readonly fills?: ReadonlyMap<string, VolumeFill> | undefined;
+  readonly fills?: ReadonlyMap<string, ClaimUsageStats> | undefined;
   /** The log tails of crashed containers, by `logKey`. */
   readonly logs?: ReadonlyMap<string, string> | undefined;
 }
 
-export interface VolumeFill extends FileSystem {
+export interface ClaimUsageStats extends FileSystem {
   readonly capacityBytes: number;
   readonly availableBytes: number;
   /** Absent for a file system that has no fixed number of inodes. */

@@ -83,7 +83,7 @@ interface OtherPort {
 }
 
 /** Returns a result if the container declares ports and the probe uses none of them. */
-export function otherPort(
+export function probePortMismatch(
   pod: Pod,
   name: string,
   { probe, said }: { probe: ProbeName; said: string },

@@ -15,7 +15,7 @@ import {
   revisionOf,
 } from '../../../statefulset/controller/plan/identity.ts';
 import { retentionPolicy } from '../../../statefulset/controller/plan/retention.ts';
-import { explainGate } from './explain-gate.ts';
+import { explainWait } from './explain-gate.ts';
 import {
   nameCollisionsOf,
   type NameCollision,
@@ -23,21 +23,21 @@ import {
 import type { Snapshot, Wait } from '../../../statefulset/controller/plan/snapshot.ts';
 import { changedFields, type FieldChange } from '../../../core/api/meta/changed-fields.ts';
 import { effectOnSet, type EffectOnSet } from '../../owners/plan/recreation.ts';
-import { terminatingClaimLosses, warningsOfRelease } from './deleted-claims.ts';
+import { terminatingClaimLosses, terminatingClaimWarnings } from './deleted-claims.ts';
 import { membersOf, snapshotOf } from './engine-view.ts';
 import { notesOnBudgets } from './explain-budgets.ts';
-import { isLeavingWait, notesOnLeaving, stuckAtLeaving } from './explain-leaving.ts';
+import { isLeavingWait, notesOnLeaving, stepsForFailingLeave } from './explain-leaving.ts';
 import { createPlacement } from './explain-placement.ts';
 import { explainPod } from './explain-pod.ts';
 import type { Facts } from './facts.ts';
 import { simulateRollout, type ForecastStep } from './simulate-rollout.ts';
 import { type Command, kubectl } from './command.ts';
-import { explainReverts, podsLackingVolumes } from './outdated-pods.ts';
+import { explainTemplateReverts, podsLackingVolumes } from './outdated-pods.ts';
 import { timingsOf } from './pod-timings.ts';
 import { listed, type Reason, type Step } from './reason.ts';
 import {
   canGrow,
-  catchUpStep,
+  advanceRevisionStep,
   growthObstacle,
   immutableChanges,
   replacementSteps,
@@ -104,7 +104,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): S
   const effect = effectOnSet(commands, live ?? wanted);
   const isCreated = live === undefined || effect.deletesSet || immutable.length > 0;
   const members = membersOf(live ?? bornAgain(wanted), facts.pods);
-  const catchUp = isCreated ? undefined : catchUpStep(live, wanted, members);
+  const catchUp = isCreated ? undefined : advanceRevisionStep(live, wanted, members);
   const next = isCreated
     ? bornAgain(wanted)
     : withGeneration(wanted, catchUp ? caughtUp(live) : live);
@@ -118,7 +118,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): S
     ...notesOnBudgets(snapshot),
   ];
   const stopped = effect.stopsPods ? members : stoppedBy(rollout, facts);
-  const released = (describe: typeof warningsOfRelease) =>
+  const released = (describe: typeof terminatingClaimWarnings) =>
     stopped.flatMap((pod) => describe(deletedClaimsOf(pod, facts), nameOf(pod), facts.volumes));
   const removal = live && noteOnRemovedClaims(live, wanted);
   const isLoss = removal && retentionPolicy(wanted).whenScaled === 'Delete';
@@ -128,7 +128,7 @@ export function forecastSet({ live, wanted, given }: SetChange, facts: Facts): S
     wayAround: [...(catchUp ? [catchUp] : []), ...steps, ...replacementSteps(next, lacking)],
     rollout,
     notes: [
-      ...released(warningsOfRelease),
+      ...released(terminatingClaimWarnings),
       ...notesOn({ live, wanted, fields, facts, keepsPods: !effect.stopsPods }),
       ...(removal ? [removal] : []),
       ...ofMembers,
@@ -247,7 +247,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
   const mayRestart = pods
     .filter((pod) => !touched.has(nameOf(pod)) && claimNames(pod).some((name) => grown.has(name)))
     .map(nameOf);
-  const reverts = new Map(explainReverts(snapshot));
+  const reverts = new Map(explainTemplateReverts(snapshot));
   return {
     steps: seen.steps,
     leastAvailable: Math.min(seen.leastAvailable, leastDuringRestarts(set, mayRestart.length)),
@@ -262,7 +262,7 @@ function rolloutOf(snapshot: Snapshot, known: readonly Pod[], facts: Facts): Rol
     reachesEnd: left.length === 0 && seen.unplaced.size === 0 && !seen.waits.some(isLeavingWait),
     stuck: [
       ...left.map(deletionOf),
-      ...stuckAtLeaving(snapshot, seen.waits),
+      ...stepsForFailingLeave(snapshot, seen.waits),
       ...[...seen.unplaced].map(homeless),
       ...revertStep(set, reverts),
       // If pods revert to an older revision, the step saying that the partition keeps their
@@ -314,7 +314,7 @@ const HOLDS: readonly Wait['gate'][] = ['OnDelete', 'Partition', 'QuorumOfAll', 
 function heldBack(snapshot: Snapshot, wait: Wait): Step[] {
   if (!wait.ordinals || !HOLDS.includes(wait.gate)) return [];
   const { first, last } = wait.ordinals;
-  const reason = explainGate(snapshot, wait);
+  const reason = explainWait(snapshot, wait);
   const who = `${podNameOf(snapshot.set, first)}${last > first ? `…${last}` : ''}`;
   const commands = (reason?.opens ?? []).flatMap((step) => step.commands);
   return [{ how: `${who}: ${reason?.message}`, commands }];

@@ -2,14 +2,14 @@
 // next upgrade, or conflict with it.
 import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { wordsFor } from './command.ts';
+import { objectArguments } from './command.ts';
 import type { Explained, Reason, Step } from './reason.ts';
 
 /** Replaces the steps that would edit or roll back the object directly. */
 export function withHelmRemedies<T extends Explained>(object: KubernetesObject, explained: T): T {
   const release = helmReleaseOf(object);
   if (release === undefined) return explained;
-  const [target] = wordsFor(object);
+  const [target] = objectArguments(object);
   const viaHelm = (step: Step): Step => {
     const runs = (...words: unknown[]) =>
       step.commands.some(({ args }) => words.every((word, at) => args[at] === word));

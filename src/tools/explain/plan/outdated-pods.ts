@@ -7,7 +7,7 @@ import { revisionForNewPod } from '../../../statefulset/controller/plan/new-pod.
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
 import { isInUpdateRange } from '../../../statefulset/controller/plan/rollout/reach.ts';
 import type { Snapshot } from '../../../statefulset/controller/plan/snapshot.ts';
-import { patchCommand, wordsFor } from './command.ts';
+import { patchCommand, objectArguments } from './command.ts';
 import type { Facts } from './facts.ts';
 import { makeReason, type Reason, type Step } from './reason.ts';
 import { updatePaceText, restartAdviser } from './restarts.ts';
@@ -21,7 +21,7 @@ type Members = Pick<Snapshot, 'set' | 'pods'>;
 export function explainOutdated(snapshot: Snapshot, facts: Facts): Map<number, Reason> {
   return new Map([
     ...explainOldNames(snapshot, facts),
-    ...explainReverts(snapshot),
+    ...explainTemplateReverts(snapshot),
     ...explainFailedUpdates(snapshot),
   ]);
 }
@@ -57,7 +57,7 @@ function explainFailedUpdates(snapshot: Snapshot): [number, Reason][] {
   );
   const adoption: Step = {
     how: 'or convert the set to an OrdinalSet, which replaces such pods itself, one at a time:',
-    commands: [{ program: 'ordinal', args: ['adopt', ...wordsFor(set)] }],
+    commands: [{ program: 'ordinal', args: ['adopt', ...objectArguments(set)] }],
   };
   const restart = restartAdviser(snapshot, first);
   const ofPod = (pod: Pod): Reason => {
@@ -91,7 +91,7 @@ const withoutOutage = (missing: string) => ({
  * Finds pods that would revert to an older template when they restart. Below the partition, a pod
  * is recreated from `currentRevision`, which an update with `OnDelete` does not advance.
  */
-export function explainReverts(snapshot: Snapshot): [number, Reason][] {
+export function explainTemplateReverts(snapshot: Snapshot): [number, Reason][] {
   const { set, revisions } = snapshot;
   const { type, rollingUpdate: { partition = 0 } = {} } = set.spec?.updateStrategy ?? {};
   if (type !== 'RollingUpdate' || partition === 0 || set.spec?.paused) return [];

@@ -86,13 +86,13 @@ export function severityOf(waits: readonly Reason[], works: boolean): Severity {
 }
 
 /** Whether the spec asks for this wait, which is therefore not a problem. */
-export const isIntended = ({ reason }: Reason<unknown>) =>
+export const isIntendedWait = ({ reason }: Reason<unknown>) =>
   ['Paused', 'Partition', 'OnDelete'].includes(reason);
 
 /** Whether the user has to act on `object` itself, and not on a pod that it waits for. */
 export function needsUser(wait: Reason<unknown>, object: string): boolean {
   const isBehindAnother = wait.waitsFor?.startsWith('Pod/') === true && wait.waitsFor !== object;
-  return !wait.byItself && !isBehindAnother && !isIntended(wait);
+  return !wait.byItself && !isBehindAnother && !isIntendedWait(wait);
 }
 
 interface Findings {

@@ -23,7 +23,7 @@ const CORDONED = 'node(s) were unschedulable';
 const TAINTED = 'node(s) had untolerated taint(s)';
 const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
 
-export const TOLERABLE: readonly string[] = [CORDONED, TAINTED];
+export const TOLERABLE_REASONS: readonly string[] = [CORDONED, TAINTED];
 export const PERMANENT_REASONS: readonly string[] = [NOT_SELECTED, UNREACHABLE];
 
 /**

@@ -104,7 +104,11 @@ export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
  * and from which a partition recreates pods. If all pods are updated, briefly switching to
  * `RollingUpdate` advances it.
  */
-export function catchUpStep(live: AnySet, wanted: AnySet, pods: readonly Pod[]): Step | undefined {
+export function advanceRevisionStep(
+  live: AnySet,
+  wanted: AnySet,
+  pods: readonly Pod[],
+): Step | undefined {
   const { currentRevision, updateRevision } = live.status ?? {};
   const isBehind =
     live.spec?.updateStrategy?.type === 'OnDelete' &&

@@ -143,7 +143,7 @@ export function objectsOfKind<T extends KubernetesObject>(
 }
 
 /** An object of a built-in kind in the namespace of a workload. */
-export function objectNear<T extends KubernetesObject>(
+export function objectInNamespaceOf<T extends KubernetesObject>(
   { objects }: Application,
   { namespace }: Workload,
   [kind, name]: readonly [kind: string, name: string | undefined],

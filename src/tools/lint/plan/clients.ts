@@ -5,7 +5,7 @@ import { matches, selectorFromMap } from '../../../core/api/meta/labels.ts';
 import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { append } from '../../../core/base/pure/lists.ts';
 import { imageNameOf } from '../../catalog/plan/image.ts';
-import { objectNear, objectsOfKind, type Application } from './application.ts';
+import { objectInNamespaceOf, objectsOfKind, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { valuesOf } from './credentials.ts';
 import { settingsText } from './data-paths.ts';
@@ -54,7 +54,7 @@ function wordsOf(workload: Workload, application: Application): Set<string> {
     ...(workload.pod.volumes ?? []).map(({ secret }) => secret?.secretName),
   ];
   const valuesIn = (name: string | undefined) => {
-    const secret = objectNear<Secret>(application, workload, ['Secret', name]);
+    const secret = objectInNamespaceOf<Secret>(application, workload, ['Secret', name]);
     return secret ? valuesOf(secret) : new Map<string, string>();
   };
   const encoded = [

@@ -16,7 +16,7 @@ export const deleteCommand = (object: KubernetesObject, ...flags: string[]) =>
   kubectlInNamespaceOf(object, 'delete', labelOf(object), ...flags, '--ignore-not-found');
 
 /** `others` are further annotations to set. */
-export function keepCommands(
+export function keepAnnotationCommands(
   object: KubernetesObject,
   { deployer, applied }: Change,
   others: Readonly<Record<string, string>> = {},

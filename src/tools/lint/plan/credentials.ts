@@ -4,9 +4,9 @@ import { isJsonObject, type Json, type KubernetesObject } from '../../../core/ap
 import { base64 } from '../../../core/base/pure/text.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import { secretKindOf, type SecretKind } from '../../catalog/plan/secret-names.ts';
-import { objectNear, objectsOfKind, type Application } from './application.ts';
+import { objectInNamespaceOf, objectsOfKind, type Application } from './application.ts';
 import { identityOf } from './object-names.ts';
-import { allContainers, podsOf, type Workload } from './workload.ts';
+import { allContainers, podWorkloadOf, type Workload } from './workload.ts';
 
 export interface Credential {
   /**
@@ -60,7 +60,7 @@ export function credentialsOf(application: Application): Map<string, Credential>
   const workloads = [...application.workloads.values()];
   const stores = workloads.filter(({ disks }) => disks.length > 0);
   const clients = [
-    ...objectsOfKind(application, 'Job').map(podsOf),
+    ...objectsOfKind(application, 'Job').map(podWorkloadOf),
     ...workloads.filter(({ disks }) => disks.length === 0),
   ];
   // For each namespace, its first database, or else its first store.
@@ -118,7 +118,7 @@ function weightOf(
 
 function sourcesOf(container: Container, user: Workload, application: Application): Source[] {
   const inSecret = (secretName: string | undefined): Source[] => {
-    const holder = objectNear<Secret>(application, user, ['Secret', secretName]);
+    const holder = objectInNamespaceOf<Secret>(application, user, ['Secret', secretName]);
     if (!holder) return [];
     return [...valuesOf(holder)].map(([key, value]) => ({ holder, key, value, name: key }));
   };

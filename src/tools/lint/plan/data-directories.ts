@@ -2,13 +2,13 @@
 import type { Container, VolumeMount } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
 import type { Database } from '../../catalog/plan/database.ts';
-import { directoryOf, familyOf, imageVolumeOf } from '../../catalog/plan/families.ts';
-import { objectNear, type Application } from './application.ts';
+import { directoryOf, imageFamilyOf, imageVolumeOf } from '../../catalog/plan/families.ts';
+import { objectInNamespaceOf, type Application } from './application.ts';
 import {
   dataPathsOf,
   isDataSetting,
   isBelow,
-  placeOf,
+  volumePathOf,
   settingsText,
   textsOf,
   valueOfOption,
@@ -87,7 +87,7 @@ export function locate(
       ({ mountPath }) => isBelow(path, mountPath) && isBelow(mountPath, declared),
     );
   if (isDeclared) return { storage: 'image', source: declared };
-  const place = placeOf(withSubPaths(container, workload, application), path);
+  const place = volumePathOf(withSubPaths(container, workload, application), path);
   if (!place) return { storage: 'container' };
   return { ...locateVolume(place.volume, workload), inner: place.path };
 }
@@ -185,7 +185,7 @@ function certainPathOf(server: Server, settings: string): string | undefined {
   if (given !== undefined && given !== usual) return given;
   // The default directory is trusted only for official images, or if the catalog knows the option
   // that moves it. Other image families use variables that the catalog does not know.
-  const isKnown = option !== undefined || familyOf(container.image, database) === 'official';
+  const isKnown = option !== undefined || imageFamilyOf(container.image, database) === 'official';
   const isMoved = [...paths].some(([name, path]) => isDataSetting(name) && path !== usual);
   return isKnown && !isMoved && !mayBeRedirected(server, settings, usual) ? usual : undefined;
 }
@@ -205,7 +205,7 @@ function mayBeRedirected(server: Server, settings: string, usual = ''): boolean 
     const { secret, projected, configMap } =
       workload.pod.volumes?.find((one) => one.name === name) ?? {};
     const isMissing =
-      configMap && !objectNear(application, workload, ['ConfigMap', configMap.name]);
+      configMap && !objectInNamespaceOf(application, workload, ['ConfigMap', configMap.name]);
     if (secret || projected || configMap)
       return Boolean(secret ?? projected ?? isMissing) && SETTINGS_FOLDER.test(mountPath);
     const isElsewhere = !isBelow(usual, mountPath) && outlivesPod(locateVolume(name, workload));

@@ -1,8 +1,8 @@
 // Finds the settings that tell a container where its data is, and the volume that has such a path.
 import type { ConfigMap, Container } from '../../../core/api/generated/types.ts';
 import { databaseOf } from '../../catalog/plan/catalog.ts';
-import { directoryOf, familyOf } from '../../catalog/plan/families.ts';
-import { objectNear, type Application } from './application.ts';
+import { directoryOf, imageFamilyOf } from '../../catalog/plan/families.ts';
+import { objectInNamespaceOf, type Application } from './application.ts';
 import type { Workload } from './workload.ts';
 
 /** A container in one version of the application. */
@@ -34,7 +34,10 @@ export const isBelow = (path: string, folder: string) =>
   `${path}/`.startsWith(`${folder.replace(/\/$/, '')}/`);
 
 /** Undefined for a path in the container's own file system. */
-export function placeOf({ volumeMounts = [] }: Container, path: string): VolumePath | undefined {
+export function volumePathOf(
+  { volumeMounts = [] }: Container,
+  path: string,
+): VolumePath | undefined {
   const wanted = segmentsOf(path);
   const [innermost] = volumeMounts
     .map((mount) => ({ mount, at: segmentsOf(mount.mountPath) }))
@@ -65,7 +68,7 @@ export function dataPathsOf(container: Container, workload: Workload, applicatio
   );
   const database = databaseOf(container);
   // The charts of other families move the directory with variables of their own.
-  const isOfficial = database && familyOf(container.image, database) === 'official';
+  const isOfficial = database && imageFamilyOf(container.image, database) === 'official';
   const directory = isOfficial && directoryOf(container.image, database);
   const variable = database?.files?.variable;
   const isMoved = variable ? paths.has(variable) : [...paths.keys()].some(isDataSetting);
@@ -166,4 +169,4 @@ export function variablesOf(container: Container, workload: Workload, applicatio
 const PATH_LENGTH_MAX = 4096;
 
 const dataOf = (name: string | undefined, workload: Workload, application: Application) =>
-  objectNear<ConfigMap>(application, workload, ['ConfigMap', name])?.data ?? {};
+  objectInNamespaceOf<ConfigMap>(application, workload, ['ConfigMap', name])?.data ?? {};

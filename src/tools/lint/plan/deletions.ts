@@ -3,7 +3,7 @@ import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { SYNC_OPTIONS } from '../../owners/plan/deployers.ts';
 import type { Change } from './change.ts';
-import { keepCommands } from './commands.ts';
+import { keepAnnotationCommands } from './commands.ts';
 import { deletionPoliciesOf } from './effect/helm.ts';
 import { appliesHooks, RECENT_HELM } from './effect/helm-versions.ts';
 import { destroys, type Outcome } from './effect/outcome.ts';
@@ -110,7 +110,7 @@ export const isDeletedAsHook = (object: KubernetesObject) =>
  * Returns advice if the new manifest would overwrite the annotation that protects the object from
  * deletion in a rollback.
  */
-export function keepingObstacle(
+export function keepAnnotationObstacle(
   wanted: KubernetesObject,
   { deployer }: Change,
 ): string | undefined {
@@ -152,7 +152,7 @@ export function preventionSteps(
     change.applied.objects.has(identityOf(outcome.object)) &&
     !change.after.objects.has(identityOf(outcome.object));
   const kept = isRemovedToo ? [object, outcome.object] : [object];
-  const commands = kept.flatMap((one) => keepCommands(one, change));
+  const commands = kept.flatMap((one) => keepAnnotationCommands(one, change));
   const mayBeOfArgo = change.renders.release !== undefined && !change.renders.live;
   const note = mayBeOfArgo
     ? ` (if Argo CD deploys the chart, with ${SYNC_OPTIONS}=Prune=false instead)`

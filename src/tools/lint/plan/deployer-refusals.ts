@@ -1,8 +1,8 @@
 // Explains what the deployer itself refuses, before the API server is asked.
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { Change } from './change.ts';
-import { keepCommands, markCommand } from './commands.ts';
-import { keepingObstacle, shortKindOf } from './deletions.ts';
+import { keepAnnotationCommands, markCommand } from './commands.ts';
+import { keepAnnotationObstacle, shortKindOf } from './deletions.ts';
 import type { Refusal } from './effect/outcome.ts';
 import type { Problem } from './finding.ts';
 import { identityOf, labelOf } from './object-names.ts';
@@ -47,11 +47,11 @@ function foreign(object: KubernetesObject, change: Change): Problem {
     const how = `Find out who has created it. If it is not this application's, give the ${noun} of the chart another name.`;
     return { severity: 'error', object, message: message(''), steps: [{ how }] };
   }
-  const obstacle = keepingObstacle(object, change);
+  const obstacle = keepAnnotationObstacle(object, change);
   if (obstacle)
     return { severity: 'error', object, message: message(origin), steps: [{ how: obstacle }] };
   const commands = [
-    ...keepCommands(object, change, annotations),
+    ...keepAnnotationCommands(object, change, annotations),
     markCommand('label', object, labels),
   ];
   const how = `Hand the ${noun} to the release, and keep a rollback from deleting it:`;

@@ -4,7 +4,7 @@ import { append } from '../../../core/base/pure/lists.ts';
 import { isHook, objectsOfKind, type Application } from './application.ts';
 import { deleteCommand, kubectlInNamespaceOf } from './commands.ts';
 import type { Command } from './finding.ts';
-import { podsOf, type Workload } from './workload.ts';
+import { podWorkloadOf, type Workload } from './workload.ts';
 
 /**
  * Caches each application's Jobs by the `NAMESPACE/NAME` of their PVCs, which keeps the rules
@@ -15,7 +15,7 @@ const INDEXES = new WeakMap<Application, Map<string, Workload[]>>();
 function indexOf(application: Application): Map<string, Workload[]> {
   const index = new Map<string, Workload[]>();
   const hookPods = objectsOfKind(application, 'Pod').filter(isHook);
-  for (const job of [...objectsOfKind(application, 'Job'), ...hookPods].map(podsOf)) {
+  for (const job of [...objectsOfKind(application, 'Job'), ...hookPods].map(podWorkloadOf)) {
     for (const claim of job.disks.flatMap(({ claims }) => claims)) {
       append(index, `${job.namespace}/${claim}`, job);
     }
@@ -24,7 +24,11 @@ function indexOf(application: Application): Map<string, Workload[]> {
   return index;
 }
 
-export function jobsOn(application: Application, namespace: string, claims: readonly string[]) {
+export function jobsMounting(
+  application: Application,
+  namespace: string,
+  claims: readonly string[],
+) {
   const index = INDEXES.get(application) ?? indexOf(application);
   return [...new Set(claims.flatMap((claim) => index.get(`${namespace}/${claim}`) ?? []))];
 }
@@ -33,7 +37,7 @@ export function jobsOn(application: Application, namespace: string, claims: read
  * The commands that remove the finished pods of the jobs. Jobs with a generated name are skipped,
  * because that name is unknown.
  */
-export function clearCommands(jobs: readonly Workload[]): Command[] {
+export function deleteJobPodsCommands(jobs: readonly Workload[]): Command[] {
   const named = jobs.map(({ object }) => object).filter((object) => nameOf(object) !== '');
   const commands = named.map((object) =>
     isHook(object)

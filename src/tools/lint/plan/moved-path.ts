@@ -6,7 +6,7 @@ import {
   comparablePathsOf,
   isDataSetting,
   isBelow,
-  placeOf,
+  volumePathOf,
   textsOf,
   withSubPaths,
 } from './data-paths.ts';
@@ -44,7 +44,7 @@ export function movedPath(old: Side, next: Side): MovedPath | undefined {
 function viewOf(container: Container, { application, workload, disk }: Side) {
   const expanded = withSubPaths(container, workload, application);
   const onDisk = (path: string) => {
-    const place = placeOf(expanded, path);
+    const place = volumePathOf(expanded, path);
     return place?.volume === disk.volume ? place.path : undefined;
   };
   const settings = comparablePathsOf(container, workload, application);

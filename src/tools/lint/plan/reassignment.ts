@@ -1,10 +1,10 @@
 // The commands that give the volumes of a workload to its successor, and those that give them back.
 import { hookEventsOf } from '../../../core/api/helm-hooks.ts';
-import { objectNear, type Application } from './application.ts';
+import { objectInNamespaceOf, type Application } from './application.ts';
 import type { Change } from './change.ts';
 import { stopCommands, stopBothVersions } from './commands.ts';
 import type { Command, Problem, Step } from './finding.ts';
-import { clearCommands, jobsOn } from './jobs.ts';
+import { deleteJobPodsCommands, jobsMounting } from './jobs.ts';
 import { identityOf, listText } from './object-names.ts';
 import type { Disk, Workload } from './workload.ts';
 
@@ -22,7 +22,7 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
   const usersOf = ({ users }: Application, { claims }: Disk) =>
     users.get(`${old.namespace}/${claims[0]}`) ?? [];
   const adoption = (application: Application, { claims }: Disk) => {
-    const claim = objectNear(application, old, ['PersistentVolumeClaim', claims[0]]);
+    const claim = objectInNamespaceOf(application, old, ['PersistentVolumeClaim', claims[0]]);
     const isOfRelease = claim !== undefined && hookEventsOf(claim).length === 0;
     return isOfRelease && renders.release !== undefined ? ['--release', renders.release] : [];
   };
@@ -35,7 +35,7 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
   // annotation would then protect them.
   const retains = replacement.template !== undefined && next.deletesClaims;
   const flags = [...adoption(after, replacement), ...(retains ? ['--retain'] : [])];
-  const clearing = clearCommands(jobsOn(before, old.namespace, disk.claims));
+  const clearing = deleteJobPodsCommands(jobsMounting(before, old.namespace, disk.claims));
   const stop = clearing.length > 0 ? 'Delete the finished pods that mount the PVC, stop' : 'Stop';
   const forward: Step = {
     how: retains
@@ -57,12 +57,12 @@ export function reassignment(move: Move): Pick<Problem, 'steps' | 'solved'> {
     },
   );
   const jobs = [before, after].flatMap((application) =>
-    jobsOn(application, old.namespace, [...disk.claims, ...replacement.claims]),
+    jobsMounting(application, old.namespace, [...disk.claims, ...replacement.claims]),
   );
   const back: Step = {
     how: `Stop the pods, and give the volume back. If PVC ${disk.claims.join(' or ')} exists, ordinal reassign stops. That PVC has the only copy of the data if its volume was never reassigned; then skip the command. Delete it only if a rollback has created it anew and you have seen that the data is in PVC ${listText(replacement.claims)}:`,
     commands: [
-      ...clearCommands(jobs),
+      ...deleteJobPodsCommands(jobs),
       ...stops,
       ...reassign(replacement, disk, adoption(before, disk)),
     ],

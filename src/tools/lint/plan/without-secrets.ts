@@ -4,7 +4,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { redact, secretsInContainer, secretsInSecrets } from '../../catalog/plan/hide-secrets.ts';
 import type { Change } from './change.ts';
 import type { Finding } from './finding.ts';
-import { allContainers, podsOf } from './workload.ts';
+import { allContainers, podWorkloadOf } from './workload.ts';
 
 export const objectsOf = ({ before, after }: Change) => [
   ...before.objects.values(),
@@ -25,7 +25,7 @@ export function withoutSecrets(findings: readonly Finding[], change: Change): Fi
   const objects = objectsOf(change);
   const jobs = objects.filter(({ apiVersion, kind }) => `${apiVersion} ${kind}` === 'batch/v1 Job');
   const workloads = [...change.before.workloads.values(), ...change.after.workloads.values()];
-  const containers = [...workloads, ...jobs.map(podsOf)].flatMap(allContainers);
+  const containers = [...workloads, ...jobs.map(podWorkloadOf)].flatMap(allContainers);
   const texts = findings.flatMap(({ message, steps }) => [message, ...steps.map(({ how }) => how)]);
   const quoted = [...new Set(texts)].join('\n');
   // Collect the names, so that hiding a password such as "postgres" does not garble the names in a

@@ -40,11 +40,11 @@ const MEMBERS_MAX = 10_000;
 export function workloadOf(object: KubernetesObject): Workload | undefined {
   const isOurs = object.kind === 'OrdinalSet' && object.apiVersion.startsWith(`${ORDINAL_GROUP}/`);
   if (!isOurs && !(KINDS.includes(object.kind) && isBuiltIn(object))) return undefined;
-  return podsOf(object);
+  return podWorkloadOf(object);
 }
 
 /** Describes the pods of a workload or a Job. */
-export function podsOf(object: KubernetesObject): Workload {
+export function podWorkloadOf(object: KubernetesObject): Workload {
   // The cast is safe, because the other kinds have a subset of a set's fields.
   const { spec } = object as AnySet;
   const template = object.kind === 'Pod' ? (object as Pod) : spec?.template;

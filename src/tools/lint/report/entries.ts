@@ -1,7 +1,7 @@
 // Writes the entries of the options file that accept what a report has found.
 import { isAudited } from '../plan/acceptance.ts';
 import {
-  SOME_REASON,
+  REASON_PLACEHOLDER,
   type LintReport,
   type WrittenApplication,
   type WrittenFinding,
@@ -47,12 +47,17 @@ export function withEntries(report: LintReport, optionsFile: string): LintReport
     // same risk as an error.
     const severity = finding.severity === 'warning' && !isAudited(rule) ? 'warning' : undefined;
     const entry = { rule, application, from, namespace, object: named, severity };
-    return { ...finding, accept: entryText({ ...entry, reason: SOME_REASON }) };
+    return { ...finding, accept: entryText({ ...entry, reason: REASON_PLACEHOLDER }) };
   };
   const ofApplication = (one: WrittenApplication): WrittenApplication => {
     if (one.examined || one.accepted !== undefined) return one;
     const { name: application, from } = one;
-    const accept = entryText({ rule: 'not-examined', application, from, reason: SOME_REASON });
+    const accept = entryText({
+      rule: 'not-examined',
+      application,
+      from,
+      reason: REASON_PLACEHOLDER,
+    });
     return { ...one, accept };
   };
   return {

@@ -181,7 +181,7 @@ export function shownFindings(report: LintReport, view: View): WrittenFinding[] 
 }
 
 /** The placeholder for the reason in a printed `accept` entry. The user has to replace it. */
-export const SOME_REASON = 'WHY';
+export const REASON_PLACEHOLDER = 'WHY';
 
 /** A sentence, and the YAML that follows it. */
 type Snippet = readonly [text: string, lines: readonly string[]];
@@ -194,7 +194,7 @@ export function acceptanceAdvice(report: LintReport, view: View): Snippet[] {
   const entries = [...findings, ...unexaminedOf(report)].flatMap(({ accept }) => accept ?? []);
   const items = (list: readonly string[]) => [...new Set(list)].map((one) => `  - ${one}`);
   const adding: Snippet = [
-    `To accept what is intended, add its entry to the list accept in ${file}, and replace ${SOME_REASON} with your reason:`,
+    `To accept what is intended, add its entry to the list accept in ${file}, and replace ${REASON_PLACEHOLDER} with your reason:`,
     ['accept:', ...items(entries)],
   ];
   const removing: Snippet = [

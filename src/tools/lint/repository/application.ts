@@ -179,7 +179,7 @@ export const isRelease = (rendered: Output | Release): rendered is Release => 's
  * The fields that all declared applications have. Spread them last in an object literal, because V8
  * is much slower if they come first.
  */
-export const declared = (declaration: KubernetesObject, deployer: DeployerName) => ({
+export const declaredFields = (declaration: KubernetesObject, deployer: DeployerName) => ({
   key: `${declaration.kind}/${namespaceOf(declaration)}/${nameOf(declaration)}`,
   name: `${namespaceOf(declaration)}/${nameOf(declaration)}`,
   deployer,
@@ -187,7 +187,7 @@ export const declared = (declaration: KubernetesObject, deployer: DeployerName) 
 });
 
 /** Builds an application that cannot be rendered, and only carries its error. */
-export const unreadable = (
+export const unreadableApplication = (
   fields: Omit<Application, 'render' | 'inputs'> & Partial<Pick<Application, 'inputs'>>,
   error: unknown,
 ): Application => ({ inputs: [], ...fields, render: () => Promise.reject(error as Error) });

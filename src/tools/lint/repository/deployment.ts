@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { buildError, inputError } from '../render/application-source.ts';
-import { declared, unreadable, type Application } from './application.ts';
+import { declaredFields, unreadableApplication, type Application } from './application.ts';
 import { cached, jsonText, once } from './fields.ts';
 import {
   ancestorsOf,
@@ -97,8 +97,8 @@ export async function applicationsOf(
     if (ancestorsOf(position).length > DEPTH_MAX) throw buildError('it is nested too deeply');
     return await source.applications(declaration, scopeOf(position, deployment));
   } catch (error) {
-    const fields = { ...declared(declaration, source.deployer), mayDeclare: true };
-    return [unreadable(fields, asFailure(error, deployment.revision))];
+    const fields = { ...declaredFields(declaration, source.deployer), mayDeclare: true };
+    return [unreadableApplication(fields, asFailure(error, deployment.revision))];
   }
 }
 

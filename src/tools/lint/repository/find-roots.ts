@@ -1,7 +1,7 @@
 // Finds the roots of a revision: the files from which the others are reached. A file that is in the
 // folder of an application, but that nothing reads, is switched off and is no root.
 import { posix } from 'node:path';
-import { unreadable, type Application, type FileSource } from './application.ts';
+import { unreadableApplication, type Application, type FileSource } from './application.ts';
 import { addNode, applicationsOf, asFailure, declarationsIn, expand } from './deployment.ts';
 import type { Deployment, Root } from './node.ts';
 import { once } from './fields.ts';
@@ -116,7 +116,7 @@ function unparsed(file: string, revision: Revision): Application[] {
   } catch (error) {
     const deployer = sourcesIn(file, revision)[0]?.deployer ?? 'kubectl';
     const fields = { key: `file ${file}`, name: file, deployer, inputs: [file] } as const;
-    return [unreadable(fields, asFailure(error, revision))];
+    return [unreadableApplication(fields, asFailure(error, revision))];
   }
 }
 

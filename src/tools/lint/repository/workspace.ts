@@ -72,10 +72,10 @@ export function keepInCache(file: string, content: Buffer | string): void {
   }
 }
 
-export const notCached = (what: string) =>
+export const notCachedError = (what: string) =>
   inputError(`${what} is not in the cache, and --offline forbids downloading it`);
 
-export const notAllowed = (what: string) =>
+export const execNotAllowedError = (what: string) =>
   inputError(`${what}, which runs only with --allow-exec`);
 
 /**

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { OverriddenFields } from '../../../core/api/ordinal/move-record.ts';
-import { countsFor, drainBudgetNameOf } from './budgets.ts';
+import { budgetCountsFor, drainBudgetNameOf } from './budgets.ts';
 import { budget, pod, setWith } from './views.fixture.ts';
 
 const set = setWith({});
@@ -14,7 +14,7 @@ function countsWith(budgets: PodDisruptionBudget[], own: OverriddenFields = {}) 
     pods: [pod(0), pod(1, false)],
     budgets,
   };
-  return countsFor(counted, { app: 'web' });
+  return budgetCountsFor(counted, { app: 'web' });
 }
 
 test('without a budget one member moves at a time', () => {

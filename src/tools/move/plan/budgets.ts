@@ -47,7 +47,7 @@ export interface BudgetCountInput {
 }
 
 /** The quorum and the budgets that count a member with these labels. */
-export function countsFor(
+export function budgetCountsFor(
   { set, record, pods, budgets }: BudgetCountInput,
   labels: Labels,
 ): Count[] {

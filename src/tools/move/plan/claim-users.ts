@@ -7,7 +7,7 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
 
 /** The label on a move's helper pods and their Jobs that names the set whose volumes they copy. */
-export const COPIES_FOR = 'ordinal.dev/copies-for';
+export const COPIES_FOR_LABEL = 'ordinal.dev/copies-for';
 
 /**
  * Describes a pod other than a member that uses one of the PVCs, such as `the pod uploads uses the
@@ -19,7 +19,7 @@ export function otherUserOf(
 ): string | undefined {
   const isMember = (pod: Pod) => nameOf(pod).replace(/-\d+$/, '') === nameOf(set);
   for (const pod of pods) {
-    if (isTerminal(pod) || isMember(pod) || pod.metadata.labels?.[COPIES_FOR]) continue;
+    if (isTerminal(pod) || isMember(pod) || pod.metadata.labels?.[COPIES_FOR_LABEL]) continue;
     const claim = [...podReferences(pod).claims].find((name) => claims.includes(name));
     if (claim) return `the pod ${nameOf(pod)} uses the PVC ${claim}`;
   }

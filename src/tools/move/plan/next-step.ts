@@ -10,7 +10,7 @@ import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { parseRanges, rangeWith } from '../../../core/api/ordinal/ordinal-ranges.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
-import { budgetsFor, countsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
+import { budgetsFor, budgetCountsFor, drainBudgetNameOf, isPodWorking } from './budgets.ts';
 import { otherUserOf } from './claim-users.ts';
 import {
   requiredOrdinalsOf,
@@ -25,9 +25,9 @@ import { runningOnSide, type Side } from '../../../core/api/ordinal/move-record.
 import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';
-import { followUpdates, mayHaveOutdatedSpec, isRollingOut } from './updates.ts';
+import { nextSpecUpdateStep, mayHaveOutdatedSpec, isRollingOut } from './updates.ts';
 import type { Transfer, Progress, SideView, Step, View } from './view.ts';
-import { secondPods, warnOfDeletedClaims } from './warnings.ts';
+import { duplicateMemberWarnings, warnOfDeletedClaims } from './warnings.ts';
 
 const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });
@@ -56,7 +56,7 @@ function chooseStep(view: View, goal: Side | undefined, progress: Progress): Ste
   if (shaping) return shaping;
   if (!goal) return { type: 'rest' };
   if (stopped) return carryOver(view, { from, ordinals: stopped.ordinals }, progress);
-  const update = followUpdates(view, goal);
+  const update = nextSpecUpdateStep(view, goal);
   if (update) return update;
   const left = membersOnSide(record, otherSide(goal));
   if (left.length === 0) {
@@ -92,7 +92,9 @@ const untilObserved = ({ set }: SideView) =>
 function noteSecondPods(view: View): Step | undefined {
   const { record } = view;
   const known = new Set(record.losses);
-  const warning = SIDES.flatMap((side) => secondPods(view, side)).find((one) => !known.has(one));
+  const warning = SIDES.flatMap((side) => duplicateMemberWarnings(view, side)).find(
+    (one) => !known.has(one),
+  );
   if (warning === undefined) return undefined;
   return { type: 'note', record: { ...record, losses: [...known, warning] }, warning };
 }
@@ -314,7 +316,7 @@ function handOverOf(view: View, { metadata }: Pod, side: Side): SetHook | undefi
 function untilSpared(view: View, labels: Record<string, string> | undefined): Step | undefined {
   const { home, away, record } = view;
   const both = { pods: [...home.pods, ...away.pods], budgets: [...home.budgets, ...away.budgets] };
-  const counts = countsFor({ set: home.set, record, ...both }, labels);
+  const counts = budgetCountsFor({ set: home.set, record, ...both }, labels);
   const short = counts.find(({ ready, needed }) => ready <= needed);
   if (!short) return undefined;
   return wait(`${short.needed + 1} pods are ready, not ${short.ready}, for ${short.rule}`);

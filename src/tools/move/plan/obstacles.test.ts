@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimFor, emptyTargetSet } from './new-objects.ts';
 import type { SideView } from './view.ts';
-import { obstaclesOf, remarksOn, type Survey, type MoveSettings } from './obstacles.ts';
+import { obstaclesOf, moveWarningsOf, type Survey, type MoveSettings } from './obstacles.ts';
 import { COPY_OF } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
@@ -76,14 +76,14 @@ test.each<[string, Changes, MoveSettings?]>([
 
 test('old PVCs that a scale-up at the target would use are reported', () => {
   const claims = ['data-web-3', 'data-other-3'].map((name) => claim(name));
-  expect(remarksOn(surveyOf({ target: { claims } }), {})).toEqual([
+  expect(moveWarningsOf(surveyOf({ target: { claims } }), {})).toEqual([
     expect.stringMatching(/a scale-up starts members on their old data: data-web-3$/),
   ]);
 });
 
 test('what stays behind is reported', () => {
   const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
-  expect(remarksOn(surveyOf({ source: { claims } }), {})).toEqual([
+  expect(moveWarningsOf(surveyOf({ source: { claims } }), {})).toEqual([
     'these PVCs belong to no member and are not moved: data-web-3',
   ]);
 });

@@ -6,7 +6,7 @@ import { controllerOf, isTerminating, nameOf, uidOf } from '../../../core/api/me
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { reportedStall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { countsFor } from './budgets.ts';
+import { budgetCountsFor } from './budgets.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { otherUserOf } from './claim-users.ts';
 import type { SideView } from './view.ts';
@@ -206,7 +206,7 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
   if (isAtOnce === true) return [];
   const { set } = source;
   const record = { own: overriddenFieldsOf(set) };
-  const counts = countsFor({ ...source, record }, set.spec?.template.metadata?.labels);
+  const counts = budgetCountsFor({ ...source, record }, set.spec?.template.metadata?.labels);
   const tight = counts.find(({ needed, most }) => needed >= most && most > 0);
   const role = objects.find((object) => allowsLeaderElection(object, set));
   return [
@@ -225,7 +225,7 @@ function ofPace({ source, objects }: Survey, { isAtOnce }: MoveSettings): Found[
 }
 
 /** Warnings that do not prevent the move. */
-export function remarksOn(survey: Survey, { isAtOnce }: MoveSettings): string[] {
+export function moveWarningsOf(survey: Survey, { isAtOnce }: MoveSettings): string[] {
   const { source, target } = survey;
   const { set } = source;
   const members = membersOf({ own: overriddenFieldsOf(set) });

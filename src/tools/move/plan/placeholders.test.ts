@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { hasMovedGate } from '../../../core/api/ordinal/move-record.ts';
-import { gatePatch, isPlaceholder, placeholderFor } from './placeholders.ts';
+import { schedulingGatePatch, isPlaceholder, placeholderFor } from './placeholders.ts';
 import { setWith } from './views.fixture.ts';
 
 const withGates = (...names: string[]) =>
@@ -24,11 +24,11 @@ test("a placeholder has the member's name, but never runs, mounts nothing and jo
 
 test("the gate comes and goes without touching the user's gates", () => {
   const gatesIn = (patch: object) => (patch as { template?: { spec: object } }).template?.spec;
-  expect(gatesIn(gatePatch(withGates('own'), true))).toEqual({
+  expect(gatesIn(schedulingGatePatch(withGates('own'), true))).toEqual({
     schedulingGates: [{ name: 'own' }, { name: 'ordinal.dev/moved' }],
   });
-  expect(gatesIn(gatePatch(withGates('own', 'ordinal.dev/moved'), false))).toEqual({
+  expect(gatesIn(schedulingGatePatch(withGates('own', 'ordinal.dev/moved'), false))).toEqual({
     schedulingGates: [{ name: 'own' }],
   });
-  expect(gatePatch(withGates('own'), false)).toEqual({});
+  expect(schedulingGatePatch(withGates('own'), false)).toEqual({});
 });

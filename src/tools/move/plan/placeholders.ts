@@ -50,7 +50,7 @@ export function placeholderFor(set: AnySet, ordinal: number): Pod {
  * A merge patch of the spec that adds or removes the scheduling gate of a set without members. No
  * manifest mentions the gate, so applying one leaves it in place.
  */
-export function gatePatch(set: AnySet, isGated: boolean): object {
+export function schedulingGatePatch(set: AnySet, isGated: boolean): object {
   const { spec } = set.spec?.template ?? {};
   if (hasMovedGate(spec) === isGated) return {};
   const others = (spec?.schedulingGates ?? []).filter(({ name }) => name !== MOVED_GATE);

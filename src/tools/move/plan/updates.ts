@@ -75,7 +75,7 @@ export function mayHaveOutdatedSpec(view: View, goal: Side): boolean {
 }
 
 /** What has to happen before the next member stops, or before the move ends. */
-export function followUpdates(view: View, goal: Side): Step | undefined {
+export function nextSpecUpdateStep(view: View, goal: Side): Step | undefined {
   const changes = changesOf(view);
   return noteChanges(view, changes) ?? (goal === 'away' ? toTarget : toHome)(view, changes);
 }

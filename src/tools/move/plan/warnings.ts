@@ -22,7 +22,7 @@ export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): s
 }
 
 /** A sentence for each member that was started on this side although its data is on the other. */
-export function secondPods(view: View, side: Side): string[] {
+export function duplicateMemberWarnings(view: View, side: Side): string[] {
   const { set, pods } = view[side];
   const others = membersOnSide(view.record, otherSide(side)).map((one) => podNameOf(set, one));
   const where = side === 'home' ? 'the cluster where the move began' : view.record.to;

@@ -46,7 +46,7 @@ const HELM_UNINSTALL = 'helm uninstall';
 
 export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
   const { persistent, set } = held;
-  if (isRetained(persistent)) return { events: nodeLoss(persistent), inRelease: undefined };
+  if (isRetained(persistent)) return { events: nodeLossEvents(persistent), inRelease: undefined };
   const { deployed, labels } = holdersOf(held, find);
   const events = new Set([
     ...deployed.flatMap(deployerActions),
@@ -54,10 +54,13 @@ export function deletersOf(held: HeldClaim, find: FindObject): Deleters {
     ...labels.map((label) => `deleting ${label}`),
   ]);
   if (persistent && events.size === 0) events.add('deleting the PVC');
-  return { events: [...events, ...nodeLoss(persistent)], inRelease: deployed.find(isUninstalled) };
+  return {
+    events: [...events, ...nodeLossEvents(persistent)],
+    inRelease: deployed.find(isUninstalled),
+  };
 }
 
-export function nodeLoss(persistent: PersistentVolume | undefined): string[] {
+export function nodeLossEvents(persistent: PersistentVolume | undefined): string[] {
   const node = nodeOf(persistent);
   if (node !== undefined) return [`the loss of node ${node}`];
   return persistent?.spec?.hostPath ? ['the loss of its node'] : [];

@@ -40,7 +40,7 @@ export const FLUX_KINDS = {
 type Declaration = Pick<KubernetesObject, 'kind'>;
 
 /** A ResourceSet has the same marks as a Kustomization, in its own group. */
-export const markGroupOf = (declaration?: Declaration) =>
+export const fluxAnnotationGroupOf = (declaration?: Declaration) =>
   FLUX_KINDS[declaration?.kind === 'ResourceSet' ? 'ResourceSet' : 'Kustomization'].group;
 
 /** Flux takes a label as well as an annotation, and ignores the case of its value. */
@@ -59,7 +59,7 @@ export const isIgnoredByFlux = (object: KubernetesObject, group: string) =>
  * its Kustomization is deleted.
  */
 export function fluxFate(object: KubernetesObject, declaration?: Declaration): Fate {
-  const group = markGroupOf(declaration);
+  const group = fluxAnnotationGroupOf(declaration);
   if (hasFluxMark(object, `${group}/prune`, 'disabled')) return KEPT;
   // The deletion is conditional: Flux reads the live object's annotations, and never applies a
   // manifest that is marked as ignored, so the live object may lack that mark.

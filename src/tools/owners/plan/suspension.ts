@@ -77,13 +77,13 @@ const NAME_LENGTH_MAX = 63;
  * Why an owner is suspended. One owner may be suspended by several commands at once, each for
  * different PVCs.
  */
-export interface Purpose {
+export interface SuspensionPurpose {
   readonly command: 'restore' | 'reassign';
   readonly namespace: string;
   readonly claims: readonly string[];
 }
 
-function keysOf({ command, namespace, claims }: Purpose): string[] {
+function keysOf({ command, namespace, claims }: SuspensionPurpose): string[] {
   return claims.map((claim) => {
     const name = `${command}.${namespace}.${claim}`;
     const digest = fnv32(name).toString(16);
@@ -134,7 +134,7 @@ export function scaleDownHarm(owner: Owner): { harm: string; remedy: string } | 
 export const canSuspend = (owner: Owner) => switchOf(owner) !== undefined;
 export const isSuspended = (owner: Owner) =>
   canSuspend(owner) && valueOf(owner) === switchOf(owner)?.value;
-export const isSuspendedFor = (owner: Owner, purpose: Purpose) =>
+export const isSuspendedFor = (owner: Owner, purpose: SuspensionPurpose) =>
   keysOf(purpose).some((key) => key in annotationsOf(owner));
 
 const recordsOf = (owner: Owner) =>
@@ -169,7 +169,7 @@ function patchOf(owner: Owner, value: Json | undefined, annotations?: object): P
   };
 }
 
-export function suspendPatch(owner: Owner, purpose: Purpose): Patch {
+export function suspendPatch(owner: Owner, purpose: SuspensionPurpose): Patch {
   const record = JSON.stringify(earlierValue(owner) ?? true);
   // Somebody has resumed the owner by hand, so the records that it still has mean nothing.
   const stale = isSuspended(owner) ? {} : removalOf(recordsOf(owner));
@@ -178,12 +178,12 @@ export function suspendPatch(owner: Owner, purpose: Purpose): Patch {
 }
 
 /** The other purposes, such as other PVCs, for which the owner has to stay suspended. */
-export const otherPurposesOf = (owner: Owner, purpose: Purpose) =>
+export const otherPurposesOf = (owner: Owner, purpose: SuspensionPurpose) =>
   recordsOf(owner)
     .filter((key) => !keysOf(purpose).includes(key))
     .map((key) => key.slice(SUSPENDED_FOR.length));
 
-export function resumePatch(owner: Owner, purpose: Purpose): Patch {
+export function resumePatch(owner: Owner, purpose: SuspensionPurpose): Patch {
   const own = keysOf(purpose).filter((key) => key in annotationsOf(owner));
   const resumes = isSuspended(owner) && own.length > 0 && own.length === recordsOf(owner).length;
   return patchOf(owner, resumes ? earlierValue(owner) : undefined, removalOf(own));

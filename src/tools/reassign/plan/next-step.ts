@@ -112,7 +112,7 @@ export function formerClaimOf(
 }
 
 /** The old PVC or, once that is deleted, the copy of its labels and annotations. */
-export const markedClaim = ({ old, volume }: Snapshot) =>
+export const claimWithMetadata = ({ old, volume }: Snapshot) =>
   old ?? (volume && progressOf(volume)?.claim);
 
 const refuse = (problem: string, action: string): Step => ({ do: 'refuse', problem, action });

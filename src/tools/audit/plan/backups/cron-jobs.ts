@@ -16,7 +16,7 @@ import { labelOf } from '../../../lint/plan/object-names.ts';
 import { databaseOn, podSpecOf, serverNameOf } from '../content.ts';
 import { isAnyUnread, listOf, timeOf, type Inventory, WORKLOAD_RESOURCES } from '../inventory.ts';
 import { permittedAgeMs } from '../max-age.ts';
-import { POSSIBLE_USERS, type Volume } from '../volume.ts';
+import { CLAIM_USER_RESOURCES, type Volume } from '../volume.ts';
 import { intervalOf } from './interval.ts';
 import { handlesBackups } from './ordinal/calls.ts';
 import type { BackupSource, Copy, DoubtfulBackup, BackupEvidence } from './source.ts';
@@ -63,7 +63,7 @@ export const otherCronJobs: BackupSource = {
         mounting.length === volume.workloads.length &&
         volume.pods.every(({ spec }) => (spec?.restartPolicy ?? 'Always') !== 'Always') &&
         volume.operators.length === 0 &&
-        !isAnyUnread(inventory, POSSIBLE_USERS);
+        !isAnyUnread(inventory, CLAIM_USER_RESOURCES);
       if (isOnlyForTasks && mounting.some((task) => writesTo(task, volume)))
         return [{ isTarget: true }];
       // A CronJob that mounts an application's volume in order to write a dump to it is not copying

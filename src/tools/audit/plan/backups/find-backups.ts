@@ -15,7 +15,7 @@ import { percona } from './operators/percona.ts';
 import { crunchy } from './operators/pgbackrest.ts';
 import { zalando } from './operators/zalando.ts';
 import { ordinalSchedules } from './ordinal/schedules.ts';
-import { ownHostFinder } from './own-storage.ts';
+import { selfHostedStorageFinder } from './own-storage.ts';
 import { volumeSnapshots } from './snapshots.ts';
 import type { Copy, DoubtfulBackup } from './source.ts';
 import { velero } from './velero/velero.ts';
@@ -40,7 +40,7 @@ export const BACKUP_SOURCES = [
 
 const CLOCK_SKEW_MS = 10 * 60_000;
 
-export interface CountedCopy extends Copy {
+export interface AcceptedCopy extends Copy {
   readonly by: string;
   /** The maximum age of the copy. */
   readonly limitMs: number;
@@ -48,9 +48,9 @@ export interface CountedCopy extends Copy {
 }
 
 export interface Backups {
-  readonly last: CountedCopy | undefined;
+  readonly last: AcceptedCopy | undefined;
   /** All copies that count as backups. */
-  readonly copies: readonly CountedCopy[];
+  readonly copies: readonly AcceptedCopy[];
   /** Sentences that explain why an apparent backup does not count. */
   readonly doubts: readonly string[];
   /** Present if one of the doubtful copies may be a backup. */
@@ -63,7 +63,7 @@ export interface Backups {
   readonly isTarget: boolean;
 }
 
-export interface Search {
+export interface SearchedTools {
   readonly searched: readonly string[];
   readonly notInstalled: readonly string[];
   readonly unreadable: readonly string[];
@@ -73,7 +73,7 @@ export interface Search {
  * Lists which backup tools were searched, unreadable or not installed. A tool whose objects are
  * read on demand is listed only if they were read, because it covers only its own volumes.
  */
-export function searchedToolsOf(inventory: Inventory): Search {
+export function searchedToolsOf(inventory: Inventory): SearchedTools {
   const isServed = (resource: string) => inventory.objects.has(resource);
   const states = BACKUP_SOURCES.map((source) => {
     const { name, resources } = source;
@@ -83,7 +83,7 @@ export function searchedToolsOf(inventory: Inventory): Search {
     if (isAnyUnread(inventory, resources)) return { name, state: 'unreadable' };
     return { name, state: resources.some(isServed) ? 'searched' : 'notInstalled' };
   });
-  const names = (wanted: keyof Search) =>
+  const names = (wanted: keyof SearchedTools) =>
     states.filter(({ state }) => state === wanted).map(({ name }) => name);
   return {
     searched: names('searched'),
@@ -109,7 +109,7 @@ export function backupFinder(
   }));
   const doubtOf = copyChecker(inventory, nowMs);
   return (volume) => {
-    const [copies, doubts]: [CountedCopy[], DoubtfulBackup[]] = [[], []];
+    const [copies, doubts]: [AcceptedCopy[], DoubtfulBackup[]] = [[], []];
     let isTarget = false;
     for (const { by, find } of indexes) {
       for (const trace of find(volume)) {
@@ -151,8 +151,8 @@ function sentencesOf(doubts: readonly DoubtfulBackup[]): string[] {
 
 /** Returns why a copy does not count. */
 function copyChecker(inventory: Inventory, nowMs: number) {
-  const ownHostOf = ownHostFinder(inventory);
-  return (copy: CountedCopy, volume: Volume): DoubtfulBackup | undefined => {
+  const ownHostOf = selfHostedStorageFinder(inventory);
+  return (copy: AcceptedCopy, volume: Volume): DoubtfulBackup | undefined => {
     const { by, atMs, startMs = atMs, addresses = [] } = copy;
     if (atMs > nowMs + CLOCK_SKEW_MS) {
       return { doubt: `A backup by ${by} is dated in the future, so a clock is wrong.` };
@@ -176,7 +176,7 @@ function copyChecker(inventory: Inventory, nowMs: number) {
   };
 }
 
-function inconsistency(copy: CountedCopy, volume: Volume): string | undefined {
+function inconsistency(copy: AcceptedCopy, volume: Volume): string | undefined {
   const { by, isOfLiveFiles, isSeparateSnapshot } = copy;
   const isAtRisk = isOfLiveFiles
     ? volume.pods.length > 0

@@ -5,7 +5,7 @@ import { append } from '../../../../core/base/pure/lists.ts';
 import { fieldOf, textsAt } from '../../../lint/plan/effect/fields.ts';
 import { objectsOf, timeOf } from '../inventory.ts';
 import { intervalOf } from './interval.ts';
-import { TO_RESOLVE_ADDRESSES } from './own-storage.ts';
+import { ADDRESS_RESOURCES } from './own-storage.ts';
 import { copyEvidenceAt, EvidenceByClaim, type BackupSource } from './source.ts';
 
 const [SNAPSHOTS, SCHEDULES] = ['snapshots.k8up.io', 'schedules.k8up.io'];
@@ -16,7 +16,7 @@ export const k8up: BackupSource = {
   name: 'K8up',
   resources: [SNAPSHOTS],
   furtherResources: (inventory) =>
-    objectsOf(inventory, SNAPSHOTS).length > 0 ? [SCHEDULES, ...TO_RESOLVE_ADDRESSES] : [],
+    objectsOf(inventory, SNAPSHOTS).length > 0 ? [SCHEDULES, ...ADDRESS_RESOURCES] : [],
   index(inventory) {
     const [traces, schedules] = [new EvidenceByClaim(), new Map<string, string[]>()];
     for (const one of objectsOf(inventory, SCHEDULES)) {

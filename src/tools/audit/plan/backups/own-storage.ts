@@ -7,7 +7,7 @@ import { objectsOf, type Inventory } from '../inventory.ts';
 import type { Volume } from '../volume.ts';
 
 const [SERVICES, INGRESSES] = ['services', 'ingresses.networking.k8s.io'];
-export const TO_RESOLVE_ADDRESSES = [SERVICES, INGRESSES];
+export const ADDRESS_RESOURCES = [SERVICES, INGRESSES];
 
 export const hostsIn = (text: string) =>
   [...text.matchAll(/https?:\/\/(?:[^\s/@]*@)?([\w.-]+)/g)].map(([, host = '']) =>
@@ -38,7 +38,7 @@ function servicesByHost(inventory: Inventory): Map<string, Service[]> {
  * Returns a function that finds, among a backup's addresses, a host whose Service selects a pod
  * that mounts the volume.
  */
-export function ownHostFinder(inventory: Inventory) {
+export function selfHostedStorageFinder(inventory: Inventory) {
   const byHost = servicesByHost(inventory);
   return (addresses: readonly string[], volume: Volume): string | undefined =>
     addresses.flatMap(hostsIn).find((host) => {

@@ -1,7 +1,7 @@
 // Finds databases that may look persistent, but keep their data outside any PVC: on a node, on NFS
 // or in memory.
 import type { PersistenceOption } from '../../../catalog/plan/database.ts';
-import { familyOf } from '../../../catalog/plan/families.ts';
+import { imageFamilyOf } from '../../../catalog/plan/families.ts';
 import { textsOf, variablesOf } from '../../../lint/plan/data-paths.ts';
 import { hasPvc } from '../../../lint/plan/data-directories.ts';
 import { inlineVolumesOf, type Store } from '../databases.ts';
@@ -10,7 +10,7 @@ import type { AuditRule } from '../finding.ts';
 /**
  * Reports data on a hostPath or an NFS share. An emptyDir is left to the rule `data-not-on-pvc`.
  */
-export const filesOnNodes: AuditRule = (facts) =>
+export const dataOnNodesRule: AuditRule = (facts) =>
   inlineVolumesOf(facts).flatMap(
     ({ storage, place, workloads, dump, use = 'Its pods can write' }) => {
       if (storage === 'emptyDir') return [];
@@ -34,7 +34,7 @@ export const filesOnNodes: AuditRule = (facts) =>
     },
   );
 
-export const persistenceOff: AuditRule = ({ stores }) =>
+export const persistenceOffRule: AuditRule = ({ stores }) =>
   stores.flatMap((store) => {
     const { name, persistence } = store.database;
     if (!persistence || !hasPvc(store) || !storesNothing(store, persistence.ways)) return [];
@@ -56,7 +56,7 @@ function storesNothing(store: Store, ways: readonly PersistenceOption[]): boolea
   // from a Secret or from the image.
   const isFileRead = ways.some(({ option }) => valuesIn(own, inFile(option)).length > 0);
   const hasDefaults =
-    familyOf(container.image, database) === 'official' &&
+    imageFamilyOf(container.image, database) === 'official' &&
     (isFileRead || !/\.conf\b/.test(own.at(-1) ?? ''));
   return ways.every(({ option, off, isOffByDefault }) => {
     // A command-line argument overrides the config files. We cannot tell which of several files is

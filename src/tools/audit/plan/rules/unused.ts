@@ -11,7 +11,13 @@ import { reclaimCommand } from '../commands.ts';
 import type { AuditedVolume, AuditRule } from '../finding.ts';
 import { isAnyUnread, type Inventory } from '../inventory.ts';
 import { isCustom } from '../operators.ts';
-import { isBound, isTemporary, isUsed, POSSIBLE_USERS, releasedVolumesIn } from '../volume.ts';
+import {
+  isBound,
+  isTemporary,
+  isUsed,
+  CLAIM_USER_RESOURCES,
+  releasedVolumesIn,
+} from '../volume.ts';
 
 export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   isBound(volume) &&
@@ -19,7 +25,7 @@ export const isUnused = (volume: AuditedVolume, inventory: Inventory) =>
   !volume.backups.isTarget &&
   !isUsed(volume) &&
   !isTemporary(volume) &&
-  !isAnyUnread(inventory, POSSIBLE_USERS);
+  !isAnyUnread(inventory, CLAIM_USER_RESOURCES);
 
 export const unusedClaims: AuditRule = ({ volumes, inventory }) =>
   volumes

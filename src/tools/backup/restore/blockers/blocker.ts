@@ -39,8 +39,8 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { sha256 } from '../../format/backup-format.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import {
-  BEFORE_BLOCKER,
-  HELD_BY,
+  BEFORE_BLOCKER_LABEL,
+  RESTORED_BY_ANNOTATION,
   blockerPod,
   isBlockerActive,
   occupiesNode,
@@ -96,8 +96,8 @@ export async function createBlocker(
   const exemptRunning = async (all: readonly Pod[]) => {
     for (const pod of all.filter((one) => occupiesNode(one) && isPodOf(workload, one))) {
       exempted.set(uidOf(pod), pod);
-      if (!pod.metadata.labels?.[BEFORE_BLOCKER])
-        await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: 'true' } });
+      if (!pod.metadata.labels?.[BEFORE_BLOCKER_LABEL])
+        await patchPod(client, pod, { labels: { [BEFORE_BLOCKER_LABEL]: 'true' } });
     }
   };
   let firstLookMs: number | undefined;
@@ -133,7 +133,7 @@ export async function createBlocker(
     });
   } finally {
     for (const pod of exempted.values())
-      await patchPod(client, pod, { labels: { [BEFORE_BLOCKER]: null } });
+      await patchPod(client, pod, { labels: { [BEFORE_BLOCKER_LABEL]: null } });
   }
 }
 
@@ -153,7 +153,7 @@ async function takeBlocker(
     ...withClaims(blocker, workload),
     ...wanted.annotations,
     [RESTORING]: wanted.backup,
-    ...(holder && { [HELD_BY]: holder }),
+    ...(holder && { [RESTORED_BY_ANNOTATION]: holder }),
   });
   const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));
   if (found && (isTerminal(found) || isTerminating(found))) {
@@ -161,7 +161,7 @@ async function takeBlocker(
     return undefined;
   }
   if (found) {
-    if (await isHeldByOther(client, found, holder)) return undefined;
+    if (await isUsedByOtherRestore(client, found, holder)) return undefined;
     const { resourceVersion } = found.metadata;
     return await patchPod(client, found, { resourceVersion, annotations: annotationsOf(found) });
   }
@@ -202,8 +202,8 @@ async function plannedBlocker(
 }
 
 /** True while the Job of another restore that uses this pod exists. */
-export async function isHeldByOther(client: Client, pod: Pod, own: string | undefined) {
-  const name = pod.metadata.annotations?.[HELD_BY];
+export async function isUsedByOtherRestore(client: Client, pod: Pod, own: string | undefined) {
+  const name = pod.metadata.annotations?.[RESTORED_BY_ANNOTATION];
   if (name === undefined || name === own) return false;
   const reading = client.resource(jobs).get({ namespace: namespaceOf(pod), name });
   return (await reading.catch(ignoring(isNotFound))) !== undefined;

@@ -17,13 +17,13 @@ import { claimFacts, viewNamespace, type NamespaceView } from '../claims/claim-f
 import {
   claimsOfBlocker,
   isBlockerActive,
-  isStillNeeded,
+  isBlockerNeeded,
   withClaims,
 } from '../plan/blocker-pod.ts';
 import type { ClaimFacts } from '../plan/claim-state.ts';
 import { claimWorkloads, blockerObstacle, listWorkloads } from './claim-workloads.ts';
 import type { Candidates, ClaimWorkload } from './claim-workloads.ts';
-import { blockerNameOf, isHeldByOther, patchPod, createBlocker } from './blocker.ts';
+import { blockerNameOf, isUsedByOtherRestore, patchPod, createBlocker } from './blocker.ts';
 import { removeBlocker, replacePendingPods } from './blocker.ts';
 import { stopUsers } from './stop-users.ts';
 import { ownersOf, stopUnblocked } from './unblocked-workloads.ts';
@@ -159,8 +159,8 @@ export class Blockers {
       isBlocker(pod) && claimsOfBlocker(pod).some((one) => [...claims, ...kept].includes(one));
     const removed: Pod[] = [];
     for (const blocker of view.pods.filter(isOurs)) {
-      if (await isHeldByOther(this.#client, blocker, holder)) continue;
-      if (isStillNeeded(blocker, view)) this.#reportBlocker(blocker);
+      if (await isUsedByOtherRestore(this.#client, blocker, holder)) continue;
+      if (isBlockerNeeded(blocker, view)) this.#reportBlocker(blocker);
       else removed.push(blocker);
     }
     await allOrFirstError(removed.map((blocker) => removeBlocker(this.#client, blocker)));

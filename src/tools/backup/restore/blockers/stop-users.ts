@@ -12,7 +12,7 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { listPods } from '../../objects/list-pods.ts';
 import { usersOf } from '../claims/claim-facts.ts';
-import { refuseSilentNode } from '../in-place/lost-claims.ts';
+import { assertNodeResponds } from '../in-place/lost-claims.ts';
 
 /**
  * Whether the restore may stop the pod. A pod without a controller would never come back, and a Job
@@ -45,7 +45,7 @@ export async function stopUsers(
         const message = `pod ${nameOf(pod)} uses one of the PVCs, and would not come back if it were stopped`;
         throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action: stopAdvice(pod) });
       }
-      await refuseSilentNode(client, pod, work);
+      await assertNodeResponds(client, pod, work);
       await client
         .resource(pods)
         .delete({ namespace, name: nameOf(pod) }, { preconditions: { uid: uidOf(pod) } })

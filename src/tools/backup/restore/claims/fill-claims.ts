@@ -55,8 +55,8 @@ import { existingClaimsError, viewNamespace } from './claim-facts.ts';
 import { assertOnlyHelpersUse, patchClaim, rereadClaim } from './claim-identity.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import {
-  markCopy,
-  admitVolume,
+  setCopyMark,
+  checkVolumeWritable,
   handWrittenVolumeError,
   createClaimFromBackup,
   markDataKept,
@@ -327,9 +327,14 @@ async function fill(
       if (volumeUse === 'none' && !isProvisioned(bound))
         throw handWrittenVolumeError(bound, bound.spec?.volumeName);
       const mayKeep = volumeUse === 'own-data' && !!own.spec?.volumeName;
-      const reason = await admitVolume(client, { claim: bound, shell: helper, path, mayKeep });
+      const reason = await checkVolumeWritable(client, {
+        claim: bound,
+        shell: helper,
+        path,
+        mayKeep,
+      });
       if (!reason) continue;
-      await markCopy(client, bound, 'unfinished');
+      await setCopyMark(client, bound, 'unfinished');
       await patchClaim(client, own, {
         ownerReferences: [deletedWith(helper.owner, reason)],
         annotations: { [UNEXAMINED]: null },
@@ -339,7 +344,7 @@ async function fill(
         checkUnused,
       );
       await checkUnused();
-      await markCopy(client, bound, 'complete');
+      await setCopyMark(client, bound, 'complete');
       const ownerReferences = [{ $patch: 'delete', uid: helper.owner.uid }];
       await patchClaim(client, own, {
         ownerReferences,

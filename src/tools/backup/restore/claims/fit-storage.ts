@@ -43,7 +43,7 @@ const visible = async <T extends KubernetesObject>(client: Client, kind: Resourc
  * Adapts the backup's objects to this cluster's storage. Throws OrdinalError `ORD_RESTORE` if a PVC
  * could never get a volume.
  */
-export async function fitStorage(
+export async function adaptToClusterStorage(
   client: Client,
   backup: ReadBackup,
   { storageClass, set, warn }: Fitting,

@@ -98,7 +98,7 @@ async function handWrittenVolume(client: Client, claim: PersistentVolumeClaim) {
  * The volume outlives a half-filled PVC, and its files must not be mistaken for the application's
  * data.
  */
-export async function markCopy(
+export async function setCopyMark(
   client: Client,
   claim: PersistentVolumeClaim,
   copy: 'unfinished' | 'complete',
@@ -125,7 +125,7 @@ export interface MountedClaim {
  * Examines the mounted volume. Returns the reason why it is safe to write, or undefined if its
  * existing data is to be kept. Throws NotEmpty if neither applies.
  */
-export async function admitVolume(
+export async function checkVolumeWritable(
   client: Client,
   { claim, shell, path, mayKeep }: MountedClaim,
 ): Promise<LossReason | undefined> {

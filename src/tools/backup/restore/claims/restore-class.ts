@@ -30,7 +30,10 @@ import { defaultAmong, NO_PROVISIONER } from '../plan/cluster-storage.ts';
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
 
 /** Undefined if the user may not read the class. */
-export async function provisions(client: Client, name: string): Promise<boolean | undefined> {
+export async function provisionsVolumes(
+  client: Client,
+  name: string,
+): Promise<boolean | undefined> {
   if (name === '') return false;
   try {
     return (await client.resource(storageClasses).get({ name })).provisioner !== NO_PROVISIONER;
@@ -68,7 +71,7 @@ export async function bindingOf(
   const newClass = newClasses.find((one) => nameOf(one) === name);
   const isDynamic = newClass
     ? newClass.provisioner !== NO_PROVISIONER
-    : ((await provisions(client, name ?? '')) ?? true);
+    : ((await provisionsVolumes(client, name ?? '')) ?? true);
   // If the user cannot list PersistentVolumes, assume that an administrator has prepared the named
   // volume.
   if (!volumes && named && !isDynamic) return { spec: { ...spec, volumeName: named } };
@@ -80,7 +83,7 @@ export async function bindingOf(
   const lack = named
     ? `its PersistentVolume ${named} is not available`
     : `no volume of class "${name}" is available`;
-  if (named && (await provisions(client, (await defaultClassOf(client)) ?? '')) === false) {
+  if (named && (await provisionsVolumes(client, (await defaultClassOf(client)) ?? '')) === false) {
     const action = `create that volume, or reserve another one with \`${reserveCommand(claim)}\``;
     throw new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} cannot be created: ${lack}`, {
       action,

@@ -16,13 +16,13 @@ import {
 } from '../../../../core/volume-copy/operation-context.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { FILLED_FROM, RESTORE_RECORD } from '../../plan/restore-record.ts';
-import { isHeldByOther, patchPod } from '../blockers/blocker.ts';
-import { HELD_BY, CLAIMS } from '../plan/blocker-pod.ts';
+import { isUsedByOtherRestore, patchPod } from '../blockers/blocker.ts';
+import { RESTORED_BY_ANNOTATION, CLAIMS } from '../plan/blocker-pod.ts';
 
 const OTHER_MS_MAX = 24 * 3600 * 1000;
 const WRITE_MS_MAX = 60_000;
 
-export interface HeldMember {
+export interface StoppedMemberHold {
   /** Resolves when nothing of the member runs any more. */
   stop(work: OperationContext): Promise<Pod>;
   /** The pods that `stop` has stopped, with their final status. */
@@ -45,7 +45,11 @@ export interface Holder {
   readonly placeholderSpec: () => Promise<PodSpec | undefined>;
 }
 
-export function heldMember(client: Client, name: ObjectName, holder: Holder): HeldMember {
+export function holdMemberStopped(
+  client: Client,
+  name: ObjectName,
+  holder: Holder,
+): StoppedMemberHold {
   const { job } = holder;
   const api = client.resource(pods);
   const get = async () => await api.get(name).catch(ignoring(isNotFound));
@@ -113,7 +117,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
       return undefined;
     }
     const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
-    const marks = [HELD_BY, RESTORING, FILLED_FROM, RESTORE_RECORD, CLAIMS];
+    const marks = [RESTORED_BY_ANNOTATION, RESTORING, FILLED_FROM, RESTORE_RECORD, CLAIMS];
     const annotations = Object.fromEntries(marks.map((key) => [key, null]));
     return (await writeUnlessChanged(client, pod, { finalizers, annotations })) && true;
   };
@@ -122,7 +126,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
 
 const marksOf = ({ job, backup, annotations }: Holder) => ({
   ...annotations,
-  [HELD_BY]: job,
+  [RESTORED_BY_ANNOTATION]: job,
   [RESTORING]: backup,
 });
 
@@ -146,7 +150,7 @@ async function placeholder({ namespace, name }: ObjectName, holder: Holder): Pro
   };
 }
 
-const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
+const heldBy = ({ metadata }: Pod) => metadata.annotations?.[RESTORED_BY_ANNOTATION];
 
 /**
  * True if this Job can hold the pod. A finalizer cannot be added to a terminating pod, so the
@@ -155,7 +159,7 @@ const heldBy = ({ metadata }: Pod) => metadata.annotations?.[HELD_BY];
 async function isFree(client: Client, pod: Pod, job: string): Promise<boolean> {
   const { finalizers = [] } = pod.metadata;
   if (isTerminating(pod) && !finalizers.includes(RESTORE_FINALIZER)) return false;
-  return !(await isHeldByOther(client, pod, job));
+  return !(await isUsedByOtherRestore(client, pod, job));
 }
 
 /**

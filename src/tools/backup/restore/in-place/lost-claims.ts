@@ -67,7 +67,7 @@ export async function isVolumeLost(
  * Throws if the pod's node does not respond, because only the kubelet can confirm that a member has
  * stopped.
  */
-export async function refuseSilentNode(
+export async function assertNodeResponds(
   client: Client,
   pod: Pod | undefined,
   { signal }: OperationContext,

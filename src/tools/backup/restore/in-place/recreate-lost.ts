@@ -14,7 +14,7 @@ import { allOrFirstError } from '../../all-or-first-error.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { viewNamespace } from '../claims/claim-facts.ts';
 import { claimState } from '../plan/claim-state.ts';
-import type { HeldMember } from './held-member.ts';
+import type { StoppedMemberHold } from './held-member.ts';
 import type { Blockers } from '../blockers/blockers.ts';
 import { restoreClaims } from '../claims/restore-claims.ts';
 import type { RestoredMember } from './restored-members.ts';
@@ -26,14 +26,14 @@ export interface StoppedMember {
    * Undefined unless the pod is a member of a set. Other pods have no stable name by which they
    * could be kept stopped.
    */
-  readonly held: HeldMember | undefined;
+  readonly held: StoppedMemberHold | undefined;
 }
 
 /**
  * Throws if a PVC that was missing or empty may have received data, because its member may have
  * started before the restore stopped it.
  */
-export async function refuseFilledMeanwhile(
+export async function assertNotFilledMeanwhile(
   { client }: OpenCluster,
   { target, held, blockers }: StoppedMember & { readonly blockers: Blockers },
 ): Promise<void> {

@@ -38,19 +38,19 @@ import {
   UNPACKING,
   FILLED_FROM,
 } from '../../plan/restore-record.ts';
-import { mayHaveUnpacked } from '../../plan/unfinished-restore.ts';
+import { mayHaveUnpackedFiles } from '../../plan/unfinished-restore.ts';
 import { unfinishedIn } from '../../unfinished/read-unfinished.ts';
 import { patchPod } from '../blockers/blocker.ts';
 import { assertOnlyHelpersUse, patchClaim } from '../claims/claim-identity.ts';
 import { keptDataText } from '../claims/new-volumes.ts';
-import { CLAIMS, claimsOfBlocker, HELD_BY } from '../plan/blocker-pod.ts';
+import { CLAIMS, claimsOfBlocker, RESTORED_BY_ANNOTATION } from '../plan/blocker-pod.ts';
 import { hasUnsavedData } from '../plan/claim-state.ts';
 import { TerminatingClaimVolumes } from './doomed-volumes.ts';
-import { heldMember } from './held-member.ts';
+import { holdMemberStopped } from './held-member.ts';
 import { Blockers, type BlockerOptions } from '../blockers/blockers.ts';
-import { refuseSilentNode, withLostNodeAdvice } from './lost-claims.ts';
+import { assertNodeResponds, withLostNodeAdvice } from './lost-claims.ts';
 import type { PreviousData } from './previous-data.ts';
-import { recreateLost, refuseFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
+import { recreateLost, assertNotFilledMeanwhile, type StoppedMember } from './recreate-lost.ts';
 import { helperFor, VolumeRefill } from './refill-volumes.ts';
 import type { RestoredMember } from './restored-members.ts';
 
@@ -89,7 +89,7 @@ export async function replaceData(
 ) {
   const { backup, members, suspend, kept, isClaimNamed } = wanted;
   const { client } = cluster;
-  for (const { member } of members) await refuseSilentNode(client, member.pod, work);
+  for (const { member } of members) await assertNodeResponds(client, member.pod, work);
   const request = helperFor(members[0]!, backup);
   const { namespace } = request;
   const template = await planHelper(client, request, work);
@@ -109,7 +109,7 @@ export async function replaceData(
     const own = { name: `${lease.name}-${index}`, owner: job.owner };
     const held =
       target.set &&
-      heldMember(
+      holdMemberStopped(
         client,
         { namespace, name: target.member.name },
         { ...holder, annotations: marks },
@@ -182,7 +182,7 @@ async function stopApplication(
   await doomed?.keep();
   await allOrFirstError(steps.flatMap(({ held }) => held?.stop(work) ?? []));
   await blockers.stopUsers();
-  for (const step of steps) await refuseFilledMeanwhile(cluster, { ...step, blockers });
+  for (const step of steps) await assertNotFilledMeanwhile(cluster, { ...step, blockers });
   await transferAll(refills, (refill) => refill.check());
 }
 
@@ -261,7 +261,8 @@ async function deleteSurplus(client: Client, { members }: Run, reason: LossReaso
 async function wasUnpacking(client: Client, namespace: string, claims: readonly string[]) {
   const pods = (await unfinishedIn(client, namespace)).flatMap((one) => one.pods);
   return pods.some(
-    (pod) => mayHaveUnpacked(pod) && claimsOfBlocker(pod).some((claim) => claims.includes(claim)),
+    (pod) =>
+      mayHaveUnpackedFiles(pod) && claimsOfBlocker(pod).some((claim) => claims.includes(claim)),
   );
 }
 
@@ -271,7 +272,7 @@ async function annotateHeld(
   annotations: object,
 ) {
   for (const pod of await listPods(client, job.namespace)) {
-    if (pod.metadata.annotations?.[HELD_BY] === job.name)
+    if (pod.metadata.annotations?.[RESTORED_BY_ANNOTATION] === job.name)
       await patchPod(client, pod, { annotations });
   }
 }

@@ -24,7 +24,7 @@ import { workloadObjects } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { isTemporaryObject, titleOf } from '../../objects/stored-objects.ts';
 import { isolate, isolateAndCheck, labelFetchingHelpers } from '../../verify/isolation.ts';
-import { ISOLATES } from '../../verify/isolation.ts';
+import { ISOLATION_LABEL } from '../../verify/isolation.ts';
 import { listWorkloads } from '../blockers/claim-workloads.ts';
 import type { ObjectToRestore } from '../objects/restore-selection.ts';
 
@@ -44,7 +44,7 @@ export interface CopyIsolation {
 }
 
 const POLICY = 'ordinal-isolated';
-const OWN_POLICIES = `${ISOLATES}=${POLICY}`;
+const OWN_POLICIES = `${ISOLATION_LABEL}=${POLICY}`;
 
 function cannotIsolate(reason: string, action: string): OrdinalError {
   const message = `the copy cannot be isolated from the original: ${reason}`;
@@ -60,7 +60,7 @@ const OVERRIDE =
 export async function planIsolation(client: Client, copy: IsolatedCopy) {
   const { namespace, wanted } = copy;
   const { items } = await client.resource(networkPolicies).list({ namespace });
-  const own = items.filter(({ metadata }) => metadata.labels?.[ISOLATES] === POLICY);
+  const own = items.filter(({ metadata }) => metadata.labels?.[ISOLATION_LABEL] === POLICY);
   const pods = (await listPods(client, namespace)).filter((pod) => !isTemporaryObject(pod));
   const [present] = [...(await listWorkloads(client, namespace)), ...pods];
   if (present && !own.some((one) => nameOf(one) === POLICY)) {

@@ -16,7 +16,7 @@ import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
 import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
-import { confine, isAlias } from '../../verify/trial-copy.ts';
+import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
 import { selectObjects, type Choice, type ObjectToRestore } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
 
@@ -62,7 +62,9 @@ function isolatedObjects(
     if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };
     const part = info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));
     const harmless = <T extends KubernetesObject>(one: T) =>
-      suspended(withReadOnlyShares(confine(one, { claims, cluster: part?.cluster }))) as T;
+      suspended(
+        withReadOnlyShares(confineToNamespace(one, { claims, cluster: part?.cluster })),
+      ) as T;
     const caveats = [wanted.caveat ?? [], suspensionText(object), readOnlyText(object)].flat();
     return {
       ...wanted,
@@ -77,7 +79,7 @@ function reasonToLeaveOut(object: KubernetesObject, isOperatorObject: boolean) {
   if (isRoute(object)) return "it would take the original's traffic";
   if (groupKindOf(object) === 'networking.k8s.io/NetworkPolicy')
     return 'what it allows would pass through the isolation';
-  if (isAlias(object) || /^(Endpoints|EndpointSlice|ServiceExport)$/.test(object.kind))
+  if (isExternalName(object) || /^(Endpoints|EndpointSlice|ServiceExport)$/.test(object.kind))
     return 'it connects the namespace with others';
   return isOperatorObject ? 'its controller would act on it outside the isolation' : undefined;
 }

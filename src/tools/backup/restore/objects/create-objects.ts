@@ -22,7 +22,7 @@ import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
-import { additionsTo, differs } from './existing-objects.ts';
+import { userAdditionsPatch, differs } from './existing-objects.ts';
 import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
 import {
@@ -231,7 +231,7 @@ export class ObjectCreator {
   }
 
   async #keep(object: KubernetesObject, { live, path }: Live): Promise<void> {
-    const additions = additionsTo(live, object);
+    const additions = userAdditionsPatch(live, object);
     const kept = additions ? await this.#patch(path, additions) : live;
     if (differs(kept, object)) this.differing.add(object);
   }

@@ -22,7 +22,10 @@ function isCreatedByCluster(object: KubernetesObject): boolean {
  * For an object that the cluster creates by itself, returns a merge patch with what users had added
  * to it, such as labels. The patch changes no existing value.
  */
-export function additionsTo(live: KubernetesObject, wanted: KubernetesObject): object | undefined {
+export function userAdditionsPatch(
+  live: KubernetesObject,
+  wanted: KubernetesObject,
+): object | undefined {
   if (!isCreatedByCluster(wanted)) return undefined;
   const missing = (field: 'labels' | 'annotations') => {
     const isMissing = ([key]: [string, string]) => live.metadata[field]?.[key] === undefined;

@@ -6,7 +6,7 @@ import { sleep, steadyMs, systemClock } from '../../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
 import type { OperationContext } from '../../../../core/volume-copy/operation-context.ts';
-import { markedIfInvalid } from '../../objects/invalid-sets.ts';
+import { withInvalidSetAnnotation } from '../../objects/invalid-sets.ts';
 import { groupKindOf, titleOf } from '../../objects/stored-objects.ts';
 import type { ObjectCreator } from './create-objects.ts';
 import { dependsOnMissing } from './object-needs.ts';
@@ -14,7 +14,7 @@ import { withoutNodePorts } from '../../objects/renamed-objects.ts';
 import type { ObjectToRestore } from './restore-selection.ts';
 import { resumeRollout, withoutMembers } from '../../objects/rollouts.ts';
 import { isSet } from '../../objects/set-objects.ts';
-import { statusStages } from '../operators/status-stages.ts';
+import { statusRestoreSteps } from '../operators/status-stages.ts';
 
 /** How long to retry after the last success. A webhook's pod may have to pull its image first. */
 const RETRY_MS_MAX = 120_000;
@@ -131,14 +131,14 @@ export class RestoreQueue {
       const finish = () => resumeRollout(this.#client, object, this.#work.signal);
       return await this.#maker.makeOne(object, { first: withoutMembers(earlier), finish });
     }
-    const invalid = markedIfInvalid(object);
+    const invalid = withInvalidSetAnnotation(object);
     if (invalid) {
       this.#work.warn(
         `${titleOf(object)} was invalid when it was backed up, and starts no pod until you correct it; see \`ordinal why\``,
       );
       return await this.#maker.makeOne(object, { first: invalid, finish: async () => {} });
     }
-    const stages = statusStages(this.#client, object, this.#work);
+    const stages = statusRestoreSteps(this.#client, object, this.#work);
     await this.#maker.makeOne(object, stages).catch(async (error: unknown) => {
       const { cause } = error as Error;
       const isOfPort = isInvalid(cause) && errorMessage(cause).includes('nodePort');

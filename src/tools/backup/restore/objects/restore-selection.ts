@@ -12,9 +12,9 @@ import type { Member } from '../../../../core/volume-copy/plan/member.ts';
 import { claimUsers } from '../../objects/claim-users.ts';
 import type { VolumeFiles } from '../../format/backup-format.ts';
 import { isHelmRecord } from '../../objects/helm-release.ts';
-import { isClaim, isRecreated, isVolume } from '../../objects/stored-objects.ts';
+import { isClaim, isRecreatedByController, isVolume } from '../../objects/stored-objects.ts';
 import {
-  isRestoredWith,
+  isRestoredWithOwner,
   namedObjects,
   ownerOfSets,
   renameOperated,
@@ -82,7 +82,7 @@ export function selectObjects(backup: ReadBackup, choice: Choice): ObjectToResto
   if (set?.kind === CLAIM_SUBJECT) return [singleClaim(backup, found[0]!, choice)];
   // Objects that a controller recreates are dropped here too, because backups from earlier versions
   // include the PVCs of generic ephemeral volumes.
-  let originals = found.filter((object) => !isRevision(object) && !isRecreated(object));
+  let originals = found.filter((object) => !isRevision(object) && !isRecreatedByController(object));
   if (newNamespace !== undefined) {
     originals = originals.filter((object) => namespaceOf(object) !== '');
     refuseSeveral(new Set(originals.map(namespaceOf)).size, '--new-namespace', 'namespaces');
@@ -238,7 +238,7 @@ function skippedOf(
   object: KubernetesObject,
   { backup, owner, data }: SelectionContext,
 ): Skipped | undefined {
-  if (owner && !isRestoredWith(owner, object)) {
+  if (owner && !isRestoredWithOwner(owner, object)) {
     return { by: 'operator', reason: 'its operator creates it' };
   }
   const part = backup.info.divided?.find(({ set }) => set === keyOf(object));

@@ -17,7 +17,11 @@ import {
   timeoutOf,
   type OperationContext,
 } from '../../../../core/volume-copy/operation-context.ts';
-import { isPastAction, recoveryOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
+import {
+  isFinishedAction,
+  operatorRecoveryOf,
+  storeOf,
+} from '../../../catalog/plan/judge-recovery.ts';
 import { isOperated } from '../../objects/operated-objects.ts';
 import { titleOf } from '../../objects/stored-objects.ts';
 import { collectionOf } from '../objects/create-objects.ts';
@@ -139,6 +143,8 @@ export async function awaitOperators(
  */
 function operatedAmong(objects: readonly KubernetesObject[]): KubernetesObject[] {
   return objects.filter((one) =>
-    recoveryOf(one) ? storeOf(one)?.health : isOperated(objects, one) && !isPastAction(one),
+    operatorRecoveryOf(one)
+      ? storeOf(one)?.health
+      : isOperated(objects, one) && !isFinishedAction(one),
   );
 }

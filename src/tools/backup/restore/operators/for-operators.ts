@@ -3,7 +3,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../../core/api/m
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { applyMergePatch } from '../../../../core/api/meta/patch/merge-patch.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
-import { isMatch, isPastAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
+import { isMatch, isFinishedAction, patchAt } from '../../../catalog/plan/judge-recovery.ts';
 import { looksLikeOneTimeAction, statusOf, storeOf } from '../../../catalog/plan/judge-recovery.ts';
 import { pausePatchesOf } from '../../../owners/plan/suspension.ts';
 import { holdsData } from '../../objects/operated-objects.ts';
@@ -28,7 +28,7 @@ export function prepareForOperators(wanted: readonly ObjectToRestore[]): ObjectT
 function actionsAmong(objects: readonly KubernetesObject[]): Map<string, Skipped> {
   const own: Skipped = { by: 'action', reason: 'it is a one-time action, and would run again' };
   const part: Skipped = { by: 'action', reason: 'it is a part of a one-time action' };
-  const found = new Map(objects.filter(isPastAction).map((one) => [uidOf(one), own]));
+  const found = new Map(objects.filter(isFinishedAction).map((one) => [uidOf(one), own]));
   const owned = objects.filter((one) => controllerOf(one) && !holdsData(one));
   // The loop also visits the entries that it adds.
   for (const uid of found.keys()) {

@@ -2,11 +2,11 @@
 import { controllerOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
-import { recoveryOf } from '../../../catalog/plan/judge-recovery.ts';
+import { operatorRecoveryOf } from '../../../catalog/plan/judge-recovery.ts';
 
 export function manualStopOf(pod: KubernetesObject) {
   const controller = controllerOf(pod);
-  return controller && recoveryOf(controller)?.manualStop;
+  return controller && operatorRecoveryOf(controller)?.manualStop;
 }
 
 export function manualStopAdvice(pod: KubernetesObject): string | undefined {

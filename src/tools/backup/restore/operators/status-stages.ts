@@ -23,7 +23,7 @@ const FIRST_STATUS_MS_MAX = 5000;
  * Returns the steps that create the object and restore its status. Undefined if the backed-up
  * object has no status.
  */
-export function statusStages(
+export function statusRestoreSteps(
   { transport }: Client,
   object: KubernetesObject,
   work: OperationContext,

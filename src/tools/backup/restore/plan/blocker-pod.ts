@@ -26,7 +26,7 @@ import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
  * The label that exempts a workload's already scheduled pods from the blocker's anti-affinity.
  * Without it, the blocker itself could never be scheduled.
  */
-export const BEFORE_BLOCKER = 'ordinal.dev/before-blocker';
+export const BEFORE_BLOCKER_LABEL = 'ordinal.dev/before-blocker';
 /** The annotation on a blocker or a stopped member that lists the PVCs which that pod protects. */
 export const CLAIMS = 'ordinal.dev/claims';
 /**
@@ -35,7 +35,7 @@ export const CLAIMS = 'ordinal.dev/claims';
  */
 const UNUSED_CLAIMS = 'ordinal.dev/unused-claims';
 /** On a blocker or a stopped member: the Job of the restore that replaces its data. */
-export const HELD_BY = 'ordinal.dev/restored-by';
+export const RESTORED_BY_ANNOTATION = 'ordinal.dev/restored-by';
 
 /**
  * The name of a ConfigMap that is never created. The blocker waits for it forever, and therefore
@@ -54,7 +54,7 @@ export interface BlockerRequest {
 /** `template` is a helper pod that the namespace admits. */
 export function blockerPod({ metadata, spec }: PodTemplateSpec, request: BlockerRequest): Pod {
   const { namespace, name, selector, labels } = request;
-  const exempt = [BEFORE_BLOCKER, PLACED_AS_MEMBER_LABEL].map((key) => ({
+  const exempt = [BEFORE_BLOCKER_LABEL, PLACED_AS_MEMBER_LABEL].map((key) => ({
     key,
     operator: 'DoesNotExist',
   }));
@@ -118,7 +118,7 @@ export function withClaims(
 }
 
 /** True if removing the blocker could let a pod start without all of its data. */
-export function isStillNeeded(
+export function isBlockerNeeded(
   blocker: Pod,
   { claims, pods }: { claims: readonly PersistentVolumeClaim[]; pods: readonly Pod[] },
 ): boolean {

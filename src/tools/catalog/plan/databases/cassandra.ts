@@ -1,7 +1,7 @@
 // Cassandra.
 import type { Database } from '../database.ts';
 import { REJECTS, type Operator } from '../operator.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const ORDINAL: Operator = {
   name: "Ordinal's operator",
@@ -22,7 +22,7 @@ export const CASSANDRA = {
     digits: 1,
     opens: 'next',
     latest: '5',
-    advice: `Run nodetool upgradesstables after each step. ${STEPWISE}`,
+    advice: `Run nodetool upgradesstables after each step. ${STEPWISE_ADVICE}`,
   },
   files: {
     directories: { official: '/var/lib/cassandra', Bitnami: '/bitnami/cassandra/data' },

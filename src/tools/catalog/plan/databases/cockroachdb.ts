@@ -1,6 +1,6 @@
 // CockroachDB.
 import type { Database } from '../database.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 export const COCKROACHDB: Database = {
   name: 'CockroachDB',
@@ -11,7 +11,7 @@ export const COCKROACHDB: Database = {
     opens: 'next',
     // Since 2024, every second release is an innovation release, which an upgrade may skip.
     series: '19.1 19.2 20.1 20.2 21.1 21.2 22.1 22.2 23.1 23.2 24.1 24.3 25.2 25.4 26.2'.split(' '),
-    advice: STEPWISE,
+    advice: STEPWISE_ADVICE,
   },
   members: {
     quorum: true,

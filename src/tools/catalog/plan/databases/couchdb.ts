@@ -1,11 +1,11 @@
 // CouchDB.
 import type { Database } from '../database.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 export const COUCHDB: Database = {
   name: 'CouchDB',
   image: /^couchdb$/,
-  versions: { digits: 1, opens: 'next', advice: STEPWISE },
+  versions: { digits: 1, opens: 'next', advice: STEPWISE_ADVICE },
   members: {
     isSharded: true,
     advice: 'Move the shards away, and remove each node from the cluster first.',

@@ -1,12 +1,12 @@
 // etcd.
 import type { Database } from '../database.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 export const ETCD: Database = {
   name: 'etcd',
   image: /^etcd(-|$)/,
   official: /^(coreos|etcd-development)\//,
-  versions: { digits: 2, opens: 'next', advice: STEPWISE },
+  versions: { digits: 2, opens: 'next', advice: STEPWISE_ADVICE },
   files: {
     directories: { Bitnami: '/bitnami/etcd/data' },
     further: [{ content: 'write-ahead log', setting: /ETCD_WAL_DIR|wal-dir/ }],

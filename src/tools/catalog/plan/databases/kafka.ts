@@ -1,7 +1,7 @@
 // Kafka, with Confluent's builds of it.
 import type { Database } from '../database.ts';
 import type { FieldRule, Operator } from '../operator.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const IGNORES_ALL = {
   severity: 'warning',
@@ -87,7 +87,7 @@ export const KAFKA = {
     digits: 1,
     opens: 'next',
     mayRefuseLater: 2,
-    advice: `Kafka 4 needs KRaft instead of ZooKeeper. ${STEPWISE}`,
+    advice: `Kafka 4 needs KRaft instead of ZooKeeper. ${STEPWISE_ADVICE}`,
   },
   files: { directories: { Bitnami: '/bitnami/kafka/data' } },
   members: {

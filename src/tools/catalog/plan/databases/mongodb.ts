@@ -1,7 +1,7 @@
 // MongoDB, with Percona's build of it.
 import type { Database } from '../database.ts';
 import { claimRules, IGNORES, PERCONA_FINALIZER, REJECTS, type Operator } from '../operator.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const ORDINAL: Operator = {
   name: "Ordinal's operator",
@@ -65,7 +65,7 @@ export const MONGODB: Database = {
     opens: 'prepared',
     series: ['3.4', '3.6', '4.0', '4.2', '4.4', '5.0', '6.0', '7.0', '8.0'],
     latest: '8.3',
-    advice: `Before each step, set featureCompatibilityVersion to the running series. ${STEPWISE}`,
+    advice: `Before each step, set featureCompatibilityVersion to the running series. ${STEPWISE_ADVICE}`,
   },
   files: {
     directories: { official: '/data/db', Percona: '/data/db', Bitnami: '/bitnami/mongodb/data/db' },

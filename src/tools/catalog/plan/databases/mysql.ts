@@ -7,7 +7,7 @@ import {
   PERCONA_FINALIZER,
   type Operator,
 } from '../operator.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 const percona = (kind: string, section: string): Operator => ({
   name: "Percona's operator",
@@ -42,7 +42,7 @@ export const MYSQL = {
     latest: '26.7',
     floating: { lts: '9.7', innovation: '26.7' },
     opensFilesOf: { MariaDB: '5.5' },
-    advice: STEPWISE,
+    advice: STEPWISE_ADVICE,
   },
   files: {
     option: /datadir/,

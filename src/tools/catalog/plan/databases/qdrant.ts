@@ -1,11 +1,11 @@
 // Qdrant.
 import type { Database } from '../database.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 export const QDRANT: Database = {
   name: 'Qdrant',
   image: /^qdrant$/,
-  versions: { digits: 2, opens: 'next', advice: STEPWISE },
+  versions: { digits: 2, opens: 'next', advice: STEPWISE_ADVICE },
   members: {
     quorum: true,
     isSharded: true,

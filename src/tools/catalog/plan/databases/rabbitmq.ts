@@ -1,6 +1,6 @@
 // RabbitMQ.
 import type { Database } from '../database.ts';
-import { STEPWISE } from '../upgrade-advice.ts';
+import { STEPWISE_ADVICE } from '../upgrade-advice.ts';
 
 export const RABBITMQ: Database = {
   name: 'RabbitMQ',
@@ -11,7 +11,7 @@ export const RABBITMQ: Database = {
     opens: 'next',
     series: ['3.8', '3.9', '3.10', '3.11', '3.12', '3.13', '4.2'],
     latest: '4.3',
-    advice: `Enable all feature flags before each step. ${STEPWISE}`,
+    advice: `Enable all feature flags before each step. ${STEPWISE_ADVICE}`,
   },
   files: { owner: { user: 999, onAlpine: 100 } },
   members: {

@@ -2,7 +2,7 @@
 import { fileChanges, type FileChange, type StoredFile } from '../file-changes.ts';
 import { filesAt, type ClaimMount, type History } from '../history.ts';
 import type { Finding } from '../report.ts';
-import { firstFew, type Rule } from './rule.ts';
+import { truncateLines, type Rule } from './rule.ts';
 
 const placeOf = ({ path, subPath }: ClaimMount) =>
   `${path}${subPath === '' ? '' : ` with the subPath ${subPath}`}`;
@@ -16,7 +16,7 @@ export const dataLeftBehind: Rule = (history) => {
   // it is skipped.
   const changes = fileChanges(history).filter(({ isVerified }) => !isVerified);
   for (const change of changes) {
-    const finding = leftBehind(history, change);
+    const finding = leftBehindFinding(history, change);
     if (finding && !byGroup.has(change.before.group)) byGroup.set(change.before.group, finding);
   }
   return {
@@ -29,7 +29,7 @@ export const dataLeftBehind: Rule = (history) => {
   };
 };
 
-export function leftBehind(history: History, change: FileChange): Finding | undefined {
+export function leftBehindFinding(history: History, change: FileChange): Finding | undefined {
   const { before, stored } = change;
   // Where files cannot be listed, any volume may have data.
   const used = before.mounts.filter(
@@ -53,7 +53,7 @@ function abandonedMount(
     history.name === 'restore' ? one.claim === claim : one.volume === volume;
   const same = mounts.filter(isSame);
   const own = change.stored.filter((file) => file.mount === mount);
-  const files = firstFew(
+  const files = truncateLines(
     own.map(({ path }) => `it had ${path}`),
     'files',
   );
@@ -120,6 +120,6 @@ function startedAnew({ before, after, stored, present }: FileChange): Finding | 
   return {
     reason: 'data-left-behind',
     message: `The data of ${before.member} is still on PVC ${stored[0]?.mount.claim}, but the new version has started without it in another folder.`,
-    evidence: firstFew(twins, 'files'),
+    evidence: truncateLines(twins, 'files'),
   };
 }

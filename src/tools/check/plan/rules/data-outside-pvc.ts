@@ -5,7 +5,7 @@ import type { WrittenFile } from '../../../../core/api/ordinal/written-files.ts'
 import { dataOutsideClaims } from '../data-files.ts';
 import { filesAt, type History, type MemberFiles } from '../history.ts';
 import type { Finding } from '../report.ts';
-import { firstFew, NOT_APPLIED, type Rule } from './rule.ts';
+import { truncateLines, NOT_APPLIED, type Rule } from './rule.ts';
 
 const STORAGE_NAMES = {
   container: "the container's own file system",
@@ -45,7 +45,7 @@ export const dataOutsidePvc: Rule = (history) => {
       object: member.group,
       message: `Pod ${member.member} of ${member.group} keeps data outside its PVCs, where it is deleted with the pod.`,
       evidence: [
-        ...firstFew(lines, 'files'),
+        ...truncateLines(lines, 'files'),
         paths === ''
           ? 'the pod mounts no PVC'
           : `its PVCs are mounted at ${paths}, and have ${stored} files`,

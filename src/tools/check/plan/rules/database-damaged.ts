@@ -2,7 +2,7 @@
 import { fileChanges, type FileChange } from '../file-changes.ts';
 import type { History, SqliteState } from '../history.ts';
 import { tableChanges, type TableChange } from '../sqlite-rows.ts';
-import { firstFew, mergeVerdicts, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
+import { truncateLines, mergeVerdicts, NOT_APPLIED, type Rule, type Verdict } from './rule.ts';
 
 export const databaseDamaged: Rule = (history) =>
   mergeVerdicts(
@@ -42,7 +42,7 @@ function verdictOn(history: History, change: FileChange, old: SqliteState): Verd
       damage || changed.length === 0
         ? []
         : [
-            `${name} has changed, probably because the application started: ${firstFew(changed, 'tables').join('; ')}.`,
+            `${name} has changed, probably because the application started: ${truncateLines(changed, 'tables').join('; ')}.`,
           ],
   };
 }
@@ -54,7 +54,7 @@ function lostRows(tables: readonly TableChange[]) {
   const lines = tables.filter(({ isLoss }) => isLoss).map(rowsText);
   if (lines.length === 0) return undefined;
   const problem = 'has lost rows of tables that the running application did not change';
-  return { problem, evidence: firstFew(lines, 'tables') };
+  return { problem, evidence: truncateLines(lines, 'tables') };
 }
 
 function damageOf({ isFromPrevious }: History, old: SqliteState, now: SqliteState) {
@@ -64,7 +64,7 @@ function damageOf({ isFromPrevious }: History, old: SqliteState, now: SqliteStat
   const missing = names.filter((name) => !Object.hasOwn(now.tables, name));
   // A migration may drop some tables.
   if (missing.length > (isFromPrevious ? names.length / 2 : 0)) {
-    const evidence = firstFew(
+    const evidence = truncateLines(
       missing.map((name) => `table ${name} is missing`),
       'tables',
     );
@@ -72,7 +72,7 @@ function damageOf({ isFromPrevious }: History, old: SqliteState, now: SqliteStat
   }
   const filled = names.filter((name) => old.tables[name]);
   if (filled.length === 0 || Object.values(now.tables).some(Boolean)) return undefined;
-  const evidence = firstFew(
+  const evidence = truncateLines(
     filled.map((name) => `table ${name} is empty`),
     'tables',
   );

@@ -3,8 +3,8 @@
 import { fileChanges, storedCountOf, type FileChange } from '../file-changes.ts';
 import { eventsOf, type History } from '../history.ts';
 import type { ComparedData, Finding } from '../report.ts';
-import { leftBehind } from './data-left-behind.ts';
-import { firstFew, type Rule } from './rule.ts';
+import { leftBehindFinding } from './data-left-behind.ts';
+import { truncateLines, type Rule } from './rule.ts';
 
 /**
  * The minimum number of files for reporting that all were replaced. A program with fewer files may
@@ -32,7 +32,7 @@ export const filesLost: Rule = (history) => {
     const isListed =
       after.length > 0 && [before, ...after].every((one) => one.files && !one.isTruncated);
     // File changes do not matter if the database still has all its writes.
-    if (!isListed || change.isVerified || leftBehind(history, change)) continue;
+    if (!isListed || change.isVerified || leftBehindFinding(history, change)) continue;
     const bytes = stored.reduce((sum, { size }) => sum + size, before.unchanged?.bytes ?? 0);
     compared.push(
       { what: 'files', store: before.group, count: storedCountOf(change) },
@@ -79,7 +79,7 @@ function missingFiles(history: History, change: FileChange): Finding | undefined
   return {
     reason: 'files-lost',
     message: `${before.member} has lost ${amount} ${total} files that it had stored.`,
-    evidence: firstFew(lines, 'files'),
+    evidence: truncateLines(lines, 'files'),
   };
 }
 
@@ -100,7 +100,7 @@ function replacedFiles(
   return {
     reason: 'files-lost',
     message: `${before.member} has deleted all ${stored.length} files that it had stored, and has created new ones.`,
-    evidence: firstFew(
+    evidence: truncateLines(
       stored.map(({ path }) => `${path} is not the file that it was`),
       'files',
     ),

@@ -56,7 +56,7 @@ export function databaseSuffix({ layout }: History, database: string): string {
 
 const ITEMS_SHOWN = 5;
 
-export function firstFew(lines: readonly string[], what: string): string[] {
+export function truncateLines(lines: readonly string[], what: string): string[] {
   const more = lines.length - ITEMS_SHOWN;
   return [
     ...lines.slice(0, ITEMS_SHOWN),

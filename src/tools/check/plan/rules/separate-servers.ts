@@ -4,7 +4,7 @@ import { commonTo, countOf } from '../id-ranges.ts';
 import type { DatabaseLayout } from '../layout.ts';
 import {
   comparedForEachGroup,
-  firstFew,
+  truncateLines,
   mergeVerdicts,
   NOT_APPLIED,
   type Rule,
@@ -58,7 +58,7 @@ function verdictOn(history: History, databases: readonly DatabaseLayout[]): Verd
   const accepted = acceptanceOf(history.limits, 'separate-servers', first.groups[0] ?? '');
   if (accepted)
     return { findings: [], compared, notes: [`${message} Accepted: ${accepted.reason}`] };
-  const finding = { database: first.name, message, evidence: firstFew(lines, 'pairs') };
+  const finding = { database: first.name, message, evidence: truncateLines(lines, 'pairs') };
   return {
     findings: [{ reason: 'separate-servers', ...finding, isOlderThanFaults: true }],
     compared,

@@ -2,7 +2,7 @@
 // scenario checks the logs for a recovery, so that one defect of the application does not fail
 // every scenario.
 import { eventsOf, type EventOf } from '../history.ts';
-import { firstFew, mergeVerdicts, type Rule, type Verdict } from './rule.ts';
+import { truncateLines, mergeVerdicts, type Rule, type Verdict } from './rule.ts';
 
 export const uncleanShutdown: Rule = (history) => {
   // Pods that were killed are reported by `sigterm-ignored` instead.
@@ -36,7 +36,7 @@ function verdictOn(store: string, starts: readonly EventOf<'started'>[]): Verdic
     lines.map((line) => `log of ${member}: ${line}`),
   );
   return {
-    findings: [{ reason: 'unclean-shutdown', message, evidence: firstFew(log, 'lines') }],
+    findings: [{ reason: 'unclean-shutdown', message, evidence: truncateLines(log, 'lines') }],
     compared,
   };
 }

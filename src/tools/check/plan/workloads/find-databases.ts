@@ -4,7 +4,7 @@ import type { WorkloadName } from '../../../catalog/plan/workload-names.ts';
 import type { PodGroup, Subject } from '../subject.ts';
 import { findCredentials } from './credentials.ts';
 import type { HttpEntry } from './http-entries.ts';
-import { areRelated } from './related-groups.ts';
+import { areOneDatabase } from './related-groups.ts';
 import { findServer, sentinelPortOf, serverIn, type Server } from './servers.ts';
 import type { GivenCredentials } from './settings.ts';
 
@@ -171,7 +171,7 @@ function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...
     left.delete(first);
     for (const known of part) {
       for (const other of left) {
-        if (other.workload !== known.workload || !areRelated(subject, known.group, other.group))
+        if (other.workload !== known.workload || !areOneDatabase(subject, known.group, other.group))
           continue;
         part.push(other);
         left.delete(other);
@@ -185,5 +185,7 @@ function joinRelated(subject: Subject, servers: readonly Server[]): [Server, ...
 function sentinelsOf(subject: Subject, servers: readonly Server[]): PodGroup[] {
   return runningGroups(subject)
     .filter(({ podSpec }) => podSpec.containers.some((one) => sentinelPortOf(one) !== undefined))
-    .filter((one) => servers.some(({ group }) => group === one || areRelated(subject, group, one)));
+    .filter((one) =>
+      servers.some(({ group }) => group === one || areOneDatabase(subject, group, one)),
+    );
 }

@@ -11,7 +11,7 @@ interface Circumstances {
   readonly entry?: HttpEntry | undefined;
 }
 
-export function refusalOf(
+export function loginRefusalText(
   { error, obstacle }: { readonly error: string; readonly obstacle?: Obstacle | undefined },
   { credentials, choice, hasServices, entry }: Circumstances,
 ): string {

@@ -53,7 +53,7 @@ export function refersToServiceOf(
   return lines.some((line) => host.test(line) && topic.test(line.replace(host, ' ')));
 }
 
-export function areRelated(subject: Subject, left: PodGroup, right: PodGroup): boolean {
+export function areOneDatabase(subject: Subject, left: PodGroup, right: PodGroup): boolean {
   if (left.namespace !== right.namespace) return false;
   const label = CLUSTER_LABELS.find((key) => left.labels[key] && right.labels[key]);
   if (label) return left.labels[label] === right.labels[label];

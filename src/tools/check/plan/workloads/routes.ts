@@ -188,7 +188,7 @@ export function routeByAddress(site: DatabaseState, service?: ServicePortName): 
  * The names that a client on `node` still resolves when that node is cut off: those of all members,
  * and those of Services that had a member on the node.
  */
-export function staleNames(subject: Subject, node: string): HostAlias[] {
+export function cachedHostAliases(subject: Subject, node: string): HostAlias[] {
   return subject.groups.flatMap(({ members, namespace }) =>
     members.flatMap((member) => {
       const { subdomain, nodeName } = member.pod.spec ?? {};

@@ -2,7 +2,7 @@
 import type { Ref } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { sorted } from '../overview/rows.ts';
-import { navigate, refOf, wordsOf } from '../place.ts';
+import { navigate, refOf, routeOf } from '../place.ts';
 import { ReplicaCards } from '../workload/replica-cards.tsx';
 
 export function LiveCluster() {
@@ -15,7 +15,7 @@ export function LiveCluster() {
       <h2>Your cluster, live</h2>
       {rows.length === 0 && <p class="card soft">Nothing is running.</p>}
       {rows.map((row) => (
-        <Workload key={wordsOf(row).join('/')} target={refOf(row)} />
+        <Workload key={routeOf(row).join('/')} target={refOf(row)} />
       ))}
       {left.length > 0 && (
         <p class="card">PVCs without a pod: {left.map(({ name }) => name).join(', ')}</p>
@@ -32,7 +32,7 @@ function Workload({ target }: { target: Ref }) {
       <p class="soft">
         {view.kind} <b>{view.name}</b> · {view.summary}
       </p>
-      <ReplicaCards members={view.members} onChoose={() => navigate(...wordsOf(target))} />
+      <ReplicaCards members={view.members} onChoose={() => navigate(...routeOf(target))} />
     </div>
   );
 }

@@ -1,7 +1,7 @@
 // The overview of all sets, unhealthy ones first, each with a one-line reason.
 import type { CompactCard, Row } from '../../protocol.ts';
 import { Age, CommandLine, State } from '../parts/marks.tsx';
-import { chosenNamespace, linkTo, search, wordsOf } from '../place.ts';
+import { chosenNamespace, linkTo, search, routeOf } from '../place.ts';
 import { counted } from '../words.ts';
 import { LongList } from './long-list.tsx';
 import { Meters } from './meters.tsx';
@@ -86,7 +86,7 @@ const WORDS = { bad: 'needs attention', wait: 'in progress', ok: 'healthy', rest
 function SetRow({ row }: { row: Row }) {
   const { name, namespace, kind, tone, line, sinceMs, minis, more, ready, wanted } = row;
   return (
-    <a class="set" href={linkTo(...wordsOf(row))} data-stop>
+    <a class="set" href={linkTo(...routeOf(row))} data-stop>
       <span class="who">
         <b>{name}</b>
         <span class="soft">

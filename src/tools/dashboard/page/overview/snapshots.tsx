@@ -3,7 +3,7 @@ import type { SnapshotRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { Age, Total } from '../parts/marks.tsx';
-import { filter, refOf, wordsOf } from '../place.ts';
+import { filter, refOf, routeOf } from '../place.ts';
 import { bytesText } from '../words.ts';
 
 export function Snapshots() {
@@ -25,7 +25,7 @@ export function Snapshots() {
         </thead>
         <tbody>
           {data.rows.map((row) => (
-            <Snapshot key={wordsOf(row).join('/')} row={row} />
+            <Snapshot key={routeOf(row).join('/')} row={row} />
           ))}
         </tbody>
       </table>

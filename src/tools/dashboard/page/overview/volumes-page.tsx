@@ -3,8 +3,8 @@ import type { VolumeRow } from '../../protocol.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
-import { Age, Failure, Fill, HIGH_PERCENT, Total } from '../parts/marks.tsx';
-import { filter, linkTo, refOf, wordsOf } from '../place.ts';
+import { Age, Failure, VolumeUsageBar, HIGH_PERCENT, Total } from '../parts/marks.tsx';
+import { filter, linkTo, refOf, routeOf } from '../place.ts';
 import { bytesText, counted } from '../words.ts';
 import { Snapshots } from './snapshots.tsx';
 
@@ -47,7 +47,7 @@ function Table({ title, rows }: { title: string; rows: readonly VolumeRow[] }) {
         </thead>
         <tbody>
           {rows.map((row) => (
-            <Volume key={wordsOf(row).join('/')} row={row} />
+            <Volume key={routeOf(row).join('/')} row={row} />
           ))}
         </tbody>
       </table>
@@ -63,10 +63,10 @@ function Volume({ row }: { row: VolumeRow }) {
         <b>{name}</b>
         <span class="soft">{namespace || 'PersistentVolume'}</span>
       </th>
-      <td>{set ? <a href={linkTo(...wordsOf(set))}>{whose}</a> : whose}</td>
+      <td>{set ? <a href={linkTo(...routeOf(set))}>{whose}</a> : whose}</td>
       <td>{createdMs !== undefined && <Age sinceMs={createdMs} />}</td>
       <td>
-        <Fill claim={row} />
+        <VolumeUsageBar claim={row} />
       </td>
       <td>
         <span class="tools">

@@ -1,10 +1,10 @@
 // Small status components that all pages share. None conveys its meaning by colour alone.
 import { useState } from 'preact/hooks';
-import type { ClaimView, Listed, Tone } from '../../protocol.ts';
+import type { ClaimView, TruncatedList, StatusTone } from '../../protocol.ts';
 import { later, second } from '../browser/browser-clock.ts';
 import { bytesText, durationText } from '../words.ts';
 
-export function State({ tone, children }: { tone: Tone; children: string }) {
+export function State({ tone, children }: { tone: StatusTone; children: string }) {
   return <span class={`state ${tone}`}>{children}</span>;
 }
 
@@ -21,7 +21,7 @@ export function Age({ sinceMs }: { sinceMs: number }) {
   return <>{durationText(second.value - sinceMs)}</>;
 }
 
-export function Total({ list }: { list: Listed<unknown> | undefined }) {
+export function Total({ list }: { list: TruncatedList<unknown> | undefined }) {
   const { rows = [], total = 0 } = list ?? {};
   return (
     <small>
@@ -36,7 +36,7 @@ export function Total({ list }: { list: Listed<unknown> | undefined }) {
 /** The usage above which a volume is highlighted. */
 export const HIGH_PERCENT = 85;
 
-export function Fill({ claim }: { claim: ClaimView }) {
+export function VolumeUsageBar({ claim }: { claim: ClaimView }) {
   const { usedBytes, capacityBytes, growsToBytes, full, fullInMs, phase, sharedFreeBytes } = claim;
   const isHigh = (full ?? 0) >= HIGH_PERCENT;
   const size = bytesText(capacityBytes);

@@ -1,6 +1,6 @@
 // A manifest editor with a live forecast of its effect and a button that applies it.
 import { useEffect, useState } from 'preact/hooks';
-import type { Action, PlannedObject, StepView, Tone } from '../../protocol.ts';
+import type { Action, PlannedObject, StepView, StatusTone } from '../../protocol.ts';
 import { later } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
@@ -61,7 +61,7 @@ export function ManifestEditor({ initial, actionOf, hint, verb, onDone }: Props)
   );
 }
 
-const CHANGES: Readonly<Record<PlannedObject['change'], readonly [Tone, string]>> = {
+const CHANGES: Readonly<Record<PlannedObject['change'], readonly [StatusTone, string]>> = {
   none: ['rest', 'is unchanged'],
   create: ['ok', 'will be created'],
   update: ['wait', 'will be changed'],

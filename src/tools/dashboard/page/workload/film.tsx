@@ -1,6 +1,6 @@
 // The timeline of a rollout: its past, its present and its plan, which the user can step through.
 import { useEffect, useState } from 'preact/hooks';
-import type { FilmView, Phase, Ref, Scene } from '../../protocol.ts';
+import type { TimelineView, Phase, Ref, TimelineEntry } from '../../protocol.ts';
 import { later, second } from '../browser/browser-clock.ts';
 import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
@@ -34,7 +34,7 @@ function placesOf(moments: readonly number[], share: number): Map<number, number
   return new Map(moments.map((ms, at) => [ms, (share * (sums[at] ?? 0)) / (sum || 1)]));
 }
 
-function Projector({ film }: { film: FilmView }) {
+function Projector({ film }: { film: TimelineView }) {
   const { lanes, planned, leastAvailable, more } = film;
   const [heldMs, setHeld] = useState<number>();
   const changes = [...new Set(lanes.flatMap(({ scenes }) => scenes.map(({ atMs }) => atMs)))];
@@ -111,16 +111,16 @@ function Controls({ at, last, goTo }: { at: number; last: number; goTo: (at: num
   );
 }
 
-const revisionOf = ({ revision }: Scene, { revisions }: FilmView) =>
+const revisionOf = ({ revision }: TimelineEntry, { revisions }: TimelineView) =>
   revisions.find(({ name }) => name === revision);
 
-function lookOf(scene: Scene, film: FilmView): string {
+function lookOf(scene: TimelineEntry, film: TimelineView): string {
   if (scene.phase === 'absent') return 'absent';
   if (scene.phase !== 'ready') return 'down';
   return revisionOf(scene, film)?.isNew ? 'new' : 'old';
 }
 
-function sceneText(scene: Scene | undefined, film: FilmView): string {
+function sceneText(scene: TimelineEntry | undefined, film: TimelineView): string {
   if (!scene || scene.phase === 'absent') return 'absent';
   return `${scene.phase} ${revisionOf(scene, film)?.label ?? ''}`;
 }
@@ -134,7 +134,7 @@ const VERBS: Readonly<Record<Phase, string>> = {
   ended: 'has ended',
 };
 
-function momentText({ lanes }: FilmView, atMs: number): string {
+function momentText({ lanes }: TimelineView, atMs: number): string {
   const changes = lanes.flatMap(({ pod, scenes }) =>
     scenes.filter((scene) => scene.atMs === atMs).map(({ phase }) => `${pod} ${VERBS[phase]}`),
   );

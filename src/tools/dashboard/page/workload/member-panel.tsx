@@ -4,7 +4,7 @@ import { ActionButton } from '../parts/action-dialog.tsx';
 import { ClaimButtons } from '../parts/claim-buttons.tsx';
 import { ForwardButton } from '../parts/forwards.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, wordsOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../place.ts';
 
 export function MemberPanel({ view, member }: { view: WorkloadView; member: MemberView }) {
   const { namespace } = view;
@@ -64,7 +64,7 @@ function PodButtons({ view, member }: { view: WorkloadView; member: MemberView }
   const target = { kind: 'Pod', namespace: view.namespace, name };
   return (
     <>
-      <a class="button" href={linkTo(...wordsOf(view), 'shell')}>
+      <a class="button" href={linkTo(...routeOf(view), 'shell')}>
         Open a shell
       </a>
       <ForwardButton target={target} port={ports[0]} />

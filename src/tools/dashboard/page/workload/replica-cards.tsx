@@ -3,7 +3,7 @@
 import type { ComponentChild } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { MemberView } from '../../protocol.ts';
-import { Fill, State } from '../parts/marks.tsx';
+import { VolumeUsageBar, State } from '../parts/marks.tsx';
 
 interface Props {
   readonly members: readonly MemberView[];
@@ -99,7 +99,7 @@ function ReplicaCard(props: { member: MemberView; isChosen: boolean } & Pick<Pro
         {claims.map((claim) => (
           <span key={claim.name} class="claim">
             <span class="soft name">{claim.name}</span>
-            <Fill claim={claim} />
+            <VolumeUsageBar claim={claim} />
           </span>
         ))}
       </button>

@@ -2,7 +2,7 @@
 import type { WorkloadView } from '../../protocol.ts';
 import { second } from '../browser/browser-clock.ts';
 import { ActionButton } from '../parts/action-dialog.tsx';
-import { linkTo, refOf, wordsOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../place.ts';
 
 export function SetButtons({ view }: { view: WorkloadView }) {
   const { name, kind, isSet, wanted } = view;
@@ -44,7 +44,7 @@ export function SetButtons({ view }: { view: WorkloadView }) {
           fields={{ value: 'From', other: 'Name of the copy' }}
         />
       )}
-      <a class="button" href={linkTo('plan', ...wordsOf(view))}>
+      <a class="button" href={linkTo('plan', ...routeOf(view))}>
         Plan a change
       </a>
     </span>

@@ -5,7 +5,7 @@ import { useTopic } from '../connection.ts';
 import { Failure } from '../parts/marks.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Reason } from '../parts/reasons.tsx';
-import { linkTo, refOf, wordsOf } from '../place.ts';
+import { linkTo, refOf, routeOf } from '../place.ts';
 import { Events, RecentEvents } from './events.tsx';
 import { Timeline } from './film.tsx';
 import { Logs } from './logs.tsx';
@@ -139,7 +139,7 @@ function Tabs(props: {
         {tabs.map((name) => (
           <a
             key={name}
-            href={linkTo(...wordsOf(view), name.toLowerCase())}
+            href={linkTo(...routeOf(view), name.toLowerCase())}
             aria-current={name === tab ? 'page' : undefined}
           >
             {name}

@@ -21,7 +21,7 @@ import {
 import { NAMES_MISSING } from '../../../../statefulset/controller/plan/divided/member-names.ts';
 import { contextsOf } from '../../../../statefulset/controller/plan/divided/observation.ts';
 import { podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
-import { wordsFor } from '../command.ts';
+import { objectArguments } from '../command.ts';
 import { listed } from '../reason.ts';
 
 /**
@@ -117,7 +117,7 @@ export function notesOnClusters(set: AnySet): string[] {
     ...back.map(({ context }) => {
       const others = annotated.filter((name) => name !== context).join();
       const change = others ? ['--overwrite', `${FENCED}=${others}`] : [`${FENCED}-`];
-      const words = ['annotate', ...wordsFor(set), '--context', division.home, ...change];
+      const words = ['annotate', ...objectArguments(set), '--context', division.home, ...change];
       return `${context} is reachable again. To lift its fence, run: kubectl ${words.map(shellWord).join(' ')}`;
     }),
     ...[findCondition(conditions, NAMES_MISSING)?.message ?? []].flat(),

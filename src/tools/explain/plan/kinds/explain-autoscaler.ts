@@ -3,15 +3,16 @@ import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/typ
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
-import { kubectl, plainKubectl, whyCommand, wordsFor } from '../command.ts';
-import { explainDeletion, explainUnseen } from './explain-controller.ts';
+import { kubectl, plainKubectl, whyCommand, objectArguments } from '../command.ts';
+import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainAutoscaler(scaler: HorizontalPodAutoscaler, facts: Facts): Explained {
   const { minReplicas = 1, maxReplicas } = scaler.spec ?? {};
   const { currentReplicas = 0, conditions = [] } = scaler.status ?? {};
-  const fault = conditions.length === 0 ? explainUnseen(scaler, facts) : explainFault(scaler);
+  const fault =
+    conditions.length === 0 ? explainUnobservedSpec(scaler, facts) : explainFault(scaler);
   return explained(scaler, {
     summary: `${counted(currentReplicas, 'replica')} of ${targetText(scaler)}, from ${minReplicas} to ${maxReplicas}`,
     waits: [...explainDeletion(scaler), ...(fault ? [fault] : explainLimit(scaler))],
@@ -24,7 +25,7 @@ function targetOf(scaler: HorizontalPodAutoscaler): KubernetesObject {
   return { apiVersion, kind, metadata: { name, namespace: namespaceOf(scaler) } };
 }
 
-const targetText = (scaler: HorizontalPodAutoscaler) => wordsFor(targetOf(scaler))[0] ?? '';
+const targetText = (scaler: HorizontalPodAutoscaler) => objectArguments(targetOf(scaler))[0] ?? '';
 
 function explainFault(scaler: HorizontalPodAutoscaler): Reason | undefined {
   const [able, active] = ['AbleToScale', 'ScalingActive'].map((type) =>
@@ -74,7 +75,7 @@ function explainMetrics(
         plainKubectl(
           'set',
           'resources',
-          ...wordsFor(target),
+          ...objectArguments(target),
           ...(container ? ['-c', container] : []),
           request,
         ),

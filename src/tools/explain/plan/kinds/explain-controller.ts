@@ -3,7 +3,7 @@
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
-import { plainKubectl, unfinalizeCommand } from '../command.ts';
+import { plainKubectl, removeFinalizersCommand } from '../command.ts';
 import { TIMEOUT_MS } from '../controller-silence.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
@@ -27,13 +27,13 @@ export function explainDeletion(object: KubernetesObject): Reason[] {
           'finalizer only if that controller is permanently gone:'
         : 'wait until its dependents are deleted',
       byItself: foreign === undefined,
-      commands: foreign ? [unfinalizeCommand(object)] : [],
+      commands: foreign ? [removeFinalizersCommand(object)] : [],
     }),
   ];
 }
 
 /** Explains an object whose controller has not observed the latest spec. */
-export function explainUnseen(object: KubernetesObject, { nowMs }: Facts): Reason {
+export function explainUnobservedSpec(object: KubernetesObject, { nowMs }: Facts): Reason {
   const { creationTimestamp, managedFields = [] } = object.metadata;
   const times = [creationTimestamp, ...managedFields.map(({ time }) => time)];
   const changedMs = Math.max(0, ...times.map((time) => parseTime(time) ?? 0));
@@ -61,7 +61,7 @@ export function explainFailedCreate(workload: KubernetesObject, facts: Facts): R
   return [explainRefusal(workload, failed.message ?? '', failed.firstTimestamp)];
 }
 
-export function podsToCome({ kind }: KubernetesObject, count: number): Reason {
+export function explainPodsToBeCreated({ kind }: KubernetesObject, count: number): Reason {
   return makeReason('AboutToBeCreated', {
     message: `${counted(count, 'pod')} ${count === 1 ? 'is' : 'are'} about to be created`,
     opens: `wait for the ${kind} controller`,

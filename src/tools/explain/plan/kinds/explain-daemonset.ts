@@ -8,8 +8,8 @@ import { kubectl, plainKubectl } from '../command.ts';
 import {
   explainDeletion,
   explainFailedCreate,
-  explainUnseen,
-  podsToCome,
+  explainUnobservedSpec,
+  explainPodsToBeCreated,
 } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
@@ -25,13 +25,13 @@ export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {
   const leftOut = nodesLeftOut(set, facts.nodes ?? []);
   const waits = [
     ...explainDeletion(set),
-    ...(isSeen ? [] : [explainUnseen(set, facts)]),
+    ...(isSeen ? [] : [explainUnobservedSpec(set, facts)]),
     ...(isSeen && wanted === 0 ? [explainNoNode(set, leftOut)] : []),
     ...(missing > 0 ? explainFailedCreate(set, facts) : []),
     ...explainPods(pods, facts),
     ...explainUpdate(set),
   ];
-  if (waits.length === 0 && missing > 0) waits.push(podsToCome(set, missing));
+  if (waits.length === 0 && missing > 0) waits.push(explainPodsToBeCreated(set, missing));
   return explained(set, {
     summary: `${ready} of ${wanted} ready`,
     waits,

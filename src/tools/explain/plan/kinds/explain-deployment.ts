@@ -4,8 +4,12 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { plainKubectl, wordsFor } from '../command.ts';
-import { explainDeletion, explainUnseen, podsToCome } from './explain-controller.ts';
+import { plainKubectl, objectArguments } from '../command.ts';
+import {
+  explainDeletion,
+  explainUnobservedSpec,
+  explainPodsToBeCreated,
+} from './explain-controller.ts';
 import { explainRefusal } from '../explain-creation.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
@@ -22,13 +26,13 @@ export function explainDeployment(deployment: Deployment, facts: Facts): Explain
   const isSeen = observedGeneration >= (metadata.generation ?? 0);
   const causes = [
     ...explainDeletion(deployment),
-    ...(isSeen ? [] : [explainUnseen(deployment, facts)]),
+    ...(isSeen ? [] : [explainUnobservedSpec(deployment, facts)]),
     ...explainReplicaFailure(deployment),
     ...explainPods(pods, facts),
   ];
   const waits = [...causes, ...explainRollout(deployment, causes)];
   if (waits.length === 0 && staying.length < wanted) {
-    waits.push(podsToCome(deployment, wanted - staying.length));
+    waits.push(explainPodsToBeCreated(deployment, wanted - staying.length));
   }
   return explained(deployment, {
     summary: `${ready} of ${wanted} ready${updated < replicas ? `, ${updated} of ${wanted} updated` : ''}`,
@@ -47,7 +51,7 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   const { spec, status = {} } = deployment;
   const { updatedReplicas = 0, replicas = 0, conditions } = status;
   const old = replicas - updatedReplicas;
-  const rollout = (verb: string) => [plainKubectl('rollout', verb, ...wordsFor(deployment))];
+  const rollout = (verb: string) => [plainKubectl('rollout', verb, ...objectArguments(deployment))];
   if (spec?.paused === true && (old > 0 || replicas < (spec.replicas ?? 1))) {
     const message = 'the rollout is paused, so no pod gets the new template';
     return [

@@ -5,7 +5,11 @@ import { counted } from '../../../../core/base/pure/text.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
-import { explainDeletion, explainFailedCreate, explainUnseen } from './explain-controller.ts';
+import {
+  explainDeletion,
+  explainFailedCreate,
+  explainUnobservedSpec,
+} from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
 import { explainPods, podsOf } from '../owned-pods.ts';
 import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
@@ -58,7 +62,7 @@ function explainStart(job: Job, living: readonly Pod[], facts: Facts): Reason[] 
   if (living.length >= (job.spec?.parallelism ?? 1)) return [];
   const refused = explainFailedCreate(job, facts);
   const isUnseen = refused.length === 0 && job.status?.startTime === undefined;
-  return isUnseen ? [explainUnseen(job, facts)] : refused;
+  return isUnseen ? [explainUnobservedSpec(job, facts)] : refused;
 }
 
 function goesOn(job: Job, living: readonly Pod[]): Reason {

@@ -9,7 +9,12 @@ import { definedKindOf, groupKindOf, identityOf } from '../object-names.ts';
 import type { RulesOf } from '../renders.ts';
 import { templateClaimsOf } from '../workload.ts';
 import { blockedExpansionOf } from './growth.ts';
-import { changesOnlyFreeFields, rejectionOf, updateOf, type Rejection } from './merged-update.ts';
+import {
+  changesOnlyMutableFields,
+  rejectionOf,
+  updateOf,
+  type Rejection,
+} from './merged-update.ts';
 import type { Cause, Outcome, Refusal } from './outcome.ts';
 
 export interface ClusterOptions {
@@ -76,7 +81,7 @@ export class ClusterModel {
   rejectionOf(wanted: KubernetesObject, original = wanted): Rejection | undefined {
     const stored = this.find(wanted);
     const versions = stored && { original, wanted, stored };
-    if (!versions || changesOnlyFreeFields(versions)) return undefined;
+    if (!versions || changesOnlyMutableFields(versions)) return undefined;
     const update = updateOf(versions, this.#options.rulesOf);
     return update && rejectionOf(update);
   }

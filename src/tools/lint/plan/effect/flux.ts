@@ -1,6 +1,10 @@
 // What Flux's controllers do to objects, by the marks on them and the settings that declare them.
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { hasFluxMark, isIgnoredByFlux, markGroupOf } from '../../../owners/plan/deployers.ts';
+import {
+  hasFluxMark,
+  isIgnoredByFlux,
+  fluxAnnotationGroupOf,
+} from '../../../owners/plan/deployers.ts';
 import { fieldOf } from './fields.ts';
 import { APPLY, SKIP, type Method } from './sync.ts';
 
@@ -11,7 +15,7 @@ export const FLUX = 'Flux';
  * in this manifest.
  */
 export function isNeverUpdated(manifest: KubernetesObject, declaration?: KubernetesObject) {
-  const group = markGroupOf(declaration);
+  const group = fluxAnnotationGroupOf(declaration);
   return isIgnoredByFlux(manifest, group) || hasFluxMark(manifest, `${group}/ssa`, 'ifnotpresent');
 }
 
@@ -24,7 +28,7 @@ export const fluxPrunes = (declaration: KubernetesObject | undefined) =>
 /** Whether its objects are deleted with a Kustomization, a ResourceSet or a HelmRelease. */
 export function deletesInventory(declaration: KubernetesObject): boolean {
   if (declaration.kind === 'ResourceSet')
-    return !isIgnoredByFlux(declaration, markGroupOf(declaration));
+    return !isIgnoredByFlux(declaration, fluxAnnotationGroupOf(declaration));
   if (isSuspended(declaration)) return false;
   if (declaration.kind === 'HelmRelease') return true;
   const policy = fieldOf(declaration, 'spec.deletionPolicy') ?? 'MirrorPrune';
@@ -36,7 +40,7 @@ export function fluxMethod(
   stored: KubernetesObject,
   declaration?: KubernetesObject,
 ): Method {
-  const group = markGroupOf(declaration);
+  const group = fluxAnnotationGroupOf(declaration);
   if (isNeverUpdated(wanted, declaration) || isIgnoredByFlux(stored, group)) return SKIP;
   if ([wanted, stored].some((one) => hasFluxMark(one, `${group}/force`, 'enabled'))) {
     return { is: 'force', by: FLUX, setting: `the mark ${group}/force` };

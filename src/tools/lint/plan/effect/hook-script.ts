@@ -3,7 +3,7 @@
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { Application } from '../application.ts';
 import { textsOf } from '../data-paths.ts';
-import { allContainers, podsOf } from '../workload.ts';
+import { allContainers, podWorkloadOf } from '../workload.ts';
 import type { ClusterModel } from './cluster-model.ts';
 
 const KINDS: Readonly<Record<string, RegExp>> = {
@@ -23,7 +23,7 @@ export function runHookScript(
   cluster: ClusterModel,
 ): void {
   if (!runsScript(hook)) return;
-  const pods = podsOf(hook);
+  const pods = podWorkloadOf(hook);
   for (const container of allContainers(pods)) {
     const script = textsOf(container, pods, application).join('\n').replaceAll('\\\n', ' ');
     // The image may have kubectl as its entry point.

@@ -7,7 +7,7 @@ import {
   HELM_KEEP,
   helmKeepsOnUpgrade,
   KEPT,
-  markGroupOf,
+  fluxAnnotationGroupOf,
   SYNC_OPTIONS,
   type Fate,
 } from '../../../owners/plan/deployers.ts';
@@ -23,7 +23,7 @@ export const kubectlDeployer: Deployer = {
   keepingAnnotations: {
     ...HELM_KEEP,
     [SYNC_OPTIONS]: 'Prune=false',
-    [`${markGroupOf()}/prune`]: 'disabled',
+    [`${fluxAnnotationGroupOf()}/prune`]: 'disabled',
   },
   keeps: (object) => fateUnderAnyTool(object).is === 'kept',
   install(cluster, { application }) {

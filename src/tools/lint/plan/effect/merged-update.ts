@@ -93,7 +93,7 @@ const isLive = ({ metadata }: KubernetesObject) => metadata.uid !== undefined;
  * Whether the update changes only labels, annotations and pod templates, which are all mutable.
  * That is true of most upgrades.
  */
-export const changesOnlyFreeFields = ({ wanted, stored }: Versions) =>
+export const changesOnlyMutableFields = ({ wanted, stored }: Versions) =>
   !isLive(stored) && jsonEqual(withoutFreeFields(stored), withoutFreeFields(wanted));
 
 const volumeOf = (object: KubernetesObject) => (object as PersistentVolumeClaim).spec ?? {};

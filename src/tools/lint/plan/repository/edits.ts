@@ -1,10 +1,10 @@
 // The fixes of a finding as edits to the repository, in the order in which to merge them.
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { markGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
+import { fluxAnnotationGroupOf, SYNC_OPTIONS } from '../../../owners/plan/deployers.ts';
 import { shortKindOf } from '../deletions.ts';
 import { RESOURCES_FINALIZER } from '../effect/argo-cd.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
-import { HAS_DATA } from '../rules/upgrade-rejected.ts';
+import { KINDS_WITH_DATA } from '../rules/upgrade-rejected.ts';
 import type { FindingContext } from './case.ts';
 import { causeOf, commonAnnotationOf, declarationPlace, documentOf, rootOf } from './places.ts';
 import type { Removal } from './removals.ts';
@@ -42,12 +42,12 @@ export function editsOf(found: FindingContext, { leavesData = false } = {}): Edi
 }
 
 /** The annotation that keeps an object when it is pruned, and when its application is deleted. */
-export function keepingMarkOf(application: RenderedApplication): string {
+export function keepAnnotationOf(application: RenderedApplication): string {
   const marks = {
     argocd: `${SYNC_OPTIONS}: Prune=false,Delete=false`,
-    flux: `${markGroupOf(application.declaration)}/prune: disabled`,
+    flux: `${fluxAnnotationGroupOf(application.declaration)}/prune: disabled`,
     helm: 'helm.sh/resource-policy: keep',
-    kubectl: `that keeps it from being pruned (${SYNC_OPTIONS}: Prune=false for Argo CD, ${markGroupOf()}/prune: disabled for Flux)`,
+    kubectl: `that keeps it from being pruned (${SYNC_OPTIONS}: Prune=false for Argo CD, ${fluxAnnotationGroupOf()}/prune: disabled for Flux)`,
   };
   return marks[applyingToolOf(application)];
 }
@@ -80,7 +80,7 @@ function marking(object: KubernetesObject, application: RenderedApplication, mar
 function againstRemoval(found: FindingContext, removal: Removal): Edit[] {
   const { object, pair, reason, newOwner } = removal;
   const old = pair.old ?? pair.application;
-  const { what, place } = marking(object, old, keepingMarkOf(old));
+  const { what, place } = marking(object, old, keepAnnotationOf(old));
   const cause = causeOf(found);
   if (reason.is === 'remediated') {
     const how =
@@ -120,7 +120,7 @@ function againstRejection(found: FindingContext): Edit[] {
   const { application } = pair;
   const place = causeOf(found);
   const keep = { how: `Keep ${listText(fields.map(({ field }) => field))} as before.`, place };
-  if (HAS_DATA.test(object.kind)) {
+  if (KINDS_WITH_DATA.test(object.kind)) {
     const how =
       object.kind === 'PersistentVolumeClaim'
         ? 'Or add a second PVC in one commit, copy the data to it, and switch the pods over in the next. Do not force this change, because that deletes the data.'
@@ -143,7 +143,7 @@ function againstRejection(found: FindingContext): Edit[] {
   const [start, preparation] = old?.deletesClaims ? ['Then', [retain]] : ['Or', []];
   const mark = {
     argocd: `${SYNC_OPTIONS}: Force=true,Replace=true`,
-    flux: `${markGroupOf(application.declaration)}/force: enabled`,
+    flux: `${fluxAnnotationGroupOf(application.declaration)}/force: enabled`,
   }[applyingToolOf(application) as string];
   if (mark === undefined) {
     const how = `${start} merge this change, and have ${labelOf(object)} deleted in the cluster${claims && ' without its pods (--cascade=orphan)'}, because no setting makes the deployer do that. The next upgrade creates it again.${claims}`;

@@ -6,7 +6,7 @@ import { remediatesByUninstalling } from '../effect/flux.ts';
 import type { Problem } from '../finding.ts';
 import { owningDatabasesOf, unretainedClaimsOf } from '../rules/pvc-deleted-on-uninstall.ts';
 import type { OwnerOf } from './case.ts';
-import { keepingMarkOf, versionAdviceOf } from './edits.ts';
+import { keepAnnotationOf, versionAdviceOf } from './edits.ts';
 import type { RenderedApplication } from './rendered-application.ts';
 import { fateOnDeletion, fateOnUninstall, applyingToolOf, titleOf } from './tools.ts';
 
@@ -46,7 +46,7 @@ function problemOf(
           isClaim
             ? 'this PVC, and with most storage classes also its data'
             : 'this database, and its operator then deletes its PVCs',
-          `Give it the annotation ${keepingMarkOf(application)}.`,
+          `Give it the annotation ${keepAnnotationOf(application)}.`,
         ]
       : [
           'this set, and its retention policy then deletes its PVCs',

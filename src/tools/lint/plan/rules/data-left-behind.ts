@@ -3,20 +3,20 @@ import type { PersistentVolumeClaim } from '../../../../core/api/generated/types
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
-import { objectNear } from '../application.ts';
+import { objectInNamespaceOf } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
-import { placeOf } from '../data-paths.ts';
-import { isDeletedAsHook, keepingObstacle } from '../deletions.ts';
+import { volumePathOf } from '../data-paths.ts';
+import { isDeletedAsHook, keepAnnotationObstacle } from '../deletions.ts';
 import type { Problem } from '../finding.ts';
-import { jobsOn } from '../jobs.ts';
+import { jobsMounting } from '../jobs.ts';
 import { movedPath, type MovedPath } from '../moved-path.ts';
 import { labelOf, listText } from '../object-names.ts';
 import { reassignment } from '../reassignment.ts';
 import { mountPathsOf, replacementOf, successionsOf } from '../successors.ts';
 import type { Disk, Workload } from '../workload.ts';
 import { backendChanged } from './backend-changed.ts';
-import { leftOnNodes } from './left-on-nodes.ts';
-import { leftWithOperator } from './left-with-operator.ts';
+import { dataLeftOnNodes } from './left-on-nodes.ts';
+import { dataLeftWithOperator } from './left-with-operator.ts';
 
 interface Case {
   readonly old: Workload;
@@ -28,8 +28,8 @@ interface Case {
 
 export const dataLeftBehind: Rule = (change) => [
   ...leftOnClaims(change),
-  ...leftOnNodes(change),
-  ...leftWithOperator(change),
+  ...dataLeftOnNodes(change),
+  ...dataLeftWithOperator(change),
   ...backendChanged(change),
 ];
 
@@ -115,7 +115,7 @@ function replaced(found: Case, replacement: Disk): Problem {
   const { object } = next;
   const [from, to] = [listText(disk.claims), listText(replacement.claims)];
   const whose = labelOf(old.object) === labelOf(object) ? '' : ` of ${labelOf(old.object)}`;
-  const claim = objectNear<PersistentVolumeClaim>(change.after, next, [
+  const claim = objectInNamespaceOf<PersistentVolumeClaim>(change.after, next, [
     KIND,
     replacement.claims[0],
   ]);
@@ -129,7 +129,9 @@ function replaced(found: Case, replacement: Disk): Problem {
     // It is an error if the workload moves to another namespace while the PVC that it needs stays
     // in the old one.
     const isMissing =
-      !claim && old.namespace !== next.namespace && objectNear(change.after, old, [KIND, to]);
+      !claim &&
+      old.namespace !== next.namespace &&
+      objectInNamespaceOf(change.after, old, [KIND, to]);
     return { severity: isMissing ? 'error' : 'warning', object, message, steps };
   }
   const message = `Its pods will start on the new, empty PVC ${to}${where(next)}. The data is in ${from}${whose}${where(old)}.`;
@@ -145,7 +147,7 @@ function replaced(found: Case, replacement: Disk): Problem {
     claim &&
       isDeletedAsHook(claim) &&
       `Change the chart so that ${to} is no hook, because Helm deletes it in each upgrade.`,
-    claim && keepingObstacle(claim, change),
+    claim && keepAnnotationObstacle(claim, change),
     hookObstacle(found),
     disk.claims.length > replacement.claims.length &&
       `No new PVC takes the data in ${listText(disk.claims.slice(replacement.claims.length))}.`,
@@ -170,7 +172,7 @@ function replaced(found: Case, replacement: Disk): Problem {
  * for a PVC that no longer exists.
  */
 function hookObstacle({ old, disk, change }: Case): string | undefined {
-  const hooks = jobsOn(change.after, old.namespace, disk.claims)
+  const hooks = jobsMounting(change.after, old.namespace, disk.claims)
     .filter(({ object }) => hookEventsOf(object).some((event) => event.endsWith('-upgrade')))
     .map(({ object }) => labelOf(object));
   if (hooks.length === 0) return undefined;
@@ -185,7 +187,8 @@ const KIND = 'PersistentVolumeClaim';
  */
 function misfitsOf(claim: PersistentVolumeClaim, { old, disk, change }: Case): string[] {
   const source =
-    disk.template ?? objectNear<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
+    disk.template ??
+    objectInNamespaceOf<PersistentVolumeClaim>(change.before, old, [KIND, disk.claims[0]]);
   const [spec = {}, present] = [claim.spec, source?.spec];
   const [from, to] = [listText(disk.claims), nameOf(claim)];
   if (!present) return [`Give ${to} the storage class, access modes and size of ${from}.`];
@@ -208,7 +211,7 @@ function dropped({ old, next, disk }: Case): Problem {
   const paths = mountPathsOf(old, disk);
   const isOnOtherDisk = (next.pod.containers ?? []).some((container) =>
     paths.some((path) =>
-      next.disks.some(({ volume }) => volume === placeOf(container, path)?.volume),
+      next.disks.some(({ volume }) => volume === volumePathOf(container, path)?.volume),
     ),
   );
   const isOnEmptyDir = next.pod.volumes?.some(
@@ -231,7 +234,7 @@ function dropped({ old, next, disk }: Case): Problem {
  * are reported as deletions instead.
  */
 function unused(old: Workload, disk: Disk, change: Change): Problem | undefined {
-  const claim = objectNear(change.before, old, [KIND, disk.claims[0]]);
+  const claim = objectInNamespaceOf(change.before, old, [KIND, disk.claims[0]]);
   const isGone = disk.template ? old.deletesClaims : claim && isDeleted(claim, change);
   if (isGone || isStillUsed(old, disk, change) || !isDeleted(old.object, change)) return undefined;
   return {

@@ -14,7 +14,7 @@ import {
   type Directory,
   type Server,
 } from '../data-directories.ts';
-import { placeOf } from '../data-paths.ts';
+import { volumePathOf } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 import { listText } from '../object-names.ts';
 import type { Workload } from '../workload.ts';
@@ -66,7 +66,7 @@ const lostInUpgrade = (old: Problem, { object }: Workload, standing?: Problem): 
 function placeText({ storage, source, path }: Directory, { container }: Server): string {
   if (storage === 'emptyDir') return 'on an emptyDir';
   if (storage === 'ephemeral') return 'on an ephemeral volume';
-  const covered = placeOf(container, path)?.volume;
+  const covered = volumePathOf(container, path)?.volume;
   return covered === undefined
     ? "in the container's own file system"
     : `on a volume that its image declares. With containerd, that volume at ${source} covers the pod's volume ${covered}`;

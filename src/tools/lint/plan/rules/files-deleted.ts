@@ -3,7 +3,7 @@ import type { Rule } from '../change.ts';
 import {
   dataPathsOf,
   isDataSetting,
-  placeOf,
+  volumePathOf,
   textsOf,
   variablesOf,
   type ContainerInVersion,
@@ -39,7 +39,7 @@ function deletionsIn(pod: ContainerInVersion) {
   const containers = containersWithFiles(pod);
   const volumes = keptVolumesOf(pod);
   const placeOn = ({ container }: ContainerInVersion, path: string) => {
-    const place = placeOf(container, path);
+    const place = volumePathOf(container, path);
     return place && volumes.includes(place.volume)
       ? `${place.volume}:${place.path.replace(/\/?$/, '/')}`
       : [];

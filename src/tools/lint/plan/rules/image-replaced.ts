@@ -1,9 +1,9 @@
 // Finds databases whose files go to an image of another family, such as from Bitnami's to Docker's.
 import { databaseOf } from '../../../catalog/plan/catalog.ts';
-import type { Database, Family } from '../../../catalog/plan/database.ts';
+import type { Database, ImageFamily } from '../../../catalog/plan/database.ts';
 import {
   directoryOf,
-  familyOf,
+  imageFamilyOf,
   isAlpine,
   isDockerOfficial,
 } from '../../../catalog/plan/families.ts';
@@ -13,7 +13,7 @@ import { locateVolume, outlivesPod } from '../data-directories.ts';
 import {
   dataPathsOf,
   isDataSetting,
-  placeOf,
+  volumePathOf,
   settingsText,
   type ContainerInVersion,
 } from '../data-paths.ts';
@@ -55,7 +55,7 @@ const losesClaims = ({ old, next }: ContainerPair) =>
 
 function otherFamily(pair: ContainerPair, database: Database): Danger | undefined {
   const { old, next } = pair;
-  const [from, to] = [old, next].map(({ container }) => familyOf(container.image, database));
+  const [from, to] = [old, next].map(({ container }) => imageFamilyOf(container.image, database));
   // An image of unknown family with the same name is probably a copy. Other unknown images mostly
   // extend the official one.
   const isCopy = imageNameOf(old.container) === imageNameOf(next.container);
@@ -77,7 +77,7 @@ function otherFamily(pair: ContainerPair, database: Database): Danger | undefine
   return { why, isCertain: false };
 }
 
-const familyText = (family: Family | undefined) => family ?? 'other';
+const familyText = (family: ImageFamily | undefined) => family ?? 'other';
 
 /**
  * Whether the container has a command that moves, copies or creates files, and that the old version
@@ -101,7 +101,7 @@ function placeOfFiles(
   const path =
     settings.find(([name]) => isDecisive(name))?.[1] ?? directoryOf(container.image, database);
   if (path === undefined) return undefined;
-  const place = placeOf(container, path);
+  const place = volumePathOf(container, path);
   if (!place || !outlivesPod(locateVolume(place.volume, workload))) return 'outside the volume';
   return place.path === '/' ? 'at the root of the volume' : `at ${place.path} on the volume`;
 }

@@ -5,7 +5,7 @@ import { backendOf, locate, serverIn, type Server } from '../data-directories.ts
 import { comparablePathsOf, DATA_DIRECTORY } from '../data-paths.ts';
 import type { Problem } from '../finding.ts';
 
-export const leftOnNodes: Rule = ({ before, after }) =>
+export const dataLeftOnNodes: Rule = ({ before, after }) =>
   [...before.workloads].flatMap(([identity, workload]) => {
     const successor = after.workloads.get(identity);
     if (!successor || !workload.pod.volumes?.some(({ hostPath, nfs }) => hostPath ?? nfs))

@@ -9,7 +9,7 @@ import { identityOf, labelOf } from '../object-names.ts';
 /** The fields with which operators fill a new database from another one, or from a backup. */
 const DATA_SOURCE = /"(recovery|import|pg_basebackup|dataSource|bootstrapFrom|clone|standby)":/;
 
-export const leftWithOperator: Rule = (change) =>
+export const dataLeftWithOperator: Rule = (change) =>
   [...change.before.objects].flatMap(([identity, old]): Problem | [] => {
     const database = operatedStoreOf(old)?.database;
     const isLeft =

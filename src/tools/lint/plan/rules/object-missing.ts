@@ -1,7 +1,7 @@
 // Finds objects that pods need, and that the upgrade deletes or never creates.
 import type { Secret } from '../../../../core/api/generated/types.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { isHook, objectNear, type Application } from '../application.ts';
+import { isHook, objectInNamespaceOf, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { valuesOf } from '../credentials.ts';
 import {
@@ -16,7 +16,7 @@ import type { Outcome } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, isBuiltIn, labelOf } from '../object-names.ts';
 import { referencesOf } from '../references.ts';
-import { allContainers, podsOf, type Workload } from '../workload.ts';
+import { allContainers, podWorkloadOf, type Workload } from '../workload.ts';
 import { deletedSecrets } from './secret-regenerated.ts';
 
 export const objectMissing: Rule = (change) => [...missingObjects(change), ...missingKeys(change)];
@@ -64,7 +64,7 @@ function isMissing(outcome: Outcome, change: Change): boolean {
  */
 function namesMadeBy(object: KubernetesObject): string[] {
   if (runsScript(object)) {
-    return allContainers(podsOf(object)).flatMap(({ command = [], args = [], env = [] }) => [
+    return allContainers(podWorkloadOf(object)).flatMap(({ command = [], args = [], env = [] }) => [
       ...command,
       ...args,
       ...env.map(({ value = '' }) => value),
@@ -103,7 +103,8 @@ const missingKeys: Rule = ({ before, after }) => {
   for (const workload of after.workloads.values()) {
     for (const { valueFrom } of allContainers(workload).flatMap(({ env = [] }) => env)) {
       const { name, key = '', optional } = valueFrom?.secretKeyRef ?? {};
-      const secretIn = (one: Application) => objectNear<Secret>(one, workload, ['Secret', name]);
+      const secretIn = (one: Application) =>
+        objectInNamespaceOf<Secret>(one, workload, ['Secret', name]);
       const [old, object] = name && !optional ? [secretIn(before), secretIn(after)] : [];
       if (!old || !object || !valuesOf(old).has(key) || valuesOf(object).has(key)) continue;
       // Some tools leave a key in the cluster when it is removed from `stringData`.

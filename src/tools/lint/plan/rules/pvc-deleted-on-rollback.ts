@@ -2,7 +2,7 @@
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
 import type { Change, Rule } from '../change.ts';
-import { keepCommands } from '../commands.ts';
+import { keepAnnotationCommands } from '../commands.ts';
 import { destroys } from '../effect/outcome.ts';
 import type { Problem } from '../finding.ts';
 import { identityOf, labelOf, listText } from '../object-names.ts';
@@ -25,7 +25,7 @@ export const pvcDeletedOnRollback: Rule = (change) => {
     const message = `This PVC survives the upgrade, but ${deployer.name} deletes it in a rollback, ${cause.is === 'removed' ? 'because the previous version does not have it' : why}.`;
     const step =
       cause.is === 'removed'
-        ? { how: 'Keep the PVC:', commands: keepCommands(object, change) }
+        ? { how: 'Keep the PVC:', commands: keepAnnotationCommands(object, change) }
         : { how: 'Take a backup, and do not upgrade with --rollback-on-failure or --atomic.' };
     return [{ severity: 'warning', object, message, steps: [step] }];
   });

@@ -3,7 +3,7 @@ import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api
 import { append } from '../../../../core/base/pure/lists.ts';
 import { objectsOfKind } from '../application.ts';
 import { isDeleted, type Change, type Rule } from '../change.ts';
-import { keepCommands, stopCommands } from '../commands.ts';
+import { keepAnnotationCommands, stopCommands } from '../commands.ts';
 import {
   deletionText,
   destroyed,
@@ -120,7 +120,10 @@ const deletedByOperators: Rule = (change) => {
       object,
       message: `The new version does not have this ${object.kind}, which asks for storage. Its operator may delete the PVCs with it.`,
       steps: [
-        { how: 'If its data is still needed, keep it:', commands: keepCommands(object, change) },
+        {
+          how: 'If its data is still needed, keep it:',
+          commands: keepAnnotationCommands(object, change),
+        },
       ],
     }));
 };

@@ -1,7 +1,7 @@
 // Finds Deployments that start a new pod while the old one still has a ReadWriteOnce PVC.
 import type { Deployment, PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import { objectNear, type Application } from '../application.ts';
+import { objectInNamespaceOf, type Application } from '../application.ts';
 import type { Change, Rule } from '../change.ts';
 import { stopCommands } from '../commands.ts';
 import { updateOf } from '../effect/merged-update.ts';
@@ -45,7 +45,7 @@ function contestedClaims(workload: Workload, application: Application): string[]
     .flatMap(({ claims }) => claims)
     .filter((name) => {
       const reference = ['PersistentVolumeClaim', name] as const;
-      const claim = objectNear<PersistentVolumeClaim>(application, workload, reference);
+      const claim = objectInNamespaceOf<PersistentVolumeClaim>(application, workload, reference);
       return claim?.spec?.accessModes?.every((mode) => mode.startsWith('ReadWriteOnce'));
     });
 }

@@ -15,7 +15,7 @@ import { deleteCommand, kubectlInNamespaceOf, stopBothVersions } from '../comman
 import { refusedByDeployer, unrenderedUpgrade } from '../deployer-refusals.ts';
 import { blockedExpansionOf, type Growth } from '../effect/growth.ts';
 import {
-  changesOnlyFreeFields,
+  changesOnlyMutableFields,
   namesBoundVolume,
   rejectionOf,
   updateOf,
@@ -30,7 +30,8 @@ import type { Workload } from '../workload.ts';
 import { losesDirectory } from './data-not-on-pvc.ts';
 
 /** Deleting one of these loses data. */
-export const HAS_DATA = /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
+export const KINDS_WITH_DATA =
+  /^(PersistentVolume(Claim)?|Secret|Namespace|CustomResourceDefinition)$/;
 
 export const upgradeRejected: Rule = (change) => {
   const { effect, after, rulesOf } = change;
@@ -39,7 +40,7 @@ export const upgradeRejected: Rule = (change) => {
     const outcome = effect.outcomes.get(identity);
     if (outcome?.action === 'replace') return replacedByScript(wanted, outcome, change) ?? [];
     const versions = refused.has(identity) ? undefined : outcome?.versions;
-    const update = versions && !changesOnlyFreeFields(versions) && updateOf(versions, rulesOf);
+    const update = versions && !changesOnlyMutableFields(versions) && updateOf(versions, rulesOf);
     if (!update) return [];
     const growth = blockedExpansionOf(versions, effect.storage);
     return (
@@ -163,7 +164,7 @@ function wayThrough(
   fields: readonly FieldChange[],
   { before, after, effect }: Change,
 ): Pick<Problem, 'steps' | 'solved'> {
-  if (HAS_DATA.test(object.kind)) {
+  if (KINDS_WITH_DATA.test(object.kind)) {
     const names = listText(fields.map(({ field }) => field));
     const how = `Set the values or the manifest so that ${names} stays as it is. Do not delete the ${object.kind}, because its data would be lost.`;
     return { steps: [{ how }] };

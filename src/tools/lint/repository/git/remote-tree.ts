@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../core/base/errors.ts';
 import { withoutLogin } from '../../../catalog/plan/hide-secrets.ts';
 import { inputError } from '../../render/application-source.ts';
 import { digestOf } from '../fields.ts';
-import { cacheFolder, notCached, computeOnce, type Workspace } from '../workspace.ts';
+import { cacheFolder, notCachedError, computeOnce, type Workspace } from '../workspace.ts';
 import type { FileTree } from './file-tree.ts';
 import { commitTree } from './read-trees.ts';
 import { commitOf, runGit } from './run-git.ts';
@@ -44,7 +44,7 @@ export function remoteTree(url: string, revision: string, workspace: Workspace) 
     if (known !== undefined && (workspace.offline || isPinned(revision))) {
       return await commitTree(known, git);
     }
-    if (workspace.offline) throw notCached(what);
+    if (workspace.offline) throw notCachedError(what);
     const args = ['fetch', '--quiet', '--depth=1', '--', url, `+${revision}:refs/fetched`];
     await runGit(args, git).catch((error: unknown) => {
       workspace.signal.throwIfAborted();

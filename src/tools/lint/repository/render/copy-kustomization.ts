@@ -7,7 +7,7 @@ import { jsonText, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { documentsIn } from '../manifest-index.ts';
 import type { Revision } from '../revision.ts';
-import { notAllowed } from '../workspace.ts';
+import { execNotAllowedError } from '../workspace.ts';
 import { downloadFile } from './download.ts';
 import { inflateChart } from './inflate-chart.ts';
 import {
@@ -191,7 +191,7 @@ function usablePlugin(
   if (/^(ksops|SopsSecretGenerator)$/.test(kind)) return [];
   if (!step.revision.workspace.allowExec) {
     if (step.revision.isPartial) return [];
-    throw notAllowed(`${folder} uses the plugin ${kind}`);
+    throw execNotAllowedError(`${folder} uses the plugin ${kind}`);
   }
   step.copy.hasPlugins = true;
   // Nothing says which files a plugin reads, so it gets those of its folder.

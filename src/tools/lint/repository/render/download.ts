@@ -10,8 +10,8 @@ import { digestOf, jsonText, textAt } from '../fields.ts';
 import {
   cacheFolder,
   keepInCache,
-  notAllowed,
-  notCached,
+  execNotAllowedError,
+  notCachedError,
   computeOnce,
   type Workspace,
 } from '../workspace.ts';
@@ -40,7 +40,7 @@ function throughCache({ what, isFinal, get }: Download, workspace: Workspace): P
   return computeOnce(workspace, what, async () => {
     const file = join(cacheFolder('downloads', workspace), digestOf(what));
     if ((isFinal || workspace.offline) && existsSync(file)) return readFileSync(file);
-    if (workspace.offline) throw notCached(withoutLogin(what));
+    if (workspace.offline) throw notCachedError(withoutLogin(what));
     const content = await get();
     keepInCache(file, content);
     return content;
@@ -55,7 +55,7 @@ export async function downloadChart(chart: RemoteChart, workspace: Workspace): P
   if (!/^((https?|oci):\/\/|@\w)/.test(repository)) {
     const problem = `the chart repository ${withoutLogin(repository)}`;
     if (!/^(?!file:)[\w+]+:\/\//.test(repository)) throw inputError(`${problem} is no URL`);
-    if (!workspace.allowExec) throw notAllowed(`${problem} needs a Helm plugin`);
+    if (!workspace.allowExec) throw execNotAllowedError(`${problem} needs a Helm plugin`);
   }
   const what = `the chart ${name}${version ? ` ${version}` : ''} of ${repository}`;
   const isFinal = EXACT_VERSION.test(version ?? '') || name.includes('@');

@@ -13,7 +13,7 @@ import { pathFrom } from '../git/file-tree.ts';
 import type { Revision } from '../revision.ts';
 import { placeholderFor } from '../unknown-values.ts';
 import {
-  notAllowed,
+  execNotAllowedError,
   programEnvironment,
   computeOnce,
   writeFolder,
@@ -98,7 +98,8 @@ function checked(text: string, place: { file: string; revision: Revision; depth:
     );
     return mapCode(withLiterals, (code) => {
       const forbidden = FORBIDDEN.exec(code)?.[1];
-      if (forbidden !== undefined) throw notAllowed(`${file} calls the function ${forbidden}`);
+      if (forbidden !== undefined)
+        throw execNotAllowedError(`${file} calls the function ${forbidden}`);
       return code
         .replaceAll(/(?<![\w.$])readFile\b/g, 'include "read"')
         .replaceAll(/(?<![\w.$])expandSecretRefs\b/g, 'deepCopy')

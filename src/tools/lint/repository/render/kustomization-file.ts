@@ -211,7 +211,10 @@ export function kustomizationInputs(kustomization: Kustomization, revision: Revi
 }
 
 /** Adds to the lists of a kustomization and replaces its other fields, like `kustomize edit`. */
-export function edited(kustomization: Kustomization, edits: Record<string, Json | undefined>) {
+export function editKustomization(
+  kustomization: Kustomization,
+  edits: Record<string, Json | undefined>,
+) {
   const content = { ...kustomization.content };
   for (const [field, value] of Object.entries(edits)) {
     if (Array.isArray(value)) {

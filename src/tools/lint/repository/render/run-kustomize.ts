@@ -12,7 +12,7 @@ import type { Revision } from '../revision.ts';
 import { decrypted } from '../unknown-values.ts';
 import {
   digestOfFiles,
-  notCached,
+  notCachedError,
   programEnvironment,
   computeOnce,
   writeFolder,
@@ -69,7 +69,7 @@ export async function startBuild(kustomization: Kustomization, revision: Revisio
     ...revision,
     workspace: { ...revision.workspace, offline: true, allowExec: false, results: new Map() },
     treeOf: (place) =>
-      revision.isHere(place) ? revision.treeOf(place) : Promise.reject(notCached(place.path)),
+      revision.isHere(place) ? revision.treeOf(place) : Promise.reject(notCachedError(place.path)),
   };
   const copy = await copyOf(kustomization, local, []).catch(() => undefined);
   if (!copy) return undefined;

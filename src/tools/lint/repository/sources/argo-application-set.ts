@@ -2,8 +2,8 @@
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import {
-  declared,
-  unreadable,
+  declaredFields,
+  unreadableApplication,
   type Application,
   type DeclaredSource,
   type Scope,
@@ -61,11 +61,14 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
   // Each gap becomes an unreadable application for the Applications that could not be generated. It
   // has no declaration, so it is reported only for a changed file that nothing else declares. If
   // the generated Applications are for an assumed cluster, it also changes whenever they do.
-  const { key, name, deployer } = declared(set, 'argocd');
+  const { key, name, deployer } = declaredFields(set, 'argocd');
   const ids = () => found.flatMap(({ inputs }) => inputs.map((one) => scope.tree.idOf(one)));
   const ofStandIns = () => Promise.resolve(assumesCluster ? [spec, ids()] : undefined);
   const rest = [...gaps].map((reason) =>
-    unreadable({ key, name, deployer, mayDeclare: true, settings: ofStandIns }, inputError(reason)),
+    unreadableApplication(
+      { key, name, deployer, mayDeclare: true, settings: ofStandIns },
+      inputError(reason),
+    ),
   );
   const last = new Map(found.map((one) => [one.key, one]));
   // Duplicate names are an error only if nothing is unknown, because clusters of the same name may
@@ -78,8 +81,11 @@ async function applications(set: KubernetesObject, scope: Scope): Promise<Applic
       ? 'its ApplicationSet generates several Applications with this name'
       : !isValidName(nameOf(declaration)) && 'its name is not valid in Kubernetes';
     if (!problem) return one;
-    const fields = { ...declared(declaration, 'argocd'), inputs, generator: set };
-    return unreadable(fields, buildError(`Argo CD does not create it, because ${problem}`));
+    const fields = { ...declaredFields(declaration, 'argocd'), inputs, generator: set };
+    return unreadableApplication(
+      fields,
+      buildError(`Argo CD does not create it, because ${problem}`),
+    );
   });
   return [...checked, ...rest];
 }
@@ -94,7 +100,10 @@ function withoutApplications(set: KubernetesObject, scope: Scope, error: unknown
   const ids = () => argoApplicationOf(template, scope).inputs.map((one) => scope.tree.idOf(one));
   const settings = () => Promise.resolve().then(ids);
   const targets = () => argoApplicationOf(template, scope).targets?.() ?? [];
-  return unreadable({ ...declared(set, 'argocd'), mayDeclare: true, settings, targets }, error);
+  return unreadableApplication(
+    { ...declaredFields(set, 'argocd'), mayDeclare: true, settings, targets },
+    error,
+  );
 }
 
 const isValidName = (name: string) =>

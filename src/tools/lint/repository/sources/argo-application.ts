@@ -4,7 +4,12 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { identityOf } from '../../plan/object-names.ts';
 import { buildError, inputError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
-import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import {
+  declaredFields,
+  type Application,
+  type DeclaredSource,
+  type Scope,
+} from '../application.ts';
 import { at, mappingAt, mappingsAt, textAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { repositoryName } from '../git/remote-tree.ts';
@@ -75,7 +80,7 @@ export function argoApplicationOf(declaration: KubernetesObject, scope: Scope): 
     build: async () => (await renderAgain()).objects,
     render: () => renderAgain(),
     renderAgain,
-    ...declared(declaration, 'argocd'),
+    ...declaredFields(declaration, 'argocd'),
   };
 }
 

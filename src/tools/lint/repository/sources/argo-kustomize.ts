@@ -4,7 +4,7 @@ import { buildError } from '../../render/application-source.ts';
 import { listAt, mappingAt, mappingsAt, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import {
-  edited,
+  editKustomization,
   kustomizationFileIn,
   kustomizationInputs,
   readKustomization,
@@ -56,7 +56,7 @@ function kustomizationOf(source: ArgoSource, tree: FileTree) {
     ...withLabels(content, options, expand),
     ...withAnnotations(content, options, expand),
   };
-  return edited(
+  return editKustomization(
     { ...kustomization, content: { ...content, ...replaced } },
     {
       namePrefix: textAt(options, 'namePrefix'),

@@ -7,7 +7,12 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { identityOf } from '../../plan/object-names.ts';
-import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import {
+  declaredFields,
+  type Application,
+  type DeclaredSource,
+  type Scope,
+} from '../application.ts';
 import { digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
 import { documentsIn } from '../manifest-index.ts';
 import { assembleChart } from '../render/assemble-chart.ts';
@@ -38,7 +43,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
   const given = once(() => valuesOf(declaration, scope));
   const isPostRendered = mappingsAt(spec, 'postRenderers').length > 0 || 'commonMetadata' in spec;
   return {
-    ...declared(declaration, 'flux'),
+    ...declaredFields(declaration, 'flux'),
     destination: kubeConfigOf(spec),
     inputs: localInputs(declaration, scope),
     settings: async () => [(await chart()).identity, await given()],

@@ -3,13 +3,18 @@ import { posix } from 'node:path';
 import type { Json, KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { buildError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
-import { declared, type Application, type DeclaredSource, type Scope } from '../application.ts';
+import {
+  declaredFields,
+  type Application,
+  type DeclaredSource,
+  type Scope,
+} from '../application.ts';
 import { at, cached, listAt, mappingAt, once, textAt, textsAt } from '../fields.ts';
 import { pathFrom, type FileTree } from '../git/file-tree.ts';
 import { isIgnored } from '../globs.ts';
 import { isManifestName } from '../manifest-index.ts';
 import {
-  edited,
+  editKustomization,
   helmChartsIn,
   kustomizationFileIn,
   kustomizationInputs,
@@ -85,7 +90,7 @@ function applicationOf(declaration: KubernetesObject, scope: Scope): Application
     build: complete,
     render: async () => await finished(await complete()),
     renderAgain: async (mode) => await finished(await build(mode)),
-    ...declared(declaration, 'flux'),
+    ...declaredFields(declaration, 'flux'),
   };
 }
 
@@ -119,7 +124,7 @@ function withSpec(kustomization: Kustomization, spec: Json): Kustomization {
   });
   const { patches, images } = kustomizeFields(spec);
   const own = images.length > 0 && { images: mergedImages(listAt(content, 'images'), images) };
-  return edited(
+  return editKustomization(
     { tree, folder, content: { ...content, ...own } },
     {
       patches,

@@ -9,7 +9,7 @@ import {
 import { identityOf } from '../../plan/object-names.ts';
 import { inputError } from '../../render/application-source.ts';
 import { withNamespaces } from '../../render/render-source.ts';
-import { declared, type DeclaredSource, type Scope } from '../application.ts';
+import { declaredFields, type DeclaredSource, type Scope } from '../application.ts';
 import { at, digestOf, jsonText, mappingAt, mappingsAt, once, textAt } from '../fields.ts';
 import { objectsIn } from '../manifest-index.ts';
 import { evaluateTemplates, mapCode } from '../render/go-templates.ts';
@@ -31,7 +31,9 @@ export const fluxResourceSet: DeclaredSource = {
     const mayDeclare = /kustomize\.toolkit\.fluxcd\.io\/v|"HelmRelease"|: HelmRelease/.test(
       jsonText(declaration),
     );
-    return [{ ...declared(declaration, 'flux'), inputs: [], settings: inputs, mayDeclare, render }];
+    return [
+      { ...declaredFields(declaration, 'flux'), inputs: [], settings: inputs, mayDeclare, render },
+    ];
   },
 };
 

@@ -2,7 +2,12 @@
 import { posix } from 'node:path';
 import type { JsonObject } from '../../../../core/api/meta/object.ts';
 import { inputError } from '../../render/application-source.ts';
-import { unreadable, type Application, type FileSource, type Variant } from '../application.ts';
+import {
+  unreadableApplication,
+  type Application,
+  type FileSource,
+  type Variant,
+} from '../application.ts';
 import {
   at,
   jsonText,
@@ -94,7 +99,7 @@ async function variantOf(file: string, reading: HelmfileReadContext): Promise<Va
       inputs,
       isRelease: true,
     } as const;
-    return { name, applications: [unreadable(fields, error)] };
+    return { name, applications: [unreadableApplication(fields, error)] };
   }
 }
 

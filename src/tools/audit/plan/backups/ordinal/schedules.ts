@@ -10,7 +10,7 @@ import { labelOf } from '../../../../lint/plan/object-names.ts';
 import { isAnyUnread, listOf, objectsOf, type Inventory } from '../../inventory.ts';
 import { claimNamesOf, type Volume } from '../../volume.ts';
 import { intervalOf } from '../interval.ts';
-import { hostsIn, TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
+import { hostsIn, ADDRESS_RESOURCES } from '../own-storage.ts';
 import { ALL_RBAC, permissionsOf } from '../permissions.ts';
 import {
   EvidenceByClaim,
@@ -21,7 +21,7 @@ import {
 import { hasHook } from '../velero/scope.ts';
 import { EVERYTHING, type BackupCall } from './calls.ts';
 import { callsOfCronJob, runsOf, type Run } from './runs.ts';
-import { mountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
+import { earlierMountChecker, REVISIONS, subjectsOf, type Subject } from './subjects.ts';
 import { targetObjection, targetVolumeOf, evidenceOfTargetVolume } from './targets.ts';
 import { EXCLUDE, isExcluded } from '../../../../backup/plan/excluded-claims.ts';
 
@@ -40,7 +40,7 @@ export const ordinalSchedules: BackupSource = {
       callsOfCronJob(cronJob).flatMap(({ namespace, subject, container }) => [
         JOBS,
         ...resourcesForGroups(inventory),
-        ...(addressesOf(container).length > 0 ? TO_RESOLVE_ADDRESSES : []),
+        ...(addressesOf(container).length > 0 ? ADDRESS_RESOURCES : []),
         ...(subject === EVERYTHING ? [] : REVISIONS),
         ...(namespace === namespaceOf(cronJob) || inventory.namespace ? [] : ALL_RBAC),
       ]),
@@ -48,7 +48,10 @@ export const ordinalSchedules: BackupSource = {
   index(inventory, { volumes }) {
     const { runs, targets } = schedulesIn(inventory);
     const byKey = new Map(volumes.map((volume) => [keyOf(volume.claim), volume]));
-    const [doubtOfAccess, doubtOfMount] = [accessChecker(inventory), mountChecker(inventory)];
+    const [doubtOfAccess, doubtOfMount] = [
+      accessChecker(inventory),
+      earlierMountChecker(inventory),
+    ];
     const traceOf = (run: Run, volume: Volume, { through }: Subject): BackupEvidence => {
       const { cronJob } = run;
       if (isExcluded(volume.claim))

@@ -58,7 +58,7 @@ function releasesOf(object: KubernetesObject): string[] {
  * Returns a function that checks whether a workload already mounted the volume when a backup began
  * at `startMs`. If that is uncertain, the function returns the reason.
  */
-export function mountChecker(inventory: Inventory) {
+export function earlierMountChecker(inventory: Inventory) {
   const revisions = new Map<string, KubernetesObject[]>();
   for (const one of objectsOf(inventory, ...REVISIONS)) {
     append(revisions, controllerOf(one)?.uid ?? '', one);

@@ -5,7 +5,7 @@ import { labelOf, listText } from '../../../../lint/plan/object-names.ts';
 import { nodeOf } from '../../../../owners/plan/deleters.ts';
 import { podSpecOf } from '../../content.ts';
 import { isAnyUnread, type Inventory } from '../../inventory.ts';
-import { dataSinceMsOf, POSSIBLE_USERS, type Volume } from '../../volume.ts';
+import { dataSinceMsOf, CLAIM_USER_RESOURCES, type Volume } from '../../volume.ts';
 import type { DoubtfulBackup, BackupEvidence } from '../source.ts';
 import { handlesBackups, type BackupCall } from './calls.ts';
 import type { Run } from './runs.ts';
@@ -122,7 +122,7 @@ export function evidenceOfTargetVolume(volume: Volume, inventory: Inventory): Ba
   if (others.length > 0) {
     return { doubt: `It holds backups, but also the data of ${listText(others.map(labelOf))}.` };
   }
-  return isAnyUnread(inventory, POSSIBLE_USERS)
+  return isAnyUnread(inventory, CLAIM_USER_RESOURCES)
     ? { doubt: 'It holds backups, and it is unknown what else writes to it.', proof: 'unread' }
     : { isTarget: true };
 }

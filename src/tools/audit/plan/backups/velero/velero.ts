@@ -12,7 +12,7 @@ import { objectsOf, timeOf, type Inventory } from '../../inventory.ts';
 import { dataSinceMsOf, isBound, isTemporary, type Volume } from '../../volume.ts';
 import { toolNamespaceChecker, resourcesToLocateTool } from '../central-tool.ts';
 import { intervalOf } from '../interval.ts';
-import { TO_RESOLVE_ADDRESSES } from '../own-storage.ts';
+import { ADDRESS_RESOURCES } from '../own-storage.ts';
 import { snapshotPlaceOf, evidenceOfSnapshot } from '../snapshots.ts';
 import {
   copyEvidenceAt,
@@ -48,7 +48,7 @@ export const velero: BackupSource = {
   furtherResources: (inventory) => [
     ...resourcesToLocateTool(TOOL, inventory),
     ...(objectsOf(inventory, BACKUPS).length > 0
-      ? [SCHEDULES, LOCATIONS, ...TO_RESOLVE_ADDRESSES]
+      ? [SCHEDULES, LOCATIONS, ...ADDRESS_RESOURCES]
       : []),
   ],
   index(inventory, { nowMs, volumes }) {

@@ -2,22 +2,22 @@
 import { unreadValues } from '../changed-values.ts';
 import { isJudged, type Pair } from '../pairs.ts';
 import { declaredTwice, shadowedDeclaration } from './declared-twice.ts';
-import { movedCluster } from './moved-cluster.ts';
-import { movedRoot } from './moved-root.ts';
+import { movedClusterCheck } from './moved-cluster.ts';
+import { movedRootCheck } from './moved-root.ts';
 import { pruningSwitchedOn } from './pruning-switched-on.ts';
-import { unappliedMarks } from './unapplied-marks.ts';
+import { unappliedProtectionCheck } from './unapplied-marks.ts';
 import { undeployedChart } from './undeployed-chart.ts';
 import { unsetVariables } from './unset-variables.ts';
 
 export function checkSettings(pairs: readonly Pair[]) {
   const judged = pairs.filter(isJudged);
   const checks = [
-    movedCluster(judged),
+    movedClusterCheck(judged),
     declaredTwice(pairs),
     shadowedDeclaration,
-    movedRoot,
+    movedRootCheck,
     undeployedChart,
-    unappliedMarks,
+    unappliedProtectionCheck,
     unreadValues,
     unsetVariables,
     pruningSwitchedOn,

@@ -7,7 +7,7 @@ import { objectsWithData, type SettingCheck } from './setting-check.ts';
 import { titleOf } from '../tools.ts';
 import { containsPlaceholder } from '../unknown-values.ts';
 
-export function movedCluster(pairs: readonly Pair[]): SettingCheck {
+export function movedClusterCheck(pairs: readonly Pair[]): SettingCheck {
   // If the cluster is part of the `id`, a moved application appears as one removal and one
   // addition.
   const removed = new Map(

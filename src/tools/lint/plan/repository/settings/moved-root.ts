@@ -9,7 +9,7 @@ import type { RenderedApplication } from '../rendered-application.ts';
 import { titleOf, toolNameOf } from '../tools.ts';
 import type { SettingCheck } from './setting-check.ts';
 
-export const movedRoot: SettingCheck = ({ old, next }) => {
+export const movedRootCheck: SettingCheck = ({ old, next }) => {
   if (!old?.declaration || !next?.declaration || old.parent !== undefined) return undefined;
   const [from, to] = [folderOf(old), folderOf(next)];
   if (from === undefined || from === to) return undefined;

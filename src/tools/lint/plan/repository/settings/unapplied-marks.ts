@@ -10,7 +10,7 @@ import { applyingToolOf, titleOf } from '../tools.ts';
 import { newlyProtectedObjects, unprotectedText } from './newly-kept.ts';
 import type { SettingCheck } from './setting-check.ts';
 
-export const unappliedMarks: SettingCheck = (pair) => {
+export const unappliedProtectionCheck: SettingCheck = (pair) => {
   const { old, next } = pair;
   if (!old || next?.deployer !== 'flux') return undefined;
   const marked = [...newlyProtectedObjects(old, next), ...newlyOrphaning(pair)];
