@@ -27,7 +27,7 @@ const PEER = 1;
 const ADDRESS = { local: 2, flags: 8 } as const;
 /**
  * The address flag that omits the subnet route, so that traffic to other pods also uses the
- * gateway: see ROUTE_PODS.
+ * gateway: see POD_ROUTING_SCRIPT.
  */
 const NO_PREFIX_ROUTE = 0x200;
 const NEIGHBOUR_ADDRESS = 1;

@@ -89,7 +89,7 @@ function notesOnOldVolumes(
   });
 }
 
-/** What would happen if a fence were set or lifted, and what keeps members from finding each other. */
+/** What setting or lifting a fence would do, and what keeps members from finding each other. */
 export function notesOnClusters(set: AnySet): string[] {
   const { division, cluster, clusters = [], conditions } = set.status ?? {};
   if (!division) return [];

@@ -38,7 +38,7 @@ function otherDirectory(old: Server, next: Server): Problem | undefined {
   const [from, to] = [old, next].map((one) => backendOf(one, 'directory'));
   if (!from || !to || from === to) return undefined;
   const [before, after] = [locate(from, old), locate(to, next)];
-  // A directory with a `source`, such as a host path, is judged by `leftOnNodes` instead.
+  // A directory with a `source`, such as a host path, is judged by `dataLeftOnNodes` instead.
   if (!outlivesPod(before) || before.source !== undefined) return undefined;
   if (before.volume === after.volume && before.inner === after.inner) return undefined;
   const disk = old.workload.disks.find(({ volume }) => volume === before.volume);
