@@ -44,18 +44,8 @@ export async function openRealCluster(directory: string, nodeCount = NODE_COUNT)
     heal: async (node) => void (await script('heal', node)),
     async signalPod({ spec, status }, signal) {
       const id = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '') ?? '';
-      await script(
-        'run',
-        spec?.nodeName ?? '',
-        'ctr',
-        '-n',
-        'k8s.io',
-        'tasks',
-        'kill',
-        '-s',
-        signal,
-        id,
-      );
+      const kill = ['ctr', '-n', 'k8s.io', 'tasks', 'kill', '-s', signal, id];
+      await script('run', spec?.nodeName ?? '', ...kill);
     },
     async installController() {
       await loadImage('controller');

@@ -75,6 +75,27 @@ function watchForTwins() {
   return { twins, stop: () => clearInterval(timer) };
 }
 
+/** Each member has acknowledged a write under its name, and has all earlier ones itself. */
+async function expectWhole(a: TestNamespace, ofLast: TestNamespace) {
+  const acknowledged = async () => (await a.kubectl('logs', 'writer')).match(/^\d+$/gm) ?? [];
+  await a.until('etcd-2 runs', () => isRunning(ofLast.pod('etcd-2')));
+  await a.ordinal('rollout', 'status', 'oset/etcd', '--timeout=5m');
+  const { length } = await acknowledged();
+  const keys = await a.until('each member takes writes', async () => {
+    const all = await acknowledged();
+    return new Set(all.slice(length).map((key) => Number(key) % 3)).size === 3 && all;
+  });
+  for (const [ordinal, place] of [a, a, ofLast].entries()) {
+    const stored = await place.shell(
+      `etcd-${ordinal}`,
+      'etcdctl get --prefix key- --print-value-only',
+      'etcd',
+    );
+    expect(stored.split('\n')).toEqual(expect.arrayContaining(keys));
+  }
+  return keys.length;
+}
+
 async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
   const second = b.cluster as PeeredCluster;
   const why = () => user.ordinal(['why', 'oset/etcd', '-n', a.name]);
@@ -86,35 +107,15 @@ async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
     const argv = ['sh', '-c', line];
     outputOf(argv, await runCommand(argv, { env: { KUBECONFIG: user.kubeconfig } }));
   };
-  const acknowledged = async () => (await a.kubectl('logs', 'writer')).match(/^\d+$/gm) ?? [];
-  /** Each member has acknowledged a write under its name, and has all earlier ones itself. */
-  const expectWhole = async (ofLast: TestNamespace) => {
-    await a.until('etcd-2 runs', () => isRunning(ofLast.pod('etcd-2')));
-    await a.ordinal('rollout', 'status', 'oset/etcd', '--timeout=5m');
-    const { length } = await acknowledged();
-    const keys = await a.until('each member takes writes', async () => {
-      const all = await acknowledged();
-      return new Set(all.slice(length).map((key) => Number(key) % 3)).size === 3 && all;
-    });
-    for (const [ordinal, place] of [a, a, ofLast].entries()) {
-      const stored = await place.shell(
-        `etcd-${ordinal}`,
-        'etcdctl get --prefix key- --print-value-only',
-        'etcd',
-      );
-      expect(stored.split('\n')).toEqual(expect.arrayContaining(keys));
-    }
-    return keys.length;
-  };
   const address = () =>
     a.shell('etcd-0', 'curl -sv -m 1 etcd-2.etcd:2379/version 2>&1 || true', 'etcd');
 
   await a.apply(EXAMPLE);
   await a.apply([writerPod(a)]);
-  await expectWhole(b);
+  await expectWhole(a, b);
   await a.apply(UPDATED);
   await b.until('the rollout reaches b', () => b.stops.length > 0);
-  await expectWhole(b);
+  await expectWhole(a, b);
   expect(a.stops.map(({ pod }) => pod)).toEqual(['etcd-1', 'etcd-0']);
 
   await second.script('stop-apiserver');
@@ -124,7 +125,7 @@ async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
   await second.script('power-off', 'node-1');
   await a.until('etcd-2 has ended', () => runningMembers().join() === 'etcd-0,etcd-1');
   await followAdvice(/kubectl annotate .*fenced=b.*/);
-  await expectWhole(a);
+  await expectWhole(a, a);
   expect(await a.kubectl('get', 'endpointslices', '-o=jsonpath={..addresses}')).not.toContain(
     '10.245.',
   );
@@ -137,12 +138,12 @@ async function story({ namespace: a }: Stage, b: TestNamespace, user: Api) {
   await b.until('the old pod is gone', () => !b.pod('etcd-2'));
   const failedOver = a.pod('etcd-2')?.metadata.uid;
   await a.apply(UPDATED);
-  await expectWhole(a);
+  await expectWhole(a, a);
   expect(a.pod('etcd-2')?.metadata.uid).toBe(failedOver);
 
   await followAdvice(/kubectl delete pvc data-etcd-2 .*--context b/);
   await followAdvice(/kubectl annotate .*fenced-/);
-  const count = await expectWhole(b);
+  const count = await expectWhole(a, b);
   process.stderr.write(`divided-etcd: none of ${count} acknowledged writes is lost\n`);
 
   await b.apply(EXAMPLE);

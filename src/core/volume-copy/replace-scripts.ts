@@ -45,11 +45,12 @@ export const usedSpaceScript = (path: string) =>
 export function swapScript(path: WritablePath): string {
   const [staging, staged] = [`${path}/${STAGING}`, stagedPathOf(path)];
   const moveLocked = `'for one; do chmod u+w "$one" && mv "$one" "$0" && chmod u-w "$0/\${one##*/}" || exit; done'`;
+  const findStaged = topLevelFindExpression(staged);
   return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)
 chmod u+rwx ${staged} || exit
 { ${emptyScript(path, 'tar')}; } || exit
-${topLevelFindExpression(staged)} -type d ! -perm -u+w -exec sh -c ${moveLocked} ${path} {} + || exit
-${topLevelFindExpression(staged)} -exec mv -t ${path} {} + || exit
+${findStaged} -type d ! -perm -u+w -exec sh -c ${moveLocked} ${path} {} + || exit
+${findStaged} -exec mv -t ${path} {} + || exit
 for one in ${STORAGE_ENTRIES.map((name) => `'${name}'`).join(' ')}; do
   [ -e "${path}/$one" ] && rmdir "${staged}/$one" 2>/dev/null
   [ ! -e "${staged}/$one" ] || cp -alf "${staged}/$one" ${path} || exit

@@ -174,9 +174,7 @@ async function forecastOne(
   const changes = live ? changedFields(live, wanted) : [];
   const known = {
     change: changeOf({ isRefused: refusal !== undefined, isThere: live !== undefined, changes }),
-    fields: changes.map((one) =>
-      manifest.kind === 'Secret' || showsSecret(one) ? masked(one) : one,
-    ),
+    fields: maskSecrets(changes, manifest),
     ...(refusal === undefined ? {} : { refusal }),
     ...(untried === undefined ? {} : { untried }),
   };
@@ -185,10 +183,7 @@ async function forecastOne(
   const isTaken = (refusal ?? untried) === undefined && known.change !== 'none';
   const foreseen = isTaken ? foresee?.(wanted, live) : undefined;
   if (foreseen) return { ...known, ...foreseen, ...(foreseen.refusal && { change: 'refused' }) };
-  const kindOfSet = SET_KINDS.find(
-    ({ resource }) =>
-      resource.kind === manifest.kind && groupVersion(resource) === manifest.apiVersion,
-  );
+  const kindOfSet = setKindOf(manifest);
   if (namespace === undefined) return known;
   if (!kindOfSet) {
     const losses = live && isTaken ? await notesOnClaims(client, live, changes) : [];
@@ -223,16 +218,24 @@ async function forecastOne(
   if (emptied) return { ...known, change: 'refused', refusal: emptied };
   if (spansClusters) {
     const roles = [...manifests, ...(await readRoles(client, { namespace }))];
-    return {
-      ...known,
-      notes: [...notesOnDivided(live, wantedSet), ...notesOnElection(wantedSet, roles)],
-    };
+    const notes = [...notesOnDivided(live, wantedSet), ...notesOnElection(wantedSet, roles)];
+    return { ...known, notes };
   }
   const stall =
     running?.kind === 'OrdinalSet' && (await refusedPods(client, [running, wantedSet], facts));
   if (stall) return { ...known, notes: [`The set would stall: ${stall}`] };
   const foretold = forecastSet({ live: running, wanted: wantedSet, given }, facts);
   return { ...known, ...writeForecast(foretold, write) };
+}
+
+function maskSecrets(changes: readonly FieldChange[], { kind }: KubernetesObject) {
+  return changes.map((one) => (kind === 'Secret' || showsSecret(one) ? masked(one) : one));
+}
+
+function setKindOf({ kind, apiVersion }: KubernetesObject) {
+  return SET_KINDS.find(
+    ({ resource }) => resource.kind === kind && groupVersion(resource) === apiVersion,
+  );
 }
 
 /** OS-607: the dry run with which the controller would check the new pods. */

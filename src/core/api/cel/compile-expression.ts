@@ -9,7 +9,7 @@
 //
 // Variables are of any type (`dyn`), of the type of a schema, or of a type of CEL; `optional` ones
 // are CEL optionals that are empty for undefined. Values are plain JSON. The caller must await
-// `loadSchemaCompilers()` of the API server first: regular expressions are loaded with the first use.
+// `loadSchemaCompilers()` of the API server first: regular expressions load on first use.
 import type { Schema } from '../apiextensions/structural-schema.ts';
 import type { Json } from '../meta/object.ts';
 import { celFunctions } from './functions.ts';

@@ -41,7 +41,7 @@ export function validateMountsAndDevices(
   ];
 }
 
-interface MountSurroundings {
+interface MountContext {
   volumes: VolumesByName;
   devices: readonly VolumeDevice[];
   privileged: boolean;
@@ -50,7 +50,7 @@ interface MountSurroundings {
 function validateMounts(
   mounts: readonly VolumeMount[],
   path: FieldPath,
-  { volumes, devices, privileged }: MountSurroundings,
+  { volumes, devices, privileged }: MountContext,
 ): Causes {
   const seen = new Set<string>();
   const causes: StatusCause[] = [];
@@ -125,7 +125,7 @@ function validateRecursiveReadOnly(mount: VolumeMount, path: FieldPath): Causes 
   return causes;
 }
 
-interface DeviceSurroundings {
+interface DeviceContext {
   volumes: VolumesByName;
   mounts: readonly VolumeMount[];
 }
@@ -133,7 +133,7 @@ interface DeviceSurroundings {
 function validateDevices(
   devices: readonly VolumeDevice[],
   path: FieldPath,
-  { volumes, mounts }: DeviceSurroundings,
+  { volumes, mounts }: DeviceContext,
 ): Causes {
   const names = new Set<string>();
   const paths = new Set<string>();
