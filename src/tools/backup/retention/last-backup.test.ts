@@ -18,6 +18,15 @@ it('takes the newer backup of an account that could see only its namespace', () 
   expect(lastBackup([byHand, nightly], { here: elsewhere })?.name).toBe(nightly.name);
 });
 
+it.for([19, 21])("prefers its own backup, and names another cluster's of day %i", (day) => {
+  const foreign = backupOf(day, { system: 'other' });
+  const all = day < 20 ? [foreign, byHand] : [byHand, foreign];
+  expect(lastBackup(all, { here })).toEqual({
+    name: byHand.name,
+    warnings: [expect.stringContaining(foreign.name)],
+  });
+});
+
 it('refuses if a newer backup may be from this cluster', () => {
   const nightly = backupOf(21, { account: 'unknown' });
   expect(() => lastBackup([byHand, nightly], { here })).toThrow(`${nightly.name} is newer`);

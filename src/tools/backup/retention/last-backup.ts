@@ -71,9 +71,14 @@ export function lastBackup(
     const message = `${last.name} is the last backup that is known to be from this cluster, but ${doubtful.name} is newer and may be from it too`;
     throw new OrdinalError('ORD_BACKUP_AMBIGUOUS', message, { action: NAME_ONE });
   }
+  const foreign = backups.findLast((one) => originOf(one.info, here) === 'other' && isAlike(one));
   if (strangers.length > 0) {
     warnings.push(
       `using ${last.name}, the last backup of this cluster; ${strangers.at(-1)?.name} is newer, but is not known to be from this cluster`,
+    );
+  } else if (hasOwn && foreign) {
+    warnings.push(
+      `using ${last.name}, the last backup of this cluster; the last one of another cluster is ${foreign.name}, which is older`,
     );
   }
   if (isPartial(last.info)) {
