@@ -43,6 +43,7 @@ import {
   clusterLabels,
   identityOf,
   legacyClusterIdOf,
+  originOf,
 } from '../../tools/backup/format/cluster-id.ts';
 import { futureWarnings, inOrderOfTime } from '../../tools/backup/format/future-backups.ts';
 
@@ -93,9 +94,11 @@ export async function printBackups(
   }
   const isAsked = (namespace: string) =>
     (set ?? options.namespace) === undefined || scopes.includes(namespaceScope(namespace));
-  const namespaces = namespacesIn(named)
+  const here = options.thisCluster ? await identityOfCluster(options) : undefined;
+  const own = named.filter(({ info }) => !here || originOf(info, here) === 'own');
+  const namespaces = namespacesIn(own)
     .filter(isAsked)
-    .map((one) => namespaceSummary(one, named));
+    .map((one) => namespaceSummary(one, own));
   if (options.output === 'json')
     printJson({ backups: summaries, ...(namespaces.length > 0 && { namespaces }) });
   else {
@@ -108,7 +111,6 @@ export async function printBackups(
   ))
     warn(warning);
   if (maxAgeMs === undefined) return;
-  const here = options.thisCluster ? await identityOfCluster(options) : undefined;
   const counted = selectForAgeCheck(named, { ...options, set }, { nowMs, here });
   if (groupByCluster(counted.judged).length > 1 && !here)
     warn('this check counts the backups of several clusters; --this-cluster counts only one');
