@@ -1,6 +1,7 @@
 // `ordinal restore --in-place`: returns all PVCs of a running application to a backup at once, so
 // that none of its members can pass its newer data on to the others.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { nameOf } from '../../../../core/api/meta/object.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { retryIfHelperLost } from '../../../../core/volume-copy/start-again.ts';
@@ -11,6 +12,7 @@ import { isClaimOfActiveMember } from '../../objects/claim-users.ts';
 import { isMemberClaim, isSet } from '../../objects/set-objects.ts';
 import { awaitApplication } from '../await-members.ts';
 import { missingProbeCaveat } from '../await-working.ts';
+import { claimWorkloads } from '../blockers/claim-workloads.ts';
 import { assertClaimsStillExist } from '../claims/claim-identity.ts';
 import { bindOwnVolumes } from '../claims/new-volumes.ts';
 import { resetRecords } from './coordination-records.ts';
@@ -22,7 +24,7 @@ import { replaceData } from './replace-data.ts';
 import { restoreObjects } from '../objects/restore-objects.ts';
 import { selectObjects, type ObjectToRestore } from '../objects/restore-selection.ts';
 import { awaitOperators, readOperated, type LiveObjectMap } from '../operators/await-operators.ts';
-import { absentClaims } from './restored-members.ts';
+import { absentClaims, type RestoredMember } from './restored-members.ts';
 
 interface InPlace {
   readonly backup: ReadBackup;
@@ -69,8 +71,16 @@ export async function restoreInPlace(
   await awaitOperators(client, { objects, before }, work).catch(explain);
   const doubt = missingProbeCaveat(pods);
   if (doubt) work.warn(`${doubt}; check the data yourself`);
-  const names = members.filter(({ surplus }) => !surplus).map(({ member }) => member.name);
-  return { members: names, made, claims: restored };
+  const names = members.filter(({ surplus }) => !surplus).flatMap(userNames);
+  return { members: [...new Set(names)], made, claims: restored };
+}
+
+/** A PVC is restored with one member, but other workloads may mount it too. */
+function userNames({ member, set, volumes, workloads }: RestoredMember): string[] {
+  const claims = volumes.map(({ stored }) => nameOf(stored));
+  const live = workloads.filter((one) => one !== set);
+  const users = claimWorkloads(claims, { live, stored: [], pods: [] });
+  return [member.name, ...users.map(({ object }) => `${object.kind} ${nameOf(object)}`)];
 }
 
 async function planAndReplace(
