@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ContainerStatus, Pod } from '../../src/core/api/generated/types.ts';
 import {
+  deployments,
   persistentVolumeClaims,
   pods,
   secrets,
@@ -65,6 +66,45 @@ test('a restore in place warns of the Secrets that have changed since the backup
   expect(warnings).toEqual([
     expect.stringMatching(/^Secret password has changed since the backup/),
   ]);
+});
+
+test('a restore in place asks for no outage of a pod that has another subPath', async () => {
+  const [namespace, labels] = [await cluster.namespace('shared'), { app: 'wiki' }];
+  const mounting = (subPath: string) => ({
+    containers: [
+      { name: 'c', image: 'i', volumeMounts: [{ name: 'data', mountPath: '/data', subPath }] },
+    ],
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }],
+  });
+  const template = { metadata: { labels }, spec: mounting('wiki') };
+  const objects = [
+    await cluster.create(deployments, {
+      metadata: { namespace, name: 'wiki' },
+      spec: { selector: { matchLabels: labels }, template },
+    }),
+    await cluster.create(persistentVolumeClaims, claimOf(namespace, 'shared')),
+  ];
+  await cluster.create(
+    pods,
+    podOf(namespace, 'blog', { spec: { ...mounting('blog'), nodeName: 'a' } }),
+  );
+  const backup: ReadBackup = {
+    name: 'nightly',
+    info: { format: 1, created: '', ordinal: '' },
+    objects,
+    volumes: [{ namespace, claim: 'shared', kind: 'tar', compression: 'gz', files: [] }],
+    reader: archiveReader('nightly', () => expect.unreachable('a plan reads no data')),
+    data: () => expect.unreachable('a plan reads no data'),
+  };
+  const plan = planInPlace(
+    openCluster({ kubeconfig: cluster.kubeconfig, namespace }),
+    { backup, subject: { kind: 'Deployment', namespace, name: 'wiki' } },
+    operationContextOf({}),
+  );
+  await expect(plan).rejects.toMatchObject({
+    message: expect.stringContaining('replace the whole volume, which pod blog uses'),
+    action: expect.stringContaining('name pvc/shared with --in-place'),
+  });
 });
 
 const memberPod = (uid: string, container?: Partial<ContainerStatus>): Pod => {

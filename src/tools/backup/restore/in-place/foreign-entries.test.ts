@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { localShell } from '../../../../core/volume-copy/local-shell.fixture.ts';
-import { refuseForeignEntries } from './foreign-entries.ts';
+import { mountsOtherPart, refuseForeignEntries } from './foreign-entries.ts';
 
 const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-db-0' } };
 
@@ -37,4 +37,23 @@ test.for<[object[], string[], string | undefined]>([
   [[{ subPath: 'wiki' }, {}], ['wiki', 'photos'], undefined],
 ])('with the mounts %j, the foreign ones of %j are %s', async ([mounts, folders, named]) => {
   expect(await foreign(mounts, folders)).toBe(named);
+});
+
+test.for([
+  ['wiki', 'blog', true],
+  ['wiki', '', true],
+  ['wiki', 'wiki/uploads', false],
+  ['', 'blog', false],
+] as const)('beside the subPath %j, %j is another part: %s', ([own, other, expected]) => {
+  const podWith = (subPath: string) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {},
+    spec: {
+      containers: [{ volumeMounts: [{ name: 'data', subPath }] }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }],
+    },
+  });
+  const application = { claim: 'shared', workloads: [podWith(own)] };
+  expect(mountsOtherPart(podWith(other), application)).toBe(expected);
 });

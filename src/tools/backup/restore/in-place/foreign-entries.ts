@@ -37,6 +37,20 @@ export function subPathsOf(claim: string, workloads: readonly KubernetesObject[]
   return paths.some(({ length }) => length === 0) ? [] : paths;
 }
 
+/** Whether the workloads mount only parts of the PVC, and the pod mounts something else of it. */
+export function mountsOtherPart(
+  pod: KubernetesObject,
+  { claim, workloads }: { readonly claim: string; readonly workloads: readonly KubernetesObject[] },
+): boolean {
+  const [own, others] = [subPathsOf(claim, workloads), subPathsOf(claim, [pod])];
+  const isOwn = (path: readonly string[]) =>
+    own.some((one) => one.every((segment, index) => segment === path[index]));
+  return own.length > 0 && (others.length === 0 || !others.every(isOwn));
+}
+
+export const sharedVolumeAdvice = (claim: string) =>
+  `copy single files with \`ordinal backup extract\`; to replace everything in the volume, stop all that use it, and name pvc/${claim} with --in-place`;
+
 /** Lists what is neither in one of the paths nor a directory that leads to one. */
 function foreignEntriesScript(root: string, subPaths: readonly string[][]): string {
   const named = (segments: readonly string[]) =>
@@ -65,6 +79,7 @@ export async function refuseForeignEntries(shell: Shell, { claim, path, workload
   const mounted = listOf([...new Set(subPaths.map((one) => one.join('/')))]);
   const entries = listOf(found.toSorted().map((one) => JSON.stringify(one)));
   const message = `the application mounts only the subPath ${mounted} of PVC ${keyOf(claim)}, but the restore would also replace ${entries}, which may belong to another application`;
-  const action = `copy single files with \`ordinal backup extract\`; to replace everything in the volume, stop all that use it, and name pvc/${nameOf(claim)} with --in-place`;
-  throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, { action });
+  throw new OrdinalError('ORD_RESTORE_IN_PLACE', message, {
+    action: sharedVolumeAdvice(nameOf(claim)),
+  });
 }

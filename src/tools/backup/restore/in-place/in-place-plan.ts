@@ -28,6 +28,7 @@ import { replacedDataOf } from '../../plan/unfinished-restore.ts';
 import { usersOf, viewNamespace, type NamespaceView } from '../claims/claim-facts.ts';
 import { claimWorkloads, isPodOf, listWorkloads } from '../blockers/claim-workloads.ts';
 import { canBeStopped, stopAdvice } from '../blockers/stop-users.ts';
+import { mountsOtherPart, sharedVolumeAdvice } from './foreign-entries.ts';
 import { operatedSets, surplusMembers, type OperatedSet } from './operated-sets.ts';
 import { liveSet, restoredMembers, type RestoredMember } from './restored-members.ts';
 import { checkDatabase } from '../operators/check-own-databases.ts';
@@ -97,10 +98,7 @@ export async function planInPlace(
   if (!isOfClaim) refuseNewerData({ ...plan, view, refuse }, backup, work);
   else if (workloads.some((one) => isSet(one) && (one.spec?.replicas ?? 1) > 1))
     work.warn(`only PVC ${subject.name} is restored; members that replicate undo this or diverge`);
-  refuseOtherPods(
-    { ...plan, view, refuse, isWholeNamespace: subject.kind === 'Namespace' },
-    stored,
-  );
+  refuseOtherPods({ ...plan, view, refuse, subject }, stored);
   for (const { member } of added)
     work.warn(
       `the backup has no member ${member.name}, so its PVCs count as replaced data and are deleted; its operator then adds it again`,
@@ -222,10 +220,10 @@ function refuseNewerData(
  * that belong to the named application and that will be recreated.
  */
 function refuseOtherPods(
-  plan: PlanCheckContext & { readonly isWholeNamespace: boolean },
+  plan: PlanCheckContext & { readonly subject: SetName },
   stored: readonly KubernetesObject[],
 ): void {
-  const { workloads, view, refuse, isWholeNamespace } = plan;
+  const { workloads, view, refuse, subject } = plan;
   const claims = restoredNames(plan);
   const own = claimWorkloads(claims, { live: workloads, stored: [], pods: [] });
   // An operator's own pods are accepted only if the backup has a pod with the same controller. Once
@@ -238,9 +236,18 @@ function refuseOtherPods(
       ({ kind, name }) => controllerOf(pod)?.kind === kind && controllerOf(pod)?.name === name,
     );
   const isOwn = (pod: Pod) =>
-    isWholeNamespace ||
+    subject.kind === 'Namespace' ||
     isOfOperator(pod) ||
     own.some((one) => !!controllerOf(pod) && isPodOf(one, pod));
+  // Stopping such a pod would not help, because its files are refused next.
+  for (const claim of subject.kind === CLAIM_SUBJECT ? [] : claims) {
+    const sharer = usersOf([claim], view.pods).find(
+      (pod) => !isOwn(pod) && mountsOtherPart(pod, { claim, workloads }),
+    );
+    if (!sharer) continue;
+    const reason = `it mounts only a subPath of PVC ${claim}, but the restore would replace the whole volume, which pod ${nameOf(sharer)} uses too`;
+    throw refuse(reason, sharedVolumeAdvice(claim));
+  }
   for (const pod of usersOf(claims, view.pods)) {
     if (isOwn(pod) && canBeStopped(pod) && !manualStopOf(pod)?.isAlwaysNeeded) continue;
     const advice = manualStopAdvice(pod) ?? stopAdvice(pod);
