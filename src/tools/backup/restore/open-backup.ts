@@ -34,6 +34,8 @@ import {
 } from '../objects/set-name.ts';
 import type { VolumeRecord } from '../format/volume-record.ts';
 import { unfinishedIn } from '../unfinished/read-unfinished.ts';
+import { titleOf } from '../objects/stored-objects.ts';
+import { storedSubject } from './in-place/in-place-plan.ts';
 import { openClusterBackups } from './open-cluster-backups.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import type { CommandForBackup } from '../retention/candidates.ts';
@@ -221,19 +223,22 @@ async function linkNameOf({ client }: OpenCluster): Promise<string | undefined> 
 
 /** A partial backup is never restored silently. */
 export function warnOfGaps(
-  { name, info }: ReadBackup,
+  backup: ReadBackup,
   set: SetName | undefined,
   { warn }: OperationContext,
 ) {
+  const { name, info, objects } = backup;
   const scope =
     set && (set.kind === CLAIM_SUBJECT ? namespaceScope(set.namespace) : scopeName(setKeyOf(set)));
   for (const { what, reason } of scope ? omissionsOf(info, scope) : (info.leftOut ?? [])) {
     warn(`the backup ${name} is partial; it lacks ${what}: ${reason}`);
   }
+  const restored = set ? subjectObjects(objects, storedSubject(backup, set)) : objects;
+  const ofRestored = new Set(restored.map((one) => `volumes of ${titleOf(one)}`));
   for (const { what, reason } of info.notes ?? []) {
     const namespace = /(\S+)\/\S+$/.exec(what)?.[1];
     if (set && namespace && !info.set && namespace !== set.namespace) continue;
-    if (/^(rollout of|Helm release|excluded data of|volumes of) /.test(what))
+    if (ofRestored.has(what) || /^(rollout of|Helm release|excluded data of) /.test(what))
       warn(`${what}: ${reason}`);
   }
 }
