@@ -1,5 +1,5 @@
 // What a restore refuses, names and asks when its result could reach the original.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -15,12 +15,20 @@ import {
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
+import { ordinal } from '../e2e/server.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 
 const [cluster, elsewhere] = [useCluster({}), useCluster({})];
 const root = mkdtempSync(join(tmpdir(), 'ordinal-copies-'));
 afterAll(() => rmSync(root, { recursive: true }));
 const open = (one = cluster) => openCluster({ kubeconfig: one.kubeconfig });
+
+/** Runs the command line against one of the clusters. */
+function command(args: readonly string[], one = cluster) {
+  const file = join(mkdtempSync(join(root, 'config-')), 'kubeconfig');
+  writeFileSync(file, one.kubeconfig);
+  return ordinal([...args, `--kubeconfig=${file}`]);
+}
 
 const UPLOADS = {
   containers: [{ name: 'c', image: 'i', volumeMounts: [{ name: 'uploads', mountPath: '/up' }] }],
@@ -131,6 +139,59 @@ test('an isolated copy has no active schedule, route, open policy or writable sh
   const policies = await cluster.client.resource(networkPolicies).list(copy);
   expect(policies.items.map(({ metadata }) => metadata.name)).toEqual(['ordinal-isolated']);
   expect(await restore(open(), isolated)).toMatchObject({ hasWritten: false });
+});
+
+test('the advice to lift the isolation or resume a schedule names what it would reach', async () => {
+  const { metadata, copy, original } = await shop();
+  const { stdout, stderr } = await command([
+    'restore',
+    original.from,
+    original.set,
+    `--new-namespace=${copy.namespace}`,
+    '--isolated',
+    '--may-reach-original',
+    '--min-ready=1s',
+  ]);
+  expect(stderr).toContain('--min-ready has no effect');
+  expect(stderr).toMatch(/suspended, because .*s3:\/\/bucket\/shop; to resume it anyway/);
+  const [beforeLift, afterLift] = stdout.split('kubectl delete networkpolicy');
+  expect(beforeLift).toContain(`db.${metadata.namespace}.svc`);
+  expect(beforeLift).toContain('s3://bucket/shop');
+  expect(afterLift).toContain(`delete namespace ${copy.namespace}`);
+  expect(afterLift).toMatch(new RegExp(`not waited for the pods.*get pods -n ${copy.namespace}`));
+  expect(stdout).not.toMatch(/hunter2|without --isolated/);
+});
+
+test('a volume that the backup lacks is named only if its workload is restored', async () => {
+  const { metadata, original, warnings } = await shop(UPLOADS);
+  const { namespace } = metadata;
+  await cluster.create(deployments, {
+    metadata: { namespace, name: 'other' },
+    spec: {
+      replicas: 0,
+      selector: { matchLabels: { app: 'other' } },
+      template: {
+        metadata: { labels: { app: 'other' } },
+        spec: { containers: [{ name: 'c', image: 'i' }] },
+      },
+    },
+  });
+  await backup(open(), { to: original.from, set: original.set });
+  await previewRestore({ ...open(), namespace }, { ...original, set: 'deploy/other' });
+  expect(warnings).toEqual([]);
+  await previewRestore({ ...open(), namespace }, { ...original, set: 'deploy/web' });
+  expect(warnings).toEqual([expect.stringContaining('nfs volume uploads')]);
+});
+
+test("with --this-cluster, no namespace shows another cluster's backup as its last", async () => {
+  const to = join(root, 'two-clusters');
+  await backup(open(elsewhere), { to });
+  const list = async (one: typeof cluster) =>
+    (await command(['backup', 'list', to, '--max-age=1h', '--this-cluster'], one)).stdout;
+  const [own, other] = await Promise.all([list(elsewhere), list(cluster)]);
+  expect(own).toContain('LAST COMPLETE');
+  expect(other).toContain('everything');
+  expect(other).not.toContain('LAST COMPLETE');
 });
 
 test('the isolation never cuts off a namespace that is in use, and names its gaps', async () => {

@@ -2,6 +2,7 @@
 import { keyOf } from '../../core/api/meta/object.ts';
 import { counted } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
+import { namespaceIn, scopeOf } from '../../tools/backup/format/backup-format.ts';
 import type {
   PreviousOptions,
   ReplacedData,
@@ -88,7 +89,8 @@ export async function restoreFrom(
       ? `${counted(made, 'object')} and ${counted(volumes, 'volume')}`
       : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
-  if (result.isolation) print(isolationText(result.isolation));
+  if (result.isolation) print(isolationText(result.isolation, options));
+  if (member === undefined) print(readinessText(backup, options));
   if (result.toApplyAgain.length === 0) return;
   print(
     'The namespace also had these, which were not restored. Apply them again, with the Secrets and permissions that they need:\n',
@@ -96,9 +98,31 @@ export async function restoreFrom(
   for (const one of result.toApplyAgain) print(`  ${one}\n`);
 }
 
-function isolationText({ namespace, notIsolated, lift }: CopyIsolation): string {
-  const exceptions = notIsolated.map((one) => `Not isolated: ${one}.\n`).join('');
-  return `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.\n${exceptions}To lift that, run:\n  ${lift}\nA restore of the same backup without --isolated then creates the objects that were left out.\n`;
+function kubectlCommand(options: RestoreCommandOptions, ...args: string[]): string {
+  return stepWriter(options)({ how: '', commands: [{ program: 'kubectl', args }] }).commands.join();
+}
+
+function readinessText(backup: string, options: RestoreCommandOptions): string {
+  const scope = scopeOf(backup);
+  const namespace = options.newNamespace ?? (scope === 'all' ? undefined : namespaceIn(scope));
+  const where = namespace ? ['-n', namespace] : ['--all-namespaces'];
+  const command = kubectlCommand(options, 'get', 'pods', ...where);
+  return `The restore has not waited for the pods. To see whether they are ready, run: ${command}\n`;
+}
+
+function isolationText(isolation: CopyIsolation, options: RestoreCommandOptions): string {
+  const { namespace, notIsolated, lift, reachIfLifted } = isolation;
+  const lines = [
+    `NetworkPolicies let the pods of namespace ${namespace} reach only each other and DNS.`,
+    ...notIsolated.map((one) => `Not isolated: ${one}.`),
+    "Without them, the copy can use the original's credentials and change its data.",
+    ...reachIfLifted.map((one) => `Would then reach the original: ${one}.`),
+    'To lift the isolation anyway, run:',
+    `  ${lift}`,
+    'A rehearsal does not need that. It normally ends by deleting the namespace with all that is in it:',
+    `  ${kubectlCommand(options, 'delete', 'namespace', namespace)}`,
+  ];
+  return `${lines.join('\n')}\n`;
 }
 
 async function printPlan(

@@ -39,10 +39,10 @@ export const excludeNamespaceOption = (effect: string) =>
     },
   );
 
-export const minReadyOption = () =>
+export const minReadyOption = (condition = '') =>
   durationOption(
     '--min-ready',
-    'how long the restored pods must stay ready without a restart',
+    `${condition}how long the restored pods must stay ready without a restart`,
     `${MIN_READY_MS / 1000}s`,
   ).env('ORDINAL_MIN_READY');
 

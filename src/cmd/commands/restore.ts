@@ -74,6 +74,11 @@ export function restoreCommand(): Command {
           command.error("error: missing required argument 'source'");
         if (options.allNamespaces && set !== undefined)
           command.error(`error: --all-namespaces cannot be used with ${set}`);
+        const waitsForPods = options.inPlace || options.verify;
+        if (!waitsForPods && command.getOptionValueSource('minReady') === 'cli') {
+          const { warn } = await import('../until-interrupted.ts');
+          warn('warning: --min-ready has no effect on a restore that is not in place');
+        }
         const { restoreActionFor } = await import('../backup/earlier-spellings.ts');
         const { explainForbidden } = await import('../forbidden.ts');
         await restoreActionFor(options)(source ?? '', set, options).catch(explainForbidden);
@@ -144,7 +149,7 @@ function addRestoreOptions(command: Command): void {
       'fill volumes on any node, even if the members cannot be scheduled there',
     )
     .addOption(allowFailedOption())
-    .addOption(minReadyOption());
+    .addOption(minReadyOption('with --in-place, '));
 }
 
 /**

@@ -41,6 +41,8 @@ export interface CopyIsolation {
   readonly notIsolated: readonly string[];
   /** The command that deletes the NetworkPolicies. */
   readonly lift: string;
+  /** Clauses that say what reaches the original after `lift`, once the CronJobs are resumed too. */
+  readonly reachIfLifted: readonly string[];
 }
 
 const POLICY = 'ordinal-isolated';
@@ -133,7 +135,11 @@ export async function withIsolation<T>(
       ...(isolation.apiUsers.length > 0 ? ['pods with RoleBindings reach the API server'] : []),
     ];
     const lift = `kubectl delete networkpolicy -n ${namespace} -l ${OWN_POLICIES}`;
-    return { ...(await restore(backup)), isolation: { namespace, notIsolated, lift } };
+    const reachIfLifted = wanted.flatMap(({ object, reach = [] }) =>
+      reach.map((text) => `${titleOf(object)} ${text}`),
+    );
+    const report = { namespace, notIsolated, lift, reachIfLifted };
+    return { ...(await restore(backup)), isolation: report };
   } finally {
     await job.remove();
   }

@@ -8,24 +8,17 @@ import {
 } from '../../../../core/api/meta/object.ts';
 import { shellWord } from '../../../../core/base/pure/shell-words.ts';
 import { isCustom, storeOf } from '../../../catalog/plan/judge-recovery.ts';
-import type { BackupInfo } from '../../format/backup-format.ts';
 import type { ReadBackup } from '../../format/read-backup.ts';
 import { withPodSpec } from '../../objects/claim-users.ts';
 import { isOperated } from '../../objects/operated-objects.ts';
 import type { SetName } from '../../objects/set-name.ts';
 import { isSet } from '../../objects/set-objects.ts';
 import { podSpecsOf, sharedVolumesOf, volumeText } from '../../objects/shared-volumes.ts';
-import { groupKindOf, groupOf } from '../../objects/stored-objects.ts';
+import { groupKindOf } from '../../objects/stored-objects.ts';
 import { confineToNamespace, isExternalName } from '../../verify/trial-copy.ts';
 import { selectObjects, type Choice, type ObjectToRestore } from '../objects/restore-selection.ts';
 import { operatorCaText, withDatabaseCaveat, withOperatorCa } from '../operators/own-databases.ts';
-
-/** True for an object that attracts traffic from outside the cluster. */
-export const isRoute = (object: KubernetesObject) =>
-  groupKindOf(object) === 'networking.k8s.io/Ingress' ||
-  /^gateway\.networking\.(x-)?k8s\.io$/.test(groupOf(object)) ||
-  (isCustom(object) &&
-    /^(Route|IngressRoute.*|VirtualService|VirtualServer|HTTPProxy)$/.test(object.kind));
+import { isRoute, waysToReachOriginal, servicesByNamespace } from '../precautions/reach.ts';
 
 /** The objects that a restore creates, isolated if that is asked for. */
 export function objectsToRestore(
@@ -34,41 +27,53 @@ export function objectsToRestore(
 ): ObjectToRestore[] {
   const all = selectObjects(backup, choice);
   const { isolated, set } = choice;
-  return (isolated ? isolatedObjects(all, { info: backup.info, set }) : all).map(
-    withDatabaseCaveat,
-  );
+  return (isolated ? isolatedObjects(all, { backup, set }) : all).map(withDatabaseCaveat);
 }
 
 function isolatedObjects(
   all: readonly ObjectToRestore[],
-  { info, set }: { readonly info: BackupInfo; readonly set: SetName | undefined },
+  { backup, set }: { readonly backup: ReadBackup; readonly set: SetName | undefined },
 ): ObjectToRestore[] {
   const objects = all.map(({ object }) => object);
   const claims = all.filter(({ volume }) => volume).map(({ object }) => nameOf(object));
   const isDatabase = (object: KubernetesObject) =>
     object.kind === set?.custom?.kind || !!storeOf(object) || isOperated(objects, object);
+  const services = servicesByNamespace(backup.objects);
+  const reachIfLifted = ({ object, original = object }: ObjectToRestore) =>
+    waysToReachOriginal(withReadOnlyShares(object), {
+      original,
+      services: services.get(namespaceOf(original)) ?? [],
+      isCopy: true,
+      isElsewhere: false,
+    });
   return all.map((wanted): ObjectToRestore => {
     if (wanted.skipped) return wanted;
     const { object, earlier } = wanted;
+    const reach = reachIfLifted(wanted);
     const isOperatorObject = isCustom(object) && !isSet(object);
     if (isOperatorObject && isDatabase(object)) {
       const caveats = [
         'its operator, and what that does for it, is not isolated',
         ...operatorCaText(object),
       ];
-      return { ...wanted, object: withOperatorCa(object), caveat: caveats.join('; ') };
+      return { ...wanted, object: withOperatorCa(object), reach, caveat: caveats.join('; ') };
     }
     const reason = reasonToLeaveOut(object, isOperatorObject);
     if (reason) return { ...wanted, skipped: { by: 'isolation', reason } };
-    const part = info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));
+    const part = backup.info.divided?.find((one) => one.set.endsWith(`/${nameOf(object)}`));
     const harmless = <T extends KubernetesObject>(one: T) =>
       suspended(
         withReadOnlyShares(confineToNamespace(one, { claims, cluster: part?.cluster })),
       ) as T;
-    const caveats = [wanted.caveat ?? [], suspensionText(object), readOnlyText(object)].flat();
+    const caveats = [
+      wanted.caveat ?? [],
+      suspensionText(object, reach),
+      readOnlyText(object),
+    ].flat();
     return {
       ...wanted,
       object: harmless(object),
+      reach,
       earlier: earlier && harmless(earlier),
       caveat: caveats.join('; ') || undefined,
     };
@@ -90,10 +95,12 @@ const isActiveCronJob = (object: KubernetesObject): object is CronJob =>
 const suspended = (object: KubernetesObject) =>
   isActiveCronJob(object) ? { ...object, spec: { ...object.spec, suspend: true } } : object;
 
-function suspensionText(object: KubernetesObject): string[] {
+function suspensionText(object: KubernetesObject, reach: readonly string[]): string[] {
   const name = `${shellWord(nameOf(object))} -n ${shellWord(namespaceOf(object))}`;
   const command = `kubectl patch cronjob ${name} -p '{"spec":{"suspend":false}}'`;
-  return isActiveCronJob(object) ? [`it is suspended; to resume it: ${command}`] : [];
+  const risk = reach.length > 0 ? `, because it ${reach.join(', and ')}` : '';
+  const advice = `to resume it${risk && ' anyway'}: ${command}`;
+  return isActiveCronJob(object) ? [`it is suspended${risk}; ${advice}`] : [];
 }
 
 /** A workload that has a controller is left as it is, because the controller would undo this. */

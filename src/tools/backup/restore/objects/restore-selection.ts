@@ -56,6 +56,8 @@ export interface ObjectToRestore {
   readonly obstacle?: string | undefined;
   /** What the user has to know if the object is created. */
   readonly caveat?: string | undefined;
+  /** In an isolated copy, how the object would reach the original without the isolation. */
+  readonly reach?: readonly string[];
 }
 
 export interface Skipped {

@@ -15,8 +15,7 @@ import {
   volumeText,
   writtenVolumesOf,
 } from '../../objects/shared-volumes.ts';
-import { groupKindOf, isClaim } from '../../objects/stored-objects.ts';
-import { isRoute } from '../isolated/isolated-objects.ts';
+import { groupKindOf, groupOf, isClaim } from '../../objects/stored-objects.ts';
 
 /** A DNS name has at most this many characters. */
 const HOST_LENGTH_MAX = 253;
@@ -25,6 +24,13 @@ const SCHEDULE_KINDS = /^(Schedule|ScheduledBackup|ReplicationSource)$/;
 const REMOTE_LOCATION = /\b(restic:\w+:|(s3|gs|az):\/\/)[^\s'"]+/;
 /** The arguments of the commands of Ordinal that write to a location. */
 const OWN_COMMAND = /(?:^|ordinal\S* )backup (?:verify |prune )?(?!list )([^\s-]\S*)/;
+
+/** True for an object that attracts traffic from outside the cluster. */
+export const isRoute = (object: KubernetesObject) =>
+  groupKindOf(object) === 'networking.k8s.io/Ingress' ||
+  /^gateway\.networking\.(x-)?k8s\.io$/.test(groupOf(object)) ||
+  (isCustom(object) &&
+    /^(Route|IngressRoute.*|VirtualService|VirtualServer|HTTPProxy)$/.test(object.kind));
 
 /** The volumes of the original that the pods of `copy` can write to. */
 export function sharedFilesOf(copy: KubernetesObject, stored: readonly KubernetesObject[]) {
