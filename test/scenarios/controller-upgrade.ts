@@ -8,6 +8,7 @@ import { VERSION } from '../../src/core/base/version.ts';
 import { runCommand } from '../e2e/kubectl.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
+import { TestSet } from './test-set.ts';
 
 /** The last build of version 0.1.0. */
 const PREVIOUS = '870d102d';
@@ -56,6 +57,25 @@ async function leadingPod({ cluster, namespace }: Stage): Promise<Pod> {
   });
 }
 
+/** Two sets whose rollouts have reached only the last member: one is paused, and one is stuck. */
+async function unfinishedRollouts({ namespace }: Stage): Promise<TestSet[]> {
+  const [paused, stuck] = [new TestSet(namespace, 'paused'), new TestSet(namespace, 'stuck')];
+  const partition = (at: number) => ({ updateStrategy: { rollingUpdate: { partition: at } } });
+  await Promise.all([
+    paused.start(2, { kind: 'OrdinalSet', spec: partition(1) }),
+    stuck.start(2, { kind: 'OrdinalSet' }),
+  ]);
+  await paused.apply({ version: '2' });
+  await stuck.apply({ container: { readinessProbe: { exec: { command: ['false'] } } } });
+  const isReplaced = (set: TestSet) =>
+    set.stops.length > 0 &&
+    !set.pod(1)?.metadata.deletionTimestamp &&
+    set.pod(1)?.status?.phase === 'Running';
+  await namespace.until('both have an updated member', () => [paused, stuck].every(isReplaced));
+  await paused.apply({ spec: { paused: true, ...partition(0) } });
+  return [paused, stuck];
+}
+
 export const controllerUpgradeScenario: Scenario = {
   name: 'controller-upgrade',
   profiles: ['plain'],
@@ -73,6 +93,8 @@ export const controllerUpgradeScenario: Scenario = {
     const hooks = { leave: { command: ['true'] } };
     await db.start(3, { kind: 'OrdinalSet', spec: { minAvailable: 'Majority', hooks } });
     const before = db.identities([0, 1, 2]);
+    const unfinished = await unfinishedRollouts(stage);
+    const halfway = unfinished.map((set) => set.identities([0, 1]));
 
     await followGuide(stage, CHECKOUT, 'Upgrade');
     const { metadata } = await leadingPod(stage);
@@ -89,5 +111,10 @@ export const controllerUpgradeScenario: Scenario = {
     expect(db.identities([0, 1, 2])).toEqual(before);
     expect(db.stops).toEqual([]);
     await db.expectData([0, 1, 2]);
+    // Only the new controller records the accepted spec.
+    for (const { word } of unfinished)
+      await namespace.kubectl('wait', word, '--for=jsonpath={.status.accepted.revision}');
+    expect(unfinished.map((set) => set.identities([0, 1]))).toEqual(halfway);
+    expect(unfinished.map(({ stops }) => stops.length)).toEqual([1, 1]);
   },
 };
