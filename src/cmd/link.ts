@@ -126,7 +126,7 @@ async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise
 async function confirmSplit(sets: readonly string[], name: string): Promise<void> {
   if (sets.length === 0) return;
   warn(
-    `warning: these OrdinalSets span the link to ${name}: ${sets.join(', ')}. Without it, their members keep running, but the sets cannot be updated or deleted. To avoid that, first take ${name} out of their spec.clusters; linking again repairs them`,
+    `warning: these OrdinalSets span the link to ${name}: ${sets.join(', ')}. Without it, their members keep running, but may no longer reach each other, and the sets cannot be updated or deleted. To avoid that, first take ${name} out of their spec.clusters; linking again repairs them`,
   );
   if ((await terminalConfirmation()?.('Remove the link anyway?')) === false)
     throw new OrdinalError('ORD_LINK', 'the removal was declined, and changed nothing');

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { findCondition } from '../../../core/api/meta/conditions.ts';
 import { helmReleaseOf, helmRollbackText } from '../../../core/api/meta/helm-release.ts';
-import { nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
+import { controllerOf, nameOf, namespaceOf } from '../../../core/api/meta/object.ts';
 import { reportedStall, type Stall } from '../../../core/api/ordinal/accepted-spec.ts';
 import { isDivided, type AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { validationErrorsOf } from '../../../core/api/ordinal/ordinalset-validation.ts';
@@ -180,7 +180,7 @@ function explainStalled(set: AnySet, stall: Stall, facts: Facts) {
       stall.reason === 'InvalidSpec'
         ? 'correct the spec:'
         : 'remove that cause, or correct the spec:',
-    commands: [kubectl('edit', set)],
+    commands: [kubectl('edit', editedObjectOf(set))],
   });
   return {
     object: `${set.kind}/${nameOf(set)}`,
@@ -191,6 +191,12 @@ function explainStalled(set: AnySet, stall: Stall, facts: Facts) {
     members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
     isSettled: false,
   };
+}
+
+/** An operator would revert an edit of its set, after that has restarted a member. */
+function editedObjectOf(set: AnySet) {
+  const { apiVersion = '', kind, name } = controllerOf(set) ?? {};
+  return kind ? { apiVersion, kind, metadata: { namespace: namespaceOf(set), name } } : set;
 }
 
 const invalidText = ({ status }: AnySet) =>

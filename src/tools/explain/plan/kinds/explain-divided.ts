@@ -85,13 +85,16 @@ function withoutPod(set: AnySet, ordinal: number): Pick<MemberReport, 'state' | 
   if (!report || holder === cluster) return { state: 'missing', waits: [forHome(set)] };
   if (rangeWith(parseOrdinals(report.ready), ordinal)) return { state: 'ready', waits: [] };
   const isSeen = report.state === 'Answers';
+  // The members of a cluster that only lacks its link still run, so it must not be fenced.
+  const unseen =
+    report.state === 'Refuses'
+      ? `create or repair the link with \`ordinal link ${shellWord(report.context)}\``
+      : `wait for ${holder} to respond, or fence that cluster`;
   const reason = makeReason('InAnotherCluster', {
     message: isSeen
       ? `it is not ready in ${holder}${report.message ? `: ${report.message}` : ''}`
       : `its state in ${holder} is unknown`,
-    opens: isSeen
-      ? `run \`ordinal why\` in ${holder} for details`
-      : `wait for ${holder} to respond, or fence that cluster`,
+    opens: isSeen ? `run \`ordinal why\` in ${holder} for details` : unseen,
     byItself: isSeen && !report.message,
   });
   return { state: 'not ready', waits: [reason] };
