@@ -14,6 +14,9 @@ const UNITS_ALONE = [
   'src/core/api/meta/patch/patch-limits.test.ts',
 ];
 
+/** They are in test/, and quick enough to run with the unit tests. */
+const QUICK = ['test/{repository,budget}/*.test.ts', 'test/controllers/stored-data.test.ts'];
+
 const LONG_ALONE = [
   // It switches to a non-root user.
   'src/cluster/node/runtime/sandbox/sandbox-rootless.test.ts',
@@ -23,12 +26,16 @@ const LONG_ALONE = [
 
 /** They are slow, and seldom affected by a change. Of CI's runs, only the full one has them. */
 const NIGHTLY = [
-  'test/e2e/{container,controller-image,images,image-command,install,operator-new}.test.ts',
-  'test/e2e/{cassandra,postgresql,link,several-clusters,egress,fencing,ui,ui-access,learn}.test.ts',
-  'test/e2e/kubectl-{create,streams,versions,workloads}.test.ts',
-  'test/e2e/{check,cloud-disks,ingress,monitoring,volume-crashes}.test.ts',
-  'test/{exhaustive/exhaustive,integrations/cluster}.test.ts',
-  'test/{helm/predictions,simulation/move/move}.test.ts',
+  'test/e2e/clients/kubectl-{create,streams,versions,workloads}.test.ts',
+  'test/e2e/lifecycle/container.test.ts',
+  'test/e2e/network/{egress,ingress,link}.test.ts',
+  'test/e2e/nodes/{image-command,images,monitoring}.test.ts',
+  'test/e2e/package/operator-new.test.ts',
+  'test/e2e/sets/{cassandra,controller-image,fencing,install,postgresql,several-clusters}.test.ts',
+  'test/e2e/tools/{check,learn,ui,ui-access}.test.ts',
+  'test/e2e/volumes/{cloud-disks,volume-crashes}.test.ts',
+  'test/third-party/{helm/predictions,integrations/cluster}.test.ts',
+  'test/{exhaustive/exhaustive,simulation/move/move}.test.ts',
 ];
 
 /** They start pods, or create namespaces, mounts and devices as pods do. */
@@ -39,23 +46,25 @@ const WITH_PODS = [
   'src/cluster/node/runtime/process/process-runtime.test.ts',
   'src/cluster/node/runtime/sandbox/{sandbox-runtime,sandbox-rootless,cut-off,hidden-files,*-namespace}.test.ts',
   'src/cluster/node/volume/volume-disks.test.ts',
-  'test/examples.test.ts',
+  'test/e2e/package/examples.test.ts',
 ];
 
 /** They need a JDK, a database or a real cluster, and have commands of their own. */
 const OWN_COMMAND = [
-  'test/cassandra/{real,restores}.test.ts',
+  'test/databases/cassandra/{real,restores}.test.ts',
   'test/check/suite.test.ts',
-  'test/drivers/conformance.test.ts',
-  'test/mongodb/real.test.ts',
-  'test/move/real.test.ts',
+  'test/third-party/drivers/conformance.test.ts',
+  'test/databases/mongodb/real.test.ts',
+  'test/databases/move/real.test.ts',
   'test/real/suite.test.ts',
 ];
 
 /** One path through each feature, as its users take it. */
 const MAIN_PATHS = [
-  'test/e2e/{statefulset,ordinalset,checkpoint,envtest,why,plan,lint,move,ui-learn}.test.ts',
-  'test/e2e/main-paths.test.ts',
+  'test/e2e/api/envtest.test.ts',
+  'test/e2e/lifecycle/checkpoint.test.ts',
+  'test/e2e/sets/{ordinalset,statefulset}.test.ts',
+  'test/e2e/tools/{lint,main-paths,move,plan,ui-learn,why}.test.ts',
 ];
 
 /** Files share what their worker has loaded: loading took longer than most tests do. */
@@ -79,7 +88,7 @@ export default defineConfig({
     // Tests with pods mostly wait, so three workers suit two cores.
     maxWorkers: 3,
     experimental: { viteModuleRunner: needsVite, nodeLoader: false },
-    setupFiles: ['test/seed-properties.ts'],
+    setupFiles: ['test/support/seed-properties.ts'],
     // Servers of tests leave the images of whoever runs the tests alone.
     env: {
       XDG_DATA_HOME: join(tmpdir(), 'ordinal-tests'),
@@ -88,17 +97,13 @@ export default defineConfig({
     },
     // `npm test` runs `unit*` and `paths`, and `npm run test:all` also `long*`.
     projects: [
-      project(
-        'unit',
-        ['{src,operators}/**/*.test.ts', 'test/*.test.ts'],
-        [...UNITS_ALONE, ...WITH_PODS],
-      ),
+      project('unit', ['{src,operators}/**/*.test.ts', ...QUICK], [...UNITS_ALONE, ...WITH_PODS]),
       project('unit alone', UNITS_ALONE, [], true),
       project('paths', MAIN_PATHS),
       project(
         'long',
         ['test/*/**/*.test.ts', ...WITH_PODS],
-        [...MAIN_PATHS, ...LONG_ALONE, ...NIGHTLY, ...OWN_COMMAND],
+        [...QUICK, ...MAIN_PATHS, ...LONG_ALONE, ...NIGHTLY, ...OWN_COMMAND],
       ),
       project('long alone', LONG_ALONE, [], true),
       project('long nightly', NIGHTLY),

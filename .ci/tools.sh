@@ -133,5 +133,5 @@ install_linters() {
 
 install_servers() {
   install_for_pods && install_galera && install_java && debian /usr/sbin/clickhouse-server:clickhouse-server &&
-    test/drivers/install.sh "$tools/servers"
+    test/third-party/drivers/install.sh "$tools/servers"
 }

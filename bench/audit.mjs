@@ -8,9 +8,9 @@ import {
   pods,
   statefulSets,
 } from '../dist/index.js';
-import { median, row } from './measures.mjs';
-import { withServer } from './played-cluster.mjs';
-import { setOf } from './stateful-set.mjs';
+import { median, row } from './support/measures.mjs';
+import { withServer } from './support/played-cluster.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const [SETS, REPLICAS, ROUNDS] = [1000, 5, 3];
 const KINDS = 'pvc,pv,sc,pods,cm,pdb,sts,deploy,ds,cronjobs';

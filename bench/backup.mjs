@@ -17,10 +17,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { execInPod, loadKubeconfig, namespaces, statefulSets } from '../dist/index.js';
-import { buildsToMeasure } from './against.mjs';
-import { median, row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
-import { setOf } from './stateful-set.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { median, row } from './support/measures.mjs';
+import { podOf, withServer } from './support/pod-server.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const { values: options } = parseArgs({
   options: {

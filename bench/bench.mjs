@@ -17,9 +17,9 @@ import {
   statefulSets,
   systemClock,
 } from '../dist/index.js';
-import { buildsToMeasure } from './against.mjs';
-import { median, residentMiB, row } from './measures.mjs';
-import { setOf } from './stateful-set.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { median, residentMiB, row } from './support/measures.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 5;
 /** The release with which the start of a cluster is compared, unless `--against` names another. */

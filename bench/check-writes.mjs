@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { row } from './measures.mjs';
+import { row } from './support/measures.mjs';
 
 const { values: options } = parseArgs({
   options: { writes: { type: 'string', default: '1000000' } },

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { row } from './measures.mjs';
+import { row } from './support/measures.mjs';
 
 const TARGET_RATIO = 12;
 /** The target is for the other ten. */

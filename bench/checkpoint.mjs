@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { customResourceDefinitions, openCluster, statefulSets } from '../dist/index.js';
 import { waitFor } from '../dist/testing.js';
-import { median, row } from './measures.mjs';
-import { setOf } from './stateful-set.mjs';
+import { median, row } from './support/measures.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 5;
 const [DEFINITIONS, FIELDS, MEMBERS, MEMBER_MB] = [50, 100, 2, 100];

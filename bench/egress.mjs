@@ -8,8 +8,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pods } from '../dist/index.js';
-import { row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
+import { row } from './support/measures.mjs';
+import { podOf, withServer } from './support/pod-server.mjs';
 
 const at = (path) => fileURLToPath(new URL(path, import.meta.url));
 const ROUNDS = 3;
@@ -62,7 +62,7 @@ function startServer(onDone) {
 async function measure({ client, data }) {
   let onDone;
   const port = await startServer((figures) => onDone(figures));
-  const program = readFileSync(at('egress-client.mjs'), 'utf8');
+  const program = readFileSync(at('support/egress-client.mjs'), 'utf8');
   const argv = ['--input-type=module', '--eval', program, '--'];
   const direct = () => {
     spawn(process.execPath, [...argv, '127.0.0.1', `${port}`], { stdio: 'inherit' });

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { median, residentMiB, row, stop } from './measures.mjs';
-import { freePort } from './real-api-server.mjs';
+import { median, residentMiB, row, stop } from './support/measures.mjs';
+import { freePort } from './support/real-api-server.mjs';
 
 const NAME = 'envtest: Environment.Start()';
 /** envtest's own intervals for the health of a program and for the namespace `default`. */

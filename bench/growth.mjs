@@ -6,12 +6,12 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { decode, encode } from 'dns-packet';
-import { buildsToMeasure } from './against.mjs';
-import { drawGrowth } from './growth-plot.mjs';
-import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
-import { CONTROLLERS, withControlPlane } from './played-cluster.mjs';
-import { watch } from './played-nodes.mjs';
-import { setObject, SETS } from './played-sets.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { drawGrowth } from './support/growth-plot.mjs';
+import { cpuSeconds, median, residentMiB, row } from './support/measures.mjs';
+import { CONTROLLERS, withControlPlane } from './support/played-cluster.mjs';
+import { watch } from './support/played-nodes.mjs';
+import { setObject, SETS } from './support/played-sets.mjs';
 
 const { values } = parseArgs({
   options: {

@@ -13,8 +13,8 @@ import {
   silentLogger,
   systemClock,
 } from '../dist/index.js';
-import { fileLayer, largeLayer, serveImage, writeLayout } from './image-registry.mjs';
-import { median, row } from './measures.mjs';
+import { fileLayer, largeLayer, serveImage, writeLayout } from './support/image-registry.mjs';
+import { median, row } from './support/measures.mjs';
 
 const ROUNDS = 5;
 const STARTS = 11;

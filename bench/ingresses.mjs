@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { ingresses, openCluster } from '../dist/index.js';
-import { buildsToMeasure } from './against.mjs';
-import { cpuSeconds, row } from './measures.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { cpuSeconds, row } from './support/measures.mjs';
 
 const [{ command }] = buildsToMeasure();
 const ordinal = (...words) => execFileSync(process.execPath, [command, ...words]);

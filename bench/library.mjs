@@ -1,7 +1,7 @@
 // What a test waits for: that the library is loaded, the first control plane of a process, and each
 // further one. Run by bench.mjs; alone: `node bench/library.mjs`.
 import { spawnSync } from 'node:child_process';
-import { median, row } from './measures.mjs';
+import { median, row } from './support/measures.mjs';
 
 const ROUNDS = 9;
 

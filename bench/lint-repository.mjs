@@ -9,8 +9,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { median, row } from './measures.mjs';
-import { setOf } from './stateful-set.mjs';
+import { median, row } from './support/measures.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 9;
 const NAMES = Array.from({ length: 500 }, (_, index) => `app-${index}`);

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { median, row } from './measures.mjs';
-import { setOf } from './stateful-set.mjs';
+import { median, row } from './support/measures.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 5;
 const SIZES = [50, 500, 5000];

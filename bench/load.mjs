@@ -7,9 +7,9 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createAccount, environmentWith, targetOf } from './load-target.mjs';
-import { cpuSeconds, residentMiB, row, stop } from './measures.mjs';
-import { headersOf, tlsOf } from './raw-client.mjs';
+import { createAccount, environmentWith, targetOf } from './support/load-target.mjs';
+import { cpuSeconds, residentMiB, row, stop } from './support/measures.mjs';
+import { headersOf, tlsOf } from './support/raw-client.mjs';
 
 const CLIENTS = 32;
 const PODS = 10_000;
@@ -30,7 +30,7 @@ async function up() {
 }
 
 function startClient(options) {
-  const child = spawn(process.execPath, [at('load-client.mjs')], {
+  const child = spawn(process.execPath, [at('support/load-client.mjs')], {
     env: environmentWith(options),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -55,7 +55,7 @@ async function measure(target, work, more) {
 async function hello(target) {
   const pki = (name) => join(data, 'pki', name);
   const child = spawn(process.execPath, [
-    at('hello-server.mjs'),
+    at('support/hello-server.mjs'),
     pki('apiserver.key'),
     pki('apiserver.crt'),
   ]);

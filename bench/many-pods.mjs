@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { openCluster, statefulSets } from '../dist/index.js';
-import { buildsToMeasure } from './against.mjs';
-import { targetOf } from './load-target.mjs';
-import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
-import { NODE } from './played-cluster.mjs';
-import { headersOf, tlsOf } from './raw-client.mjs';
-import { bareShells, smallSet } from './small-pods.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { targetOf } from './support/load-target.mjs';
+import { cpuSeconds, median, residentMiB, row } from './support/measures.mjs';
+import { NODE } from './support/played-cluster.mjs';
+import { headersOf, tlsOf } from './support/raw-client.mjs';
+import { bareShells, smallSet } from './support/small-pods.mjs';
 
 const NODES = 10;
 const { values } = parseArgs({ options: { pods: { type: 'string', default: '1000' } } });

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { parse } from 'yaml';
-import { openConnection } from './raw-client.mjs';
-import { row } from './measures.mjs';
+import { openConnection } from './support/raw-client.mjs';
+import { row } from './support/measures.mjs';
 
 const CLIENTS = 32;
 const UPDATES = 1_500;
@@ -95,7 +95,7 @@ async function pods() {
 
 /** Longest time that a small request took while `work` was under way. */
 async function longestWaitMs({ server, ca, token }, work) {
-  const prober = new Worker(new URL('prober.mjs', import.meta.url), {
+  const prober = new Worker(new URL('support/prober.mjs', import.meta.url), {
     workerData: { server, ca: ca.toString(), token },
   });
   await once(prober, 'message');

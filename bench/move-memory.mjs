@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { row } from './measures.mjs';
+import { row } from './support/measures.mjs';
 
 const FILES = Number(process.argv[2] ?? 200_000);
 const agent = fileURLToPath(new URL('../dist/move-agent.cjs', import.meta.url));

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pods, statefulSets } from '../dist/index.js';
-import { median, row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
-import { setOf } from './stateful-set.mjs';
+import { median, row } from './support/measures.mjs';
+import { podOf, withServer } from './support/pod-server.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const ROUNDS = 3;
 const namespace = 'default';

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { buildsToMeasure } from './against.mjs';
-import { createAccount, environmentWith, targetOf } from './load-target.mjs';
-import { median, row } from './measures.mjs';
-import { withServer } from './played-cluster.mjs';
+import { buildsToMeasure } from './support/against.mjs';
+import { createAccount, environmentWith, targetOf } from './support/load-target.mjs';
+import { median, row } from './support/measures.mjs';
+import { withServer } from './support/played-cluster.mjs';
 
 const CLIENTS = 32;
 const COUNT = 4000;
@@ -33,7 +33,7 @@ const { values } = parseArgs({
 });
 const directory = mkdtempSync(join(tmpdir(), 'ordinal-requests-'));
 
-const client = fileURLToPath(new URL('load-client.mjs', import.meta.url));
+const client = fileURLToPath(new URL('support/load-client.mjs', import.meta.url));
 
 /** Seconds that a target takes for some requests of a kind. */
 function secondsFor(target, work, first) {
@@ -74,7 +74,7 @@ async function measure(kubeconfigs) {
 
 /** What the disk and the store allow: writes a second without a server. */
 function storeWrites() {
-  const program = fileURLToPath(new URL('store-writes.mjs', import.meta.url));
+  const program = fileURLToPath(new URL('support/store-writes.mjs', import.meta.url));
   return Number(spawnSync(process.execPath, [program, directory], { encoding: 'utf8' }).stdout);
 }
 

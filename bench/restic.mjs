@@ -26,7 +26,7 @@ try {
   cluster('up', '--nodes', '1', ...(growth ? [] : ['--without-snapshots']));
   cluster('image', 'restic', growth ? 'busybox' : 'postgresql');
   // The measurements run in the cluster's network, so that no proxy lies before MinIO.
-  const cases = growth ? 'restic-namespaces.mjs' : 'restic-cases.mjs';
+  const cases = growth ? 'support/restic-namespaces.mjs' : 'support/restic-cases.mjs';
   const inside = [process.execPath, join(import.meta.dirname, cases)];
   const words = [
     'run',

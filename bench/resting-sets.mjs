@@ -1,7 +1,7 @@
 // What 10,000 sets cost while nothing happens: server and engine in one process. Run by bench.mjs.
 import { statefulSets } from '../dist/index.js';
 import { startControlPlane } from '../dist/testing.js';
-import { row } from './measures.mjs';
+import { row } from './support/measures.mjs';
 
 const SETS = 10_000;
 const AT_ONCE = 50;

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pods, services } from '../dist/index.js';
-import { row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
+import { row } from './support/measures.mjs';
+import { podOf, withServer } from './support/pod-server.mjs';
 
 const namespace = 'default';
 
@@ -31,7 +31,7 @@ async function measure({ client, data }) {
   const service = await client
     .resource(services)
     .create({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'server', namespace }, spec });
-  const program = readFileSync(new URL('services-client.mjs', import.meta.url), 'utf8');
+  const program = readFileSync(new URL('support/services-client.mjs', import.meta.url), 'utf8');
   const targets = ['direct', `${server.podIP}:8080`, 'service', `${service.spec.clusterIP}:80`];
   for (const [name, by] of [
     ['kernel', 'by the kernel'],

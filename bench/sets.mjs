@@ -6,10 +6,16 @@
 // control plane of yours without nodes and without such a controller (`--kubeconfig FILE`).
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
-import { buildsToMeasure, comparison } from './against.mjs';
-import { cpuSeconds, median, row, stop } from './measures.mjs';
-import { CONTROLLERS, NODE, start, withControlPlane, withNodes } from './played-cluster.mjs';
-import { setObject, SETS, watchSets } from './played-sets.mjs';
+import { buildsToMeasure, comparison } from './support/against.mjs';
+import { cpuSeconds, median, row, stop } from './support/measures.mjs';
+import {
+  CONTROLLERS,
+  NODE,
+  start,
+  withControlPlane,
+  withNodes,
+} from './support/played-cluster.mjs';
+import { setObject, SETS, watchSets } from './support/played-sets.mjs';
 
 const CASES = {
   many: { sets: 100, replicas: 10, policy: 'OrderedReady' },

@@ -7,12 +7,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { applicationPod, databaseSpec } from './shared-cluster-pods.mjs';
-import { cpuSeconds, median, row, stop } from './measures.mjs';
-import { playNodes } from './played-nodes.mjs';
-import { watchSets } from './played-sets.mjs';
-import { withCluster } from './shared-cluster-setup.mjs';
-import { setOf } from './stateful-set.mjs';
+import { applicationPod, databaseSpec } from './support/shared-cluster-pods.mjs';
+import { cpuSeconds, median, row, stop } from './support/measures.mjs';
+import { playNodes } from './support/played-nodes.mjs';
+import { watchSets } from './support/played-sets.mjs';
+import { withCluster } from './support/shared-cluster-setup.mjs';
+import { setOf } from './support/stateful-set.mjs';
 
 const { values: options } = parseArgs({
   options: {

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { persistentVolumeClaims, pods } from '../dist/index.js';
-import { median, row } from './measures.mjs';
-import { podOf, withServer } from './pod-server.mjs';
+import { median, row } from './support/measures.mjs';
+import { podOf, withServer } from './support/pod-server.mjs';
 
 const ROUNDS = 3;
 const namespace = 'default';

@@ -17,9 +17,9 @@ import {
   statefulSets,
   systemClock,
 } from '../dist/index.js';
-import { buildsToMeasure, comparison } from './against.mjs';
-import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
-import { bareShells, smallSet } from './small-pods.mjs';
+import { buildsToMeasure, comparison } from './support/against.mjs';
+import { cpuSeconds, median, residentMiB, row } from './support/measures.mjs';
+import { bareShells, smallSet } from './support/small-pods.mjs';
 
 const PODS = 60;
 const IDLE_PODS = 100;

@@ -2,10 +2,10 @@
 // and to an update, frames while scrolling, and memory. `node bench/ui.mjs [SETS] [MEMBERS]`.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { cpuSeconds, median, residentMiB, row } from './measures.mjs';
-import { chromiumPath, startBrowser, startPage } from './open-page.mjs';
-import { CONTROLLERS, withControlPlane } from './played-cluster.mjs';
-import { setObject, SETS, watchSets } from './played-sets.mjs';
+import { cpuSeconds, median, residentMiB, row } from './support/measures.mjs';
+import { chromiumPath, startBrowser, startPage } from './support/open-page.mjs';
+import { CONTROLLERS, withControlPlane } from './support/played-cluster.mjs';
+import { setObject, SETS, watchSets } from './support/played-sets.mjs';
 
 const [sets = 1000, members = 10] = process.argv.slice(2).map(Number);
 const ROUNDS = 5;

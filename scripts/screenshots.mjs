@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startControlPlane } from '../dist/testing.js';
-import { startBrowser, startPage } from '../bench/open-page.mjs';
+import { startBrowser, startPage } from '../bench/support/open-page.mjs';
 
 const [folder] = process.argv.slice(2);
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));

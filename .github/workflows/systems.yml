@@ -21,5 +21,5 @@ jobs:
       - run: npm ci
       - run: node bin/ordinal.js doctor
       - run: >-
-          npx vitest run test/e2e/other-systems.test.ts src/cluster/storage/crash.test.ts
+          npx vitest run test/e2e/lifecycle/other-systems.test.ts src/cluster/storage/crash.test.ts
           src/cluster/host/process/ src/cluster/host/container/ src/core/shell/shell.test.ts

@@ -9,7 +9,7 @@ import { judge } from '../../src/tools/check/plan/judge.ts';
 import { runCheck } from '../../src/tools/check/run-check.ts';
 import { loadKubeconfig } from '../../src/core/client/connection/kubeconfig.ts';
 import { openCluster } from '../../src/index.ts';
-import { runCommand } from '../e2e/kubectl.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
 import { Api, oncePerKey, outputOf } from '../scenarios/cluster.ts';
 import { APPLICATIONS, type Bug } from './catalog.ts';
 import type { ChartVersion } from './chart-version.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { backup, openCluster } from '../../src/index.ts';
-import { ordinal } from '../e2e/server.ts';
+import { ordinal } from '../e2e/support/server.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster({});

@@ -21,7 +21,7 @@ import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
 import { openCluster } from '../../src/index.ts';
 import { operationContextOf } from '../../src/core/volume-copy/operation-context.ts';
-import { ordinal } from '../e2e/server.ts';
+import { ordinal } from '../e2e/support/server.ts';
 import { claimOf, createVolume, useCluster } from './control-plane.ts';
 import { sha256 } from '../../src/tools/backup/format/backup-format.ts';
 

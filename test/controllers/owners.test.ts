@@ -9,7 +9,7 @@ import { asOwner, findOwners } from '../../src/tools/owners/find-owners.ts';
 import { isSuspended, type Owner } from '../../src/tools/owners/plan/suspension.ts';
 import { resumeOwners, suspendOwners } from '../../src/tools/owners/suspend-owners.ts';
 import { suspendClaimOwners } from '../../src/tools/reassign/claim-owners.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });

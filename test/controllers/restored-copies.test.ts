@@ -15,7 +15,7 @@ import {
 import { ordinalSets } from '../../src/core/api/ordinal/any-set.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
-import { ordinal } from '../e2e/server.ts';
+import { ordinal } from '../e2e/support/server.ts';
 import { claimOf, useCluster } from './control-plane.ts';
 
 const [cluster, elsewhere] = [useCluster({}), useCluster({})];

@@ -10,7 +10,7 @@ import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
 import { backup, openCluster, restore } from '../../src/index.ts';
 import { previewRestore } from '../../src/tools/backup/restore/restore-preview.ts';
 import { useCluster } from './control-plane.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 
 const kafkas = define('kafka.strimzi.io/v1', ['kafkas', 'Kafka']);
 const pools = define('kafka.strimzi.io/v1', ['kafkanodepools', 'KafkaNodePool']);

@@ -14,7 +14,7 @@ import type { KubernetesObject } from 'ordinalset';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { logIn, type Login } from '../../operators/cassandra/cql.ts';
 import { CQL_PORT, firstNodes, OWNER_LABEL } from '../../operators/cassandra/names.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import { secretsOf } from './certificates.ts';
 import { SLOWLY, type Site } from './verifying-client.ts';
 

@@ -3,7 +3,7 @@ import { endpointSlices } from 'ordinalset';
 import { expect } from 'vitest';
 import { isLoginRefused } from '../../operators/cassandra/cql.ts';
 import { CQL_PORT } from '../../operators/cassandra/names.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import { backupsOf } from './backups.ts';
 import { podNames, RACKS, replication, type Ring } from './cassandra-ring.ts';
 import { agedCertificate, servedBy, userCertificate } from './certificates.ts';

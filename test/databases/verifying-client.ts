@@ -4,8 +4,8 @@
 import { build } from 'esbuild';
 import { configMaps, isPodReady, outputInPod, pods, type OpenCluster } from 'ordinalset';
 import { expect } from 'vitest';
-import { until } from '../e2e/until.ts';
-import { at } from '../source-files.ts';
+import { until } from '../e2e/support/until.ts';
+import { at } from '../support/source-files.ts';
 import { FIRST_APPLICATION_ID } from './write-loop.ts';
 
 export const SLOWLY = { seconds: 600, everyMs: 2000 };

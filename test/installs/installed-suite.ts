@@ -10,9 +10,9 @@ import { startS3Server, type S3Server } from '../../src/tools/backup/testing/s3-
 import { startStsServer, type StsServer } from '../../src/tools/backup/testing/sts-server.ts';
 import { driverOf, WORKLOAD_NAMES } from '../../src/tools/catalog/plan/workload-names.ts';
 import type { DriverName } from '../../src/tools/catalog/plan/workload-names.ts';
-import { startAgent } from '../drivers/agent.ts';
-import { runCommand } from '../e2e/kubectl.ts';
-import { at } from '../source-files.ts';
+import { startAgent } from '../third-party/drivers/agent.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
+import { at } from '../support/source-files.ts';
 import { expectLightInstall } from './install-size.ts';
 
 const installed = realpathSync(process.env['INSTALLED_PACKAGE'] ?? 'INSTALLED_PACKAGE is not set');

@@ -17,7 +17,7 @@
 #   cluster.sh start-apiserver DIR        start the API server again
 #   cluster.sh run DIR NODE COMMAND...    run a command on a node, or on `control`
 #   cluster.sh volumes DIR                print where this machine can read the provisioned volumes
-#   cluster.sh argo-cd DIR                start Argo CD (see ../argo-cd.sh); its repositories must be below DIR
+#   cluster.sh argo-cd DIR                start Argo CD (see ../third-party/argo-cd/argo-cd.sh); its repositories must be below DIR
 #   cluster.sh addon-drivers DIR          start the CSI drivers that refuse a second mount, or a read-only one
 #   cluster.sh forward DIR PORT           let pods reach an API server on this machine's 127.0.0.1:PORT; prints its URL
 #   cluster.sh peer DIR OTHER             route between the networks of DIR and of OTHER, which has --other-networks
@@ -216,7 +216,7 @@ power-off() { # NODE
 
 argo-cd() {
   local log=$dir/log/argo-cd.log
-  [ -e "$log" ] || run control env KUBECONFIG="$dir/admin.conf" setsid --fork "$here/../argo-cd.sh" "$dir/argo-cd" >"$log" 2>&1 </dev/null
+  [ -e "$log" ] || run control env KUBECONFIG="$dir/admin.conf" setsid --fork "$here/../third-party/argo-cd/argo-cd.sh" "$dir/argo-cd" >"$log" 2>&1 </dev/null
   retry grep -q . "$log"
   grep -qx ready "$log" || fail "Argo CD did not start: $(cat "$log")"
 }

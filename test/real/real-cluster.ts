@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ignoring, isNotFound, leases, pods } from 'ordinalset';
-import { runCommand } from '../e2e/kubectl.ts';
-import { until } from '../e2e/until.ts';
-import { filesIn } from '../ledger/data-ledger.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
+import { until } from '../e2e/support/until.ts';
+import { filesIn } from '../support/ledger/data-ledger.ts';
 import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from '../scenarios/cluster.ts';
 import { imageArchive } from '../scenarios/embedded-cluster.ts';
 import { prepareCluster } from '../scenarios/profiles.ts';

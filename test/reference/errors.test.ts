@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ERRORS_BY_TOPIC } from '../../src/core/base/error-codes.ts';
 import { OrdinalError as InternalError } from '../../src/core/base/errors.ts';
 import { OrdinalError } from '../../src/core/base/public-error.ts';
-import { sourceFiles } from '../source-files.ts';
+import { sourceFiles } from '../support/source-files.ts';
 import { code, escaped, expectPage, table } from './markdown.ts';
 
 const INTRODUCTION = `When a command fails, it prints what failed, the next step in parentheses, and

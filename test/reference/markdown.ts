@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { format } from 'oxfmt';
 import { expect } from 'vitest';
 import options from '../../.oxfmtrc.json' with { type: 'json' };
-import { at } from '../source-files.ts';
+import { at } from '../support/source-files.ts';
 
 /** Escapes what Markdown would interpret in plain text, except in code spans. */
 export function escaped(text: string): string {

@@ -3,7 +3,7 @@ import { test } from 'vitest';
 import type { ClusterRole, RoleBinding } from '../../src/core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { objectsOf } from '../../src/core/client/manifest-objects.ts';
-import { ordinal } from '../e2e/server.ts';
+import { ordinal } from '../e2e/support/server.ts';
 import { code, expectEndOfPage, table } from './markdown.ts';
 
 const SCHEDULE = 'integration backup s3://bucket/prod';

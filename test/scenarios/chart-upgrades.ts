@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { follow, runCommand } from '../e2e/kubectl.ts';
+import { follow, runCommand } from '../e2e/support/kubectl.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { isRunning } from './test-namespace.ts';

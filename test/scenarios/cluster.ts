@@ -1,9 +1,9 @@
 // What the scenarios need from a cluster, whether it is embedded or real.
 import { openCluster, type OpenCluster } from 'ordinalset';
 import type { PersistentVolume, Pod } from '../../src/core/api/generated/types.ts';
-import { runCommand, type CommandResult } from '../e2e/kubectl.ts';
-import { ordinal } from '../e2e/server.ts';
-import type { CountedFiles } from '../ledger/data-ledger.ts';
+import { runCommand, type CommandResult } from '../e2e/support/kubectl.ts';
+import { ordinal } from '../e2e/support/server.ts';
+import type { CountedFiles } from '../support/ledger/data-ledger.ts';
 import { resticVariables } from './restic-storage.ts';
 import { countCommand } from './scenario-ledger.ts';
 

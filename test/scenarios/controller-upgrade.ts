@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { leases, pods, type Pod } from 'ordinalset';
 import { expect } from 'vitest';
 import { VERSION } from '../../src/core/base/version.ts';
-import { runCommand } from '../e2e/kubectl.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario, Stage } from './scenario.ts';
 import { TestSet } from './test-set.ts';

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { runCommand } from '../e2e/kubectl.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
 import { Api, outputOf, type Cluster, type PeeredCluster } from './cluster.ts';
 import { hardening } from './profiles.ts';
 import type { Scenario, Stage } from './scenario.ts';

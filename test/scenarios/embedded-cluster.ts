@@ -3,10 +3,10 @@ import { chmodSync, mkdirSync, rmSync, existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cassandraImage } from '../cassandra/cassandra-image.ts';
-import { runCommand } from '../e2e/kubectl.ts';
-import { ordinal, TestServer } from '../e2e/server.ts';
-import { filesIn, type CountedFiles } from '../ledger/data-ledger.ts';
+import { cassandraImage } from '../databases/cassandra/cassandra-image.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
+import { ordinal, TestServer } from '../e2e/support/server.ts';
+import { filesIn, type CountedFiles } from '../support/ledger/data-ledger.ts';
 import { Api, NODE_COUNT, oncePerKey, outputOf, type Cluster } from './cluster.ts';
 import { prepareCluster } from './profiles.ts';
 

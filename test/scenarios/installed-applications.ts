@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect } from 'vitest';
-import { runCommand } from '../e2e/kubectl.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
 import { TIMEOUT } from './backups.ts';
 import { outputOf } from './cluster.ts';
 import type { Scenario } from './scenario.ts';

@@ -1,9 +1,9 @@
 // A restore in place deletes the PVCs of an operator's members that the backup lacks. Their data
 // must come back with the printed undo, also if the restore was killed before and after that.
 import { expect } from 'vitest';
-import { follow } from '../e2e/kubectl.ts';
-import { ordinalWords } from '../e2e/server.ts';
-import { until } from '../e2e/until.ts';
+import { follow } from '../e2e/support/kubectl.ts';
+import { ordinalWords } from '../e2e/support/server.ts';
+import { until } from '../e2e/support/until.ts';
 import { mongodbIn } from './mongodb.ts';
 import { expireJobs } from './recoveries.ts';
 import { withoutLedger } from './scenario-ledger.ts';

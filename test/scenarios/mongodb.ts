@@ -2,7 +2,7 @@
 import { connectToPod } from 'ordinalset';
 import { expect } from 'vitest';
 import { PORT } from '../../operators/mongodb/names.ts';
-import { Database } from '../mongodb/world.ts';
+import { Database } from '../databases/mongodb/world.ts';
 import { placement } from './profiles.ts';
 import type { Scenario } from './scenario.ts';
 import type { TestNamespace } from './test-namespace.ts';

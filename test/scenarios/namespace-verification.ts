@@ -3,7 +3,7 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { VerifyResult } from '../../src/tools/backup/verify/verify.ts';
-import { runCommand } from '../e2e/kubectl.ts';
+import { runCommand } from '../e2e/support/kubectl.ts';
 import { TIMEOUT } from './backups.ts';
 import { outputOf } from './cluster.ts';
 import { deploymentIn } from './installed-applications.ts';

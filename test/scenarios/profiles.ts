@@ -1,6 +1,6 @@
 // The kinds of namespace in which the scenarios run, and what a user adds to a pod for each.
 import { namespaces, pods, resourceQuotas, serviceAccounts, type PodSpec } from 'ordinalset';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import type { Cluster } from './cluster.ts';
 
 export const PROFILES = ['plain', 'hardened', 'placed', 'meshed'] as const;

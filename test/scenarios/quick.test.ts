@@ -1,6 +1,6 @@
 // The quick part of the scenarios: on the embedded cluster, each in one profile, without images.
 // `npm run test:real -- --cluster embedded` runs all of them.
-import { describeUnless, isRootless, noPods } from '../e2e/server.ts';
+import { describeUnless, isRootless, noPods } from '../e2e/support/server.ts';
 import { selectRuns } from './catalog.ts';
 import { startEmbeddedCluster } from './embedded-cluster.ts';
 import { defineSuite } from './suite.ts';

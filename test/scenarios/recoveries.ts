@@ -1,8 +1,8 @@
 // The three recoveries of docs/guides/restore.md. Each restore is killed midway and repeated.
 import { expect } from 'vitest';
 import { jobs } from '../../src/core/api/other-resources.ts';
-import { follow } from '../e2e/kubectl.ts';
-import { ordinalWords } from '../e2e/server.ts';
+import { follow } from '../e2e/support/kubectl.ts';
+import { ordinalWords } from '../e2e/support/server.ts';
 import { TIMEOUT } from './backups.ts';
 import type { Api } from './cluster.ts';
 import { counted } from './scenario-ledger.ts';

@@ -2,7 +2,7 @@
 // drops CAP_CHOWN stands in for it, because the call then fails with the same error.
 import { expect } from 'vitest';
 import { pods } from '../../src/core/api/resources.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import { deleteWithClaims, TIMEOUT } from './backups.ts';
 import { migrated } from './hand-written-volumes.ts';
 import { counted } from './scenario-ledger.ts';

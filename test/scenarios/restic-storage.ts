@@ -1,6 +1,6 @@
 // The MinIO in which scenarios keep restic locations. It runs on this machine, and pods reach it
 // through the forwarded port of the real cluster. The profile `addons` has one behind a private CA.
-import { startMinio, type Minio } from '../minio/minio-server.ts';
+import { startMinio, type Minio } from '../third-party/minio/minio-server.ts';
 import type { Cluster } from './cluster.ts';
 import type { Profile } from './profiles.ts';
 

@@ -2,8 +2,8 @@
 // cluster, so each counts the volumes of its own namespaces, and the hand-written ones of its name.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { persistentVolumeClaims, persistentVolumes } from '../../src/core/api/resources.ts';
-import { backedUpFiles } from '../ledger/backed-up-files.ts';
-import { filesIn, isSafe, DataLedger, type CountedFiles } from '../ledger/data-ledger.ts';
+import { backedUpFiles } from '../support/ledger/backed-up-files.ts';
+import { filesIn, isSafe, DataLedger, type CountedFiles } from '../support/ledger/data-ledger.ts';
 import type { Cluster } from './cluster.ts';
 import { resticVariables } from './restic-storage.ts';
 

@@ -17,7 +17,7 @@ import {
   type PersistentVolumeClaim,
   type Pod,
 } from 'ordinalset';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import type { Cluster } from './cluster.ts';
 import { createNamespace, type Profile } from './profiles.ts';
 import { counted } from './scenario-ledger.ts';

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { persistentVolumeClaims, persistentVolumes } from 'ordinalset';
 import { expect } from 'vitest';
 import { jobs } from '../../src/core/api/other-resources.ts';
-import { until } from '../e2e/until.ts';
+import { until } from '../e2e/support/until.ts';
 import { CLOUD_DRIVER } from '../real/storage/disks.ts';
 import { NODE_OBJECT_KINDS, RETURNING_CONFIG_MAP } from './addons.ts';
 import { TIMEOUT } from './backups.ts';

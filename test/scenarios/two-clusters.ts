@@ -1,8 +1,8 @@
 // Scenarios with a second cluster, which is an embedded one.
 import { pods, type Pod } from 'ordinalset';
 import { expect } from 'vitest';
-import { follow } from '../e2e/kubectl.ts';
-import { ordinalWords } from '../e2e/server.ts';
+import { follow } from '../e2e/support/kubectl.ts';
+import { ordinalWords } from '../e2e/support/server.ts';
 import { TIMEOUT } from './backups.ts';
 import { counted } from './scenario-ledger.ts';
 import type { Scenario } from './scenario.ts';

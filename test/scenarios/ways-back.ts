@@ -1,8 +1,8 @@
 // Restores that are called off or undone, each with the command that Ordinal prints.
 import { expect } from 'vitest';
-import { follow } from '../e2e/kubectl.ts';
-import { ordinalWords } from '../e2e/server.ts';
-import { until } from '../e2e/until.ts';
+import { follow } from '../e2e/support/kubectl.ts';
+import { ordinalWords } from '../e2e/support/server.ts';
+import { until } from '../e2e/support/until.ts';
 import { TIMEOUT } from './backups.ts';
 import { expireJobs } from './recoveries.ts';
 import { counted } from './scenario-ledger.ts';

@@ -30,9 +30,9 @@ import type { Client } from '../../src/core/client/client.ts';
 import { applyManifests } from '../../src/core/client/apply-manifests.ts';
 import { installationObjects } from '../../src/operator/install/installation.ts';
 import { openCluster } from '../../src/cluster/host/connection/open-cluster.ts';
-import { ordinalWords, TestServer } from '../e2e/server.ts';
-import { follow } from '../e2e/kubectl.ts';
-import { at } from '../source-files.ts';
+import { ordinalWords, TestServer } from '../e2e/support/server.ts';
+import { follow } from '../e2e/support/kubectl.ts';
+import { at } from '../support/source-files.ts';
 
 type Stored = KubernetesObject & { readonly status?: object };
 

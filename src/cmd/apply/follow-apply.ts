@@ -14,7 +14,7 @@ import {
 } from '../../tools/apply/await-rollouts.ts';
 import { readMembers } from '../../tools/apply/read-members.ts';
 import { durationText, explanationText } from '../../tools/explain/explanation-text.ts';
-import type { ClusterEvent } from '../../tools/explain/plan/cluster-event.ts';
+import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch } from '../../tools/explain/watch.ts';
 import type { WriteStep } from '../../tools/explain/written.ts';
 import { labelOf } from '../../tools/lint/plan/object-names.ts';

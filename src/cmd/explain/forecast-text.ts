@@ -4,8 +4,8 @@ import type { Json } from '../../core/api/meta/object.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { Forecast } from '../../tools/explain/forecast.ts';
 import type { FieldChange } from '../../core/api/meta/changed-fields.ts';
-import type { Rollout } from '../../tools/explain/plan/forecast-set.ts';
-import type { ForecastStep } from '../../tools/explain/plan/simulate-rollout.ts';
+import type { Rollout } from '../../tools/explain/plan/forecast/forecast-set.ts';
+import type { ForecastStep } from '../../tools/explain/plan/forecast/simulate-rollout.ts';
 import { availabilityText, durationText } from '../../tools/explain/explanation-text.ts';
 
 export function forecastText(forecasts: readonly Forecast[]): string {

@@ -3,7 +3,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
-import type { ClusterEvent } from '../../tools/explain/plan/cluster-event.ts';
+import type { ClusterEvent } from '../../tools/explain/plan/events/cluster-event.ts';
 import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';

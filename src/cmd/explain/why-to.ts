@@ -4,7 +4,7 @@ import { pods, services } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { namesResource } from '../../core/client/object-words.ts';
-import type { ConnectionReport } from '../../tools/explain/plan/explain-connection.ts';
+import type { ConnectionReport } from '../../tools/explain/plan/network/explain-connection.ts';
 import type { Destination } from '../../tools/explain/why-connection.ts';
 
 const FORM = /^(?:([a-z]+)\/)?([a-z0-9][a-z0-9.-]*)(?::([a-z0-9-]+)(?:\/(tcp|udp|sctp))?)?$/;

@@ -7,7 +7,7 @@ import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import { selects } from '../../core/workload/plan/budgets.ts';
-import { notesOnBudgets, notesOnOverlap } from './plan/explain-budgets.ts';
+import { notesOnBudgets, notesOnOverlap } from './plan/sets/explain-budgets.ts';
 
 /** Resources that are forbidden or not served produce no note. */
 export async function notesOnNewBudget(

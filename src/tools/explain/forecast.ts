@@ -18,18 +18,18 @@ import { ordinalSetKind, STATEFUL_SETS } from '../../statefulset/controller/set-
 import { changedFields, type FieldChange } from '../../core/api/meta/changed-fields.ts';
 import { notesOnNewBudget } from './forecast-budget.ts';
 import { objectArguments } from './plan/command.ts';
-import { terminatingClaimWarnings } from './plan/deleted-claims.ts';
+import { terminatingClaimWarnings } from './plan/volumes/deleted-claims.ts';
 import { checkReplacement } from '../../statefulset/controller/acceptance/check-replacement.ts';
 import type { Facts } from './plan/facts.ts';
 import {
   emptiedVolumeFault,
   replacementsToCheck,
 } from '../../statefulset/controller/plan/acceptance/judge-edit.ts';
-import { membersOf, runningSet } from './plan/engine-view.ts';
-import { forecastSet, type SetForecast } from './plan/forecast-set.ts';
+import { membersOf, runningSet } from './plan/sets/engine-view.ts';
+import { forecastSet, type SetForecast } from './plan/forecast/forecast-set.ts';
 import { notesOnDivided, notesOnElection } from './plan/kinds/divided-notes.ts';
 import type { Step } from './plan/reason.ts';
-import { immutableChanges } from './plan/workarounds.ts';
+import { immutableChanges } from './plan/forecast/workarounds.ts';
 import { KindFinder, type ServedKind } from '../../core/client/kind-finder.ts';
 import { unservedKindMessage } from '../../core/api/unserved-kind.ts';
 import { readFacts, readRoles } from './read-facts.ts';

@@ -26,7 +26,7 @@ import {
 import type { Client, ListSelection } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
 import type { ExplainedKind } from './plan/explain-any.ts';
-import { isFull } from './plan/explain-full-volume.ts';
+import { isFull } from './plan/volumes/explain-full-volume.ts';
 import type { Facts } from './plan/facts.ts';
 import { readFacts, readRoles, readServer, unlessForbidden } from './read-facts.ts';
 import { readClaimUsage } from './read-fills.ts';

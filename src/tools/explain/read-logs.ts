@@ -4,9 +4,9 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../core/api/meta/ob
 import { redact, redactNamed, secretsInContainer } from '../catalog/plan/hide-secrets.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isRunningReady } from '../../core/workload/plan/pod-state.ts';
-import { CRASH_LOOP_THRESHOLDS } from './plan/explain-crash.ts';
+import { CRASH_LOOP_THRESHOLDS } from './plan/pods/explain-crash.ts';
 import { logKey } from './plan/facts.ts';
-import { withoutGoStackTraces } from './plan/go-stack-trace.ts';
+import { withoutGoStackTraces } from './plan/pods/go-stack-trace.ts';
 
 /** The maximum number of logs to read. When many containers crash, most of their logs are alike. */
 const LOGS_MAX = 20;

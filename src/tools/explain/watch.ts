@@ -6,7 +6,7 @@ import type { Random } from '../../core/base/random.ts';
 import { unlessAborted } from '../../core/client/abort.ts';
 import type { Client } from '../../core/client/client.ts';
 import { EventReporter } from './event-reporter.ts';
-import type { ClusterEvent } from './plan/cluster-event.ts';
+import type { ClusterEvent } from './plan/events/cluster-event.ts';
 import { readServer } from './read-facts.ts';
 
 export interface WatchOptions {

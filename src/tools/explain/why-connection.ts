@@ -22,7 +22,7 @@ import {
   explainConnection,
   type ConnectionFacts,
   type ConnectionReport,
-} from './plan/explain-connection.ts';
+} from './plan/network/explain-connection.ts';
 import { unlessForbidden } from './read-facts.ts';
 
 export interface Destination {

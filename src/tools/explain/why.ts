@@ -25,7 +25,7 @@ import {
   type ExplainedKind,
 } from './plan/explain-any.ts';
 import { explainMemberOf, setOfPod } from './plan/explain-object.ts';
-import { explainRestore } from './plan/explain-restore.ts';
+import { explainRestore } from './plan/sets/explain-restore.ts';
 import type { Facts } from './plan/facts.ts';
 import { explainCustom } from './plan/kinds/explain-custom.ts';
 import type { Explained } from './plan/reason.ts';

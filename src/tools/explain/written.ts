@@ -1,7 +1,7 @@
 // The public form of explanations, in which commands are shell text.
 import { shellWord } from '../../core/base/pure/shell-words.ts';
 import type { Command } from './plan/command.ts';
-import type { SetForecast } from './plan/forecast-set.ts';
+import type { SetForecast } from './plan/forecast/forecast-set.ts';
 import type * as planned from './plan/reason.ts';
 
 export type { MemberState } from './plan/reason.ts';

@@ -7,7 +7,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import { parseTime } from '../../core/base/pure/time.ts';
 import { explanationText } from '../explain/explanation-text.ts';
 import { plainKubectl, type Command } from '../explain/plan/command.ts';
-import type { ClusterEvent } from '../explain/plan/cluster-event.ts';
+import type { ClusterEvent } from '../explain/plan/events/cluster-event.ts';
 import { why } from '../explain/why.ts';
 import { isReady } from '../../core/workload/plan/pod-state.ts';
 import type { LessonJournal } from './journal.ts';

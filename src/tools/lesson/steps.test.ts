@@ -1,4 +1,4 @@
-// What the lesson says. That it is true shows test/e2e/learn.test.ts.
+// What the lesson says. That it is true shows test/e2e/tools/learn.test.ts.
 import { expect, test } from 'vitest';
 import type { Experiment } from './experiment.ts';
 import { MANIFESTS } from './manifests.ts';

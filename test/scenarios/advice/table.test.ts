@@ -4,23 +4,24 @@ import { problems } from './table.ts';
 
 /** The files that explain sets, volumes, Services and drains. */
 const FILES = [
-  'set',
-  'set-service',
-  'whole',
-  'creation',
-  'placement',
-  'pod',
-  'peers',
-  'rollback',
-  'leaving',
-  'claim',
-  'full-volume',
-  'policies',
-  'node',
-  'breakage',
-]
-  .map((name) => `explain-${name}`)
-  .concat('outdated-pods', 'kinds/explain-service', 'kinds/explain-node-object');
+  'kinds/explain-node-object',
+  'kinds/explain-service',
+  'network/explain-peers',
+  'network/explain-policies',
+  'network/explain-set-service',
+  'pods/explain-breakage',
+  'pods/explain-node',
+  'pods/explain-placement',
+  'pods/explain-pod',
+  'sets/explain-creation',
+  'sets/explain-leaving',
+  'sets/explain-rollback',
+  'sets/explain-set',
+  'sets/explain-whole',
+  'sets/outdated-pods',
+  'volumes/explain-claim',
+  'volumes/explain-full-volume',
+];
 
 const ONLY_WAITS = [
   'AboutToBeCreated',

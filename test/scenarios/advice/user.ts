@@ -1,8 +1,8 @@
 // A user who pastes printed commands into a shell, in a folder that has the files which they name.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runCommand } from '../../e2e/kubectl.ts';
-import { until } from '../../e2e/until.ts';
+import { runCommand } from '../../e2e/support/kubectl.ts';
+import { until } from '../../e2e/support/until.ts';
 import { outputOf } from '../cluster.ts';
 import type { Stage } from '../scenario.ts';
 import type { SetOptions } from '../test-set.ts';

@@ -2,7 +2,7 @@
 import { podNames, RACKS, Ring } from '../../databases/cassandra-ring.ts';
 import { serviceName } from '../../databases/cassandra-stories.ts';
 import { SLOWLY, VerifyingClient } from '../../databases/verifying-client.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import { siteOf } from '../operator-guides.ts';
 import { ON_POOL } from '../profiles.ts';
 import type { Stage } from '../scenario.ts';

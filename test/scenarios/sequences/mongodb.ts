@@ -5,7 +5,7 @@ import { readReport } from '../../../operators/mongodb/member-report.ts';
 import { mongodbs } from '../../../operators/mongodb/mongodb-kind.ts';
 import { memberNames } from '../../databases/mongodb-stories.ts';
 import { GUIDE_USERS, SLOWLY, VerifyingClient } from '../../databases/verifying-client.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import { ARGS, mongodbIn } from '../mongodb.ts';
 import { siteOf } from '../operator-guides.ts';
 import { ON_POOL } from '../profiles.ts';

@@ -6,7 +6,7 @@ import { expect } from 'vitest';
 import { backupsOf } from '../../databases/backups.ts';
 import { secretsOf, userCertificate } from '../../databases/certificates.ts';
 import type { VerifyingClient } from '../../databases/verifying-client.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import { siteOf } from '../operator-guides.ts';
 import { accidents, edits, type Database, type Steps } from './steps.ts';
 

@@ -1,7 +1,7 @@
 // Backups and in-place restores as steps of a sequence. The database is asked for each write, so no
 // ledger counts its files.
 import type { Ids } from '../../../src/tools/check/plan/id-ranges.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import { withoutLedger } from '../scenario-ledger.ts';
 import type { Database, StepContext, Steps } from './steps.ts';
 import type { Writer } from './writer.ts';

@@ -3,7 +3,7 @@
 import { setTimeout as lasting } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { seededRandom } from '../../../src/core/base/random.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import type { Scenario, Stage } from '../scenario.ts';
 import { TestSet } from '../test-set.ts';
 import type { Database, Steps } from './steps.ts';

@@ -19,7 +19,7 @@ import { AGENT_FILE, agentPod } from '../../../src/tools/check/plan/workloads/cl
 import { AgentClient } from '../../../src/tools/check/workload/agent-client.ts';
 import { startClientPod } from '../../../src/tools/check/workload/client-pod.ts';
 import type { WorkloadContext } from '../../../src/tools/check/workload/workload.ts';
-import { until } from '../../e2e/until.ts';
+import { until } from '../../e2e/support/until.ts';
 import type { TestNamespace } from '../test-namespace.ts';
 
 export interface Target {

@@ -10,7 +10,7 @@ import type { OrdinalError } from '../../../src/core/base/errors.ts';
 import type { TransportRequest } from '../../../src/core/client/transport.ts';
 import { backup } from '../../../src/tools/backup/create/backup.ts';
 import { restore } from '../../../src/tools/backup/restore/restore.ts';
-import { filesIn } from '../../ledger/data-ledger.ts';
+import { filesIn } from '../../support/ledger/data-ledger.ts';
 import type { Command, Interruption } from './command.ts';
 import { NAMESPACE, addressOf, contentsOf } from './owned-application.ts';
 import type { Site } from './site.ts';

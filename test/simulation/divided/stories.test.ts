@@ -17,7 +17,7 @@ import {
   services,
 } from '../../../src/core/api/resources.ts';
 import { withDefaults } from '../../../src/core/api/ordinal/ordinalset-defaults.ts';
-import { explainSet } from '../../../src/tools/explain/plan/explain-set.ts';
+import { explainSet } from '../../../src/tools/explain/plan/sets/explain-set.ts';
 import { buildFacts } from '../../../src/tools/explain/plan/facts.fixture.ts';
 import { notesOnDivided } from '../../../src/tools/explain/plan/kinds/divided-notes.ts';
 import { rolloutState } from '../../../src/statefulset/rollout/plan/rollout-state.ts';

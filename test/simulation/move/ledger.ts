@@ -12,7 +12,7 @@ import type { Random } from '../../../src/core/base/random.ts';
 import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
 import type { Copy, CopyRequest, PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
-import { isSafe, type CountedFiles } from '../../ledger/data-ledger.ts';
+import { isSafe, type CountedFiles } from '../../support/ledger/data-ledger.ts';
 import type { Reality } from '../reality.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import type { World } from '../world.ts';

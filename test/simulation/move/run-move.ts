@@ -21,7 +21,7 @@ import { move } from '../../../src/tools/move/move.ts';
 import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
 import { MOVE, MOVED_FROM, recordOf } from '../../../src/core/api/ordinal/move-record.ts';
 import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
-import { DataLedger } from '../../ledger/data-ledger.ts';
+import { DataLedger } from '../../support/ledger/data-ledger.ts';
 import { Reality } from '../reality.ts';
 import { SimulatedProcess } from '../simulated-process.ts';
 import { World, type Violation } from '../world.ts';

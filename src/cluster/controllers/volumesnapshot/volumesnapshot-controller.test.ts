@@ -1,4 +1,5 @@
-// The life cycle of snapshots on a simulated disk. test/e2e/volumes.test.ts uses a real one.
+// The life cycle of snapshots on a simulated disk. test/e2e/volumes/volumes.test.ts uses a real
+// one.
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import {

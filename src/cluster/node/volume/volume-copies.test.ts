@@ -1,4 +1,4 @@
-// Copies of directories. test/e2e/volumes.test.ts covers disks that pods are writing to.
+// Copies of directories. test/e2e/volumes/volumes.test.ts covers disks that pods are writing to.
 import {
   existsSync,
   mkdirSync,

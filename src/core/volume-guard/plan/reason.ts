@@ -1,6 +1,6 @@
 // The reasons for which it is acceptable to lose a volume's contents. Every function that
-// overwrites, empties or deletes a volume must take such a reason, and test/volume-guard.test.ts
-// finds code that does not.
+// overwrites, empties or deletes a volume must take such a reason, and
+// test/repository/volume-guard.test.ts finds code that does not.
 import type { PersistentVolumeClaim } from '../../api/generated/types.ts';
 
 declare const guarded: unique symbol;

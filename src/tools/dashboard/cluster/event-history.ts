@@ -1,8 +1,8 @@
 // Records each workload's events since the dashboard started, worded as in `ordinal watch`.
 import { namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { ClusterEvent } from '../../explain/plan/cluster-event.ts';
-import { describeChange } from '../../explain/plan/describe-change.ts';
-import { describeNextMember } from '../../explain/plan/describe-waits.ts';
+import type { ClusterEvent } from '../../explain/plan/events/cluster-event.ts';
+import { describeChange } from '../../explain/plan/events/describe-change.ts';
+import { describeNextMember } from '../../explain/plan/events/describe-waits.ts';
 import type { ClusterEventView, Ref } from '../protocol.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Change } from './watched-kind.ts';

@@ -4,7 +4,7 @@ import { controllerOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { membersOf } from '../../explain/plan/engine-view.ts';
+import { membersOf } from '../../explain/plan/sets/engine-view.ts';
 import type { Facts } from '../../explain/plan/facts.ts';
 import { withSetDefaults } from '../../explain/read-for-kind.ts';
 import type { Ref } from '../protocol.ts';

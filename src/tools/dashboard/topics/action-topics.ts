@@ -18,7 +18,7 @@ import type { Forecast } from '../../explain/forecast.ts';
 import { lastApplied } from '../../../core/api/meta/patch/apply-patch.ts';
 import { changedFields } from '../../../core/api/meta/changed-fields.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
-import { forecastSet } from '../../explain/plan/forecast-set.ts';
+import { forecastSet } from '../../explain/plan/forecast/forecast-set.ts';
 import { writeForecast, type WriteStep } from '../../explain/written.ts';
 import { editedFields, jobOfAction } from '../actions/job-of-action.ts';
 import type { DirectRequest, Job, Programs } from '../actions/job.ts';

@@ -14,7 +14,7 @@ import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.t
 import type { Command } from '../../explain/plan/command.ts';
 import { explainObject } from '../../explain/plan/explain-any.ts';
 import { explainLonePod } from '../../explain/plan/explain-object.ts';
-import { explainSet } from '../../explain/plan/explain-set.ts';
+import { explainSet } from '../../explain/plan/sets/explain-set.ts';
 import type { MemberReport, Reason, Step } from '../../explain/plan/reason.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';

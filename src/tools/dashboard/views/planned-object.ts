@@ -3,7 +3,7 @@ import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json } from '../../../core/api/meta/object.ts';
 import { availabilityText, durationText } from '../../explain/explanation-text.ts';
 import type { Forecast } from '../../explain/forecast.ts';
-import type { Rollout } from '../../explain/plan/forecast-set.ts';
+import type { Rollout } from '../../explain/plan/forecast/forecast-set.ts';
 import type { PlannedObject } from '../protocol.ts';
 
 const VALUE_LENGTH_MAX = 300;

@@ -9,7 +9,7 @@ import { clusterByOrdinal } from '../../../statefulset/controller/plan/divided/d
 import { ordinalOf, parsePodName } from '../../../statefulset/controller/plan/identity.ts';
 import { podNameOf } from '../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../statefulset/controller/plan/ordinals.ts';
-import { explainPod, stateOf } from '../../explain/plan/explain-pod.ts';
+import { explainPod, stateOf } from '../../explain/plan/pods/explain-pod.ts';
 import type { MemberReport, Reason } from '../../explain/plan/reason.ts';
 import type { Workload } from '../cluster/workloads.ts';
 import type { StatusTone } from '../protocol.ts';

@@ -7,7 +7,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { isRunningReady } from '../../../core/workload/plan/pod-state.ts';
 import { revisionOf } from '../../../statefulset/controller/plan/identity.ts';
 import { leads } from '../../../statefulset/controller/plan/leader/leader-record.ts';
-import { forecastSet, type Rollout } from '../../explain/plan/forecast-set.ts';
+import { forecastSet, type Rollout } from '../../explain/plan/forecast/forecast-set.ts';
 import type { WriteStep } from '../../explain/written.ts';
 import { sum, type Usage } from '../cluster/usage-history.ts';
 import { refOf, type Workload } from '../cluster/workloads.ts';

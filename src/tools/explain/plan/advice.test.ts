@@ -13,7 +13,7 @@ import { revisionData } from '../../../statefulset/controller/plan/revisions.ts'
 import { buildSetWithClaims } from '../../../statefulset/controller/plan/testing/rules-test-kit.ts';
 import { buildSet } from '../../../statefulset/controller/plan/testing/set-builder.ts';
 import { buildNode } from '../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
-import { explainSet } from './explain-set.ts';
+import { explainSet } from './sets/explain-set.ts';
 import { buildFacts, memberOf, observed, said, warningAbout } from './facts.fixture.ts';
 import type { Facts } from './facts.ts';
 import { build, secondsAgo, textAbout } from './objects.fixture.ts';

@@ -4,11 +4,11 @@ import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { claimNames } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { parsePodName } from '../../../statefulset/controller/plan/identity.ts';
-import { notesOnReleasedVolumes } from './deleted-claims.ts';
-import { explainClaim } from './explain-claim.ts';
-import { explainFullClaim } from './explain-full-volume.ts';
-import { explainPod, stateOf } from './explain-pod.ts';
-import { explainSet } from './explain-set.ts';
+import { notesOnReleasedVolumes } from './volumes/deleted-claims.ts';
+import { explainClaim } from './volumes/explain-claim.ts';
+import { explainFullClaim } from './volumes/explain-full-volume.ts';
+import { explainPod, stateOf } from './pods/explain-pod.ts';
+import { explainSet } from './sets/explain-set.ts';
 import type { Facts } from './facts.ts';
 import { explained, type Explained, type MemberReport } from './reason.ts';
 

@@ -13,7 +13,7 @@ import {
 } from '../../../statefulset/controller/plan/testing/set-builder.ts';
 import { setReference } from '../../../statefulset/controller/plan/identity.ts';
 import { commandText } from '../written.ts';
-import { explainSet } from './explain-set.ts';
+import { explainSet } from './sets/explain-set.ts';
 import type { Facts } from './facts.ts';
 
 /** Nothing is forbidden, and there is nothing but two nodes. */

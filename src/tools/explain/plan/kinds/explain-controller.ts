@@ -4,8 +4,8 @@ import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.
 import { counted } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { plainKubectl, removeFinalizersCommand } from '../command.ts';
-import { TIMEOUT_MS } from '../controller-silence.ts';
-import { explainRefusal } from '../explain-creation.ts';
+import { TIMEOUT_MS } from '../sets/controller-silence.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 import { newestEvent, type Facts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 

@@ -5,7 +5,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { dueTime, type DueTime } from '../../../../cluster/controllers/cronjob/plan/due-time.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { kubectl, plainKubectl, patchCommand } from '../command.ts';
-import { TIMEOUT_MS } from '../controller-silence.ts';
+import { TIMEOUT_MS } from '../sets/controller-silence.ts';
 import { explainDeletion } from './explain-controller.ts';
 import { explainJob } from './explain-job.ts';
 import { newestWarning, type Facts } from '../facts.ts';

@@ -12,7 +12,7 @@ import {
   explainPodsToBeCreated,
 } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
-import { explainPods, podsOf } from '../owned-pods.ts';
+import { explainPods, podsOf } from '../pods/owned-pods.ts';
 import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDaemonSet(set: DaemonSet, facts: Facts): Explained {

@@ -10,9 +10,9 @@ import {
   explainUnobservedSpec,
   explainPodsToBeCreated,
 } from './explain-controller.ts';
-import { explainRefusal } from '../explain-creation.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
 import type { Facts } from '../facts.ts';
-import { explainPods, podsOf } from '../owned-pods.ts';
+import { explainPods, podsOf } from '../pods/owned-pods.ts';
 import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainDeployment(deployment: Deployment, facts: Facts): Explained {

@@ -19,10 +19,10 @@ import { isGated } from '../../../../statefulset/controller/plan/divided/observa
 import { ordinalOf, podNameOf } from '../../../../statefulset/controller/plan/identity.ts';
 import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
 import { kubectl, MANIFEST } from '../command.ts';
-import { membersOf } from '../engine-view.ts';
-import { explainPod, stateOf } from '../explain-pod.ts';
+import { membersOf } from '../sets/engine-view.ts';
+import { explainPod, stateOf } from '../pods/explain-pod.ts';
 import type { Facts } from '../facts.ts';
-import { mergeMembers } from '../merge-members.ts';
+import { mergeMembers } from '../sets/merge-members.ts';
 import {
   type Explained,
   makeReason,

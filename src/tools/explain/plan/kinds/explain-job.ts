@@ -11,7 +11,7 @@ import {
   explainUnobservedSpec,
 } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
-import { explainPods, podsOf } from '../owned-pods.ts';
+import { explainPods, podsOf } from '../pods/owned-pods.ts';
 import { explained, makeReason, type Explained, type Reason } from '../reason.ts';
 
 export function explainJob(job: Job, facts: Facts): Explained {

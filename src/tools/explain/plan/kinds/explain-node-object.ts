@@ -5,9 +5,9 @@ import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts'
 import { counted } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl } from '../command.ts';
-import { explainBreakage } from '../explain-breakage.ts';
+import { explainBreakage } from '../pods/explain-breakage.ts';
 import { explainDeletion } from './explain-controller.ts';
-import { explainEviction, OUT_OF_SERVICE } from '../explain-node.ts';
+import { explainEviction, OUT_OF_SERVICE } from '../pods/explain-node.ts';
 import type { Facts } from '../facts.ts';
 import {
   explained,

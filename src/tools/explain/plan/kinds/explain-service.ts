@@ -22,10 +22,10 @@ import {
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl, patchCommand, whyCommand } from '../command.ts';
 import { explainDeletion } from './explain-controller.ts';
-import { explainPolicies } from '../explain-policies.ts';
+import { explainPolicies } from '../network/explain-policies.ts';
 import type { Facts } from '../facts.ts';
-import { portText } from '../failed-probe.ts';
-import { explainPods } from '../owned-pods.ts';
+import { portText } from '../pods/failed-probe.ts';
+import { explainPods } from '../pods/owned-pods.ts';
 import { explained, listed, makeReason, type Explained, type Reason } from '../reason.ts';
 
 type Labels = Readonly<Record<string, string>>;

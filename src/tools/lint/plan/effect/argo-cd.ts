@@ -1,4 +1,4 @@
-// Argo CD as a deployer. test/argo-cd compares these predictions with the real one.
+// Argo CD as a deployer. test/third-party/argo-cd compares these predictions with the real one.
 import type { FieldChange } from '../../../../core/api/meta/changed-fields.ts';
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import {

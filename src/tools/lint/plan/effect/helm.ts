@@ -1,4 +1,4 @@
-// Helm as a deployer. test/helm compares these predictions with the real Helm 3 and 4.
+// Helm as a deployer. test/third-party/helm compares these predictions with the real Helm 3 and 4.
 import { hookEventsOf } from '../../../../core/api/helm-hooks.ts';
 import {
   HELM_RELEASE_NAME,

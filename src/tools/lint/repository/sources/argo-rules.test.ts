@@ -1,4 +1,5 @@
-// Rules of Argo CD that need no program. test/argo-cd/rendering.test.ts checks them against it.
+// Rules of Argo CD that need no program. test/third-party/argo-cd/rendering.test.ts checks them
+// against it.
 import { expect, test } from 'vitest';
 import { nameOf, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { argo } from '../repositories.fixture.ts';

@@ -1,0 +1,373 @@
+import { describe, expect, it } from 'vitest';
+import type { Pod, StatefulSet, StatefulSetSpec } from '../../../../core/api/generated/types.ts';
+import type { AnyRollingUpdate } from '../../../../core/api/ordinal/any-set.ts';
+import { deepFreeze } from '../../../../core/api/meta/object.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { volumesWithClaims } from '../../../../statefulset/controller/plan/claims.ts';
+import {
+  buildSetWithClaims,
+  claimTemplate,
+} from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { revisionData } from '../../../../statefulset/controller/plan/revisions.ts';
+import {
+  buildSet,
+  NEW,
+  NOW_MS,
+} from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { writeForecast, writeStep } from '../../written.ts';
+import { explainRefusal } from '../sets/explain-creation.ts';
+import { buildFacts, memberOf, observed } from '../facts.fixture.ts';
+import type { Facts } from '../facts.ts';
+import { kubectl } from '../command.ts';
+import { forecastSet } from './forecast-set.ts';
+
+const SECOND_MS = 1000;
+
+/** Ready pods that took 20 s to start; the one before stopped within 5 s. */
+function readyPods(set: StatefulSet, count = set.spec?.replicas ?? 0): Pod[] {
+  return Array.from({ length: count }, (_, ordinal) => {
+    const pod = memberOf(set, ordinal, { spec: { volumes: volumesWithClaims(set, ordinal, []) } });
+    const creationTimestamp = formatTime(NOW_MS - 3600 * SECOND_MS - 20 * SECOND_MS);
+    return { ...pod, metadata: { ...pod.metadata, creationTimestamp } };
+  });
+}
+
+const killed = {
+  apiVersion: 'v1',
+  kind: 'Event',
+  metadata: {},
+  involvedObject: { kind: 'Pod', name: 'web-0', uid: 'before' },
+  reason: 'Killing',
+  lastTimestamp: formatTime(NOW_MS - 3625 * SECOND_MS),
+};
+
+function forecast(live: StatefulSet, spec: Partial<StatefulSetSpec>, parts: Partial<Facts> = {}) {
+  const wanted = { ...live, spec: { ...live.spec, ...spec } } as StatefulSet;
+  const metadata = { name: 'web-new', labels: { app: 'web' } };
+  const revisions = [{ ...NEW, metadata, data: revisionData(live) }];
+  const facts = buildFacts({ pods: readyPods(live), events: [killed], revisions, ...parts });
+  return writeForecast(forecastSet(deepFreeze({ live, wanted }), deepFreeze(facts)), writeStep);
+}
+
+const NEXT = {
+  metadata: { labels: { app: 'web' } },
+  spec: { containers: [{ name: 'c', image: 'b' }] },
+};
+const web = observed(buildSet());
+
+describe('forecast steps', () => {
+  it('of an update go from the highest ordinal, each as long as pod starts have taken so far', () => {
+    const { rollout, fields } = forecast(web, { template: NEXT });
+    expect(fields).toEqual([
+      { field: 'spec.template.spec.containers[c].image', from: 'nginx', to: 'b' },
+    ]);
+    expect(rollout.steps).toEqual(
+      [2, 1, 0].map((ordinal, index) => ({
+        pod: `web-${ordinal}`,
+        does: 'restart',
+        atMs: index * 25 * SECOND_MS,
+        turn: index,
+        takesMs: 25 * SECOND_MS,
+      })),
+    );
+    expect(rollout).toMatchObject({ leastAvailable: 2, takesMs: 75 * SECOND_MS, stuck: [] });
+  });
+
+  it('take as long as a start does, without the time that a pod was down afterwards', () => {
+    const pods = readyPods(web).map((pod, ordinal) => {
+      const creationTimestamp = formatTime(NOW_MS - 86_400 * SECOND_MS);
+      return ordinal === 0 ? pod : { ...pod, metadata: { ...pod.metadata, creationTimestamp } };
+    });
+    const takes = (parts: Partial<Facts>) =>
+      forecast(web, { template: NEXT }, { pods, ...parts }).rollout.steps[0]?.takesMs;
+    expect(takes({ pods: pods.slice(0, 2) })).toBe(20 * SECOND_MS); // of the missing web-2
+    const lastTransitionTime = formatTime(NOW_MS - 3600 * SECOND_MS);
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime }];
+    const node = buildNode('a');
+    expect(takes({ nodes: [{ ...node, status: { ...node.status, conditions } }] })).toBeUndefined();
+  });
+
+  it('wait for minReadySeconds between two pods', () => {
+    const set = observed(buildSet({ minReadySeconds: 60 }));
+    const starts = forecast(set, { template: NEXT }).rollout.steps.map(({ atMs }) => atMs);
+    expect(starts).toEqual([0, 85 * SECOND_MS, 170 * SECOND_MS]);
+  });
+
+  it('of scaling name the new PVCs, and what happens to those of removed pods', () => {
+    const set = observed(buildSetWithClaims());
+    const up = forecast(set, { replicas: 4 });
+    expect(up.rollout.steps).toMatchObject([{ pod: 'web-3', does: 'start' }]);
+    expect(up.rollout.newClaims).toContain('data-web-3');
+    const down = forecast(set, { replicas: 2 });
+    expect(down.rollout.steps).toMatchObject([{ pod: 'web-2', does: 'end' }]);
+    expect(down.notes).toEqual(['The PVCs of the removed pods are retained, with their data.']);
+  });
+
+  it('include a surge member with maxSurge, so that all members stay available', () => {
+    const rollingUpdate: AnyRollingUpdate = { partition: 0, maxSurge: 1, group: { name: 'zones' } };
+    const set = observed(buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }));
+    const { rollout, notes } = forecast({ ...set, kind: 'OrdinalSet' }, { template: NEXT });
+    expect(rollout.steps.map(({ pod, does }) => `${pod} ${does}`)).toEqual([
+      'web-3 start',
+      'web-2 restart',
+      'web-1 restart',
+      'web-0 restart',
+      'web-3 end',
+    ]);
+    expect(rollout.leastAvailable).toBe(3);
+    expect(notes).toEqual(['The update waits for its turn in the rollout group zones.']);
+  });
+
+  it('warn when another set has claims of the same names', () => {
+    const other = buildSetWithClaims();
+    other.metadata = { ...other.metadata, name: 'a-web', uid: 'other' };
+    const set = buildSet({ volumeClaimTemplates: [claimTemplate('data-a')] });
+    const volumes = volumesWithClaims(other, 0, []);
+    const pod = memberOf(other, 0, { spec: { containers: [], volumes } });
+    const { notes } = forecast(observed(set), {}, { pods: [pod] });
+    expect(notes[0]).toContain('The pods of a-web use PVCs with the same names');
+  });
+
+  it('end at a partition, under OnDelete and at a pod that is broken', () => {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
+    const parted = forecast(observed(buildSet({ updateStrategy })), { template: NEXT });
+    expect(parted.rollout.steps.map(({ pod }) => pod)).toEqual(['web-2']);
+    expect(parted.rollout.stuck[0]?.how).toContain('web-0…1: partition 2');
+
+    const byHand = observed(buildSet({ updateStrategy: { type: 'OnDelete' } }));
+    expect(forecast(byHand, { template: NEXT }).rollout).toMatchObject({
+      steps: [],
+      stuck: [{ commands: ['kubectl delete pod/web-2 -n shop'] }],
+    });
+
+    const broken = memberOf(web, 2, {
+      state: 'unready',
+      status: {
+        containerStatuses: [
+          {
+            name: 'c',
+            image: 'nginx',
+            imageID: '',
+            ready: false,
+            restartCount: 3,
+            state: { waiting: { reason: 'ImagePullBackOff' } },
+          },
+        ],
+      },
+    });
+    const pods = [...readyPods(web, 2), broken];
+    expect(forecast(web, { template: NEXT }, { pods }).rollout).toMatchObject({
+      steps: [],
+      stuck: [{ commands: ['kubectl delete pod/web-2 -n shop'] }],
+    });
+  });
+});
+
+it('a pod that no node can hold ends the update, and says why', () => {
+  const resources = { requests: { cpu: '100' } };
+  const template = { ...NEXT, spec: { containers: [{ name: 'c', image: 'b', resources }] } };
+  const { rollout } = forecast(web, { template });
+  expect(rollout.steps).toEqual([{ pod: 'web-2', does: 'restart', atMs: 0, turn: 0 }]);
+  expect(rollout).toMatchObject({ reachesEnd: false, leastAvailable: 2 });
+  expect(rollout.stuck[0]?.how).toContain(
+    'web-2 cannot be scheduled: none of 2 nodes fits: a, b lack cpu',
+  );
+});
+
+describe('immutable fields', () => {
+  it('never delete a set together with the PVCs that it owns', () => {
+    const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+    const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
+    const selector = { matchExpressions: [{ key: 'app', operator: 'Exists' }] };
+    const { wayAround, rollout } = forecast(owning as StatefulSet, { selector });
+    expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
+      'kubectl delete statefulset/web --cascade=orphan --ignore-not-found -n shop',
+      'kubectl delete pod web-0 web-1 web-2 --ignore-not-found -n shop',
+      'kubectl apply -f MANIFEST -n shop',
+    ]);
+    expect(rollout.leastAvailable).toBe(0);
+  });
+
+  it('get the commands that recreate the set around its running pods', () => {
+    const { immutable, wayAround, rollout } = forecast(web, { serviceName: 'other' });
+    expect(immutable).toEqual(['spec.serviceName']);
+    expect(wayAround.flatMap(({ commands }) => commands)).toEqual([
+      'kubectl delete statefulset/web --cascade=orphan --ignore-not-found -n shop',
+      'kubectl apply -f MANIFEST -n shop',
+    ]);
+    expect(rollout).toMatchObject({ leastAvailable: 3 });
+  });
+
+  it('relabel the pods for a new selector, which then roll one at a time', () => {
+    const labels = { app: 'new' };
+    const selected = { selector: { matchLabels: labels }, template: { metadata: { labels } } };
+    const { rollout } = forecast(web, selected);
+    expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
+    expect(rollout.leastAvailable).toBe(2);
+  });
+
+  it.each([
+    ['--cascade=orphan', 3],
+    ['--cascade=foreground', 0],
+  ])('are forecast by the given command with %s', (cascade, leastAvailable) => {
+    const wanted = { ...web, spec: { ...web.spec, serviceName: 'other' } } as StatefulSet;
+    const given = [{ how: '', commands: [kubectl('delete', web, cascade)] }];
+    const revisions = [
+      { ...NEW, metadata: { name: 'web-new', labels: { app: 'web' } }, data: revisionData(web) },
+    ];
+    const facts = buildFacts({ pods: readyPods(web), revisions });
+    expect(forecastSet({ live: web, wanted, given }, facts)).toMatchObject({
+      wayAround: [],
+      rollout: { leastAvailable },
+    });
+  });
+
+  it('let volumes grow one by one, if their class can', () => {
+    const set = observed(buildSetWithClaims());
+    const [template] = set.spec?.volumeClaimTemplates ?? [];
+    const ofSize = (storage: string) =>
+      [
+        { ...template, spec: { ...template?.spec, resources: { requests: { storage } } } },
+      ] as StatefulSetSpec['volumeClaimTemplates'];
+    const wayTo = (storage: string) =>
+      forecast(set, { volumeClaimTemplates: ofSize(storage) }, { claims: undefined });
+    expect(wayTo('2Gi').wayAround[0]?.commands[0]).toContain(
+      'kubectl patch pvc data-web-0 data-web-1 data-web-2 -p',
+    );
+    expect(wayTo('1Mi').wayAround[0]?.how).toMatch(/cannot shrink.*is replaced, gets only 1Mi/);
+  });
+});
+
+it.each([
+  ['OrderedReady', [0, 1, 2]],
+  ['Parallel', [0, 0, 0]],
+])('a new %s set starts its pods in the turns %j', (podManagementPolicy, turns) => {
+  const wanted = { ...web, spec: { ...web.spec, podManagementPolicy } } as StatefulSet;
+  const { steps } = forecastSet({ live: undefined, wanted }, buildFacts({ pods: [] })).rollout;
+  expect(steps.map(({ turn }) => turn)).toEqual(turns);
+});
+
+it('a restart only for changed labels or annotations is reported', () => {
+  const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
+  const template = { ...web.spec?.template, metadata };
+  expect(forecast(web, { template }).notes[0]).toContain(
+    'only because their labels or annotations change',
+  );
+});
+
+describe('of an OrdinalSet', () => {
+  const ordinal = (set: StatefulSet) => ({ ...set, kind: 'OrdinalSet' });
+  const withSize = (set: StatefulSet, storage: string) => ({
+    volumeClaimTemplates: (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
+      ...template,
+      spec: { ...template.spec, resources: { requests: { storage } } },
+    })),
+  });
+  const set = ordinal(observed(buildSetWithClaims()));
+  const claims = [0, 1, 2].map((index) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: `data-web-${index}` },
+    spec: { storageClassName: 'local', resources: { requests: { storage: '1Gi' } } },
+    status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+  }));
+
+  it('any field can change, and claims grow', () => {
+    const change = { ...withSize(set, '2Gi'), serviceName: 'other' };
+    const { immutable, wayAround, rollout } = forecast(set, change, { claims });
+    expect({ immutable, wayAround }).toEqual({ immutable: [], wayAround: [] });
+    expect(rollout.grownClaims).toEqual(['data-web-0', 'data-web-1', 'data-web-2']);
+    expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
+  });
+
+  it('an update of a set that keeps its quorum comes to its end', () => {
+    const change = { minAvailable: 2, template: { spec: { containers: [{ name: 'c' }] } } };
+    const { rollout } = forecast(set, change as object, { claims });
+    expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
+    expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
+  });
+
+  it('OS-315: members are resized, as far as their node has room', () => {
+    const specOf = (cpu: string) => ({
+      updateStrategy: {
+        type: 'RollingUpdate',
+        rollingUpdate: { partition: 0, podUpdatePolicy: 'InPlaceIfPossible' },
+      },
+      template: {
+        metadata: { labels: { app: 'web' } },
+        spec: { containers: [{ name: 'c', image: 'a', resources: { requests: { cpu } } }] },
+      },
+    });
+    const live = ordinal(observed(buildSet(specOf('1'))));
+    const pods = readyPods(live).map((pod) => ({
+      ...pod,
+      metadata: { ...pod.metadata, generation: 1 },
+      spec: { ...pod.spec, containers: specOf('1').template.spec.containers },
+      status: { ...pod.status, observedGeneration: 1 },
+    }));
+    const { rollout } = forecast(live, specOf('1200m'), { pods });
+    expect(rollout.steps.map(({ pod, does }) => `${pod} ${does}`)).toEqual([
+      'web-2 resize',
+      'web-1 resize',
+      'web-0 resize',
+    ]);
+    expect(rollout).toMatchObject({ leastAvailable: 3, takesMs: 0, reachesEnd: true });
+    // More than the whole node has is tried by a restart, which costs a member.
+    const tooLarge = forecast(live, specOf('100'), { pods }).rollout;
+    expect(tooLarge.steps).toMatchObject([{ pod: 'web-2', does: 'restart' }]);
+    expect(tooLarge).toMatchObject({ leastAvailable: 2, reachesEnd: false });
+    expect(tooLarge.stuck[0]?.how).toContain('web-2 cannot be scheduled');
+  });
+
+  it('members restart to get volumes of another class', () => {
+    const templates = withSize(set, '1Gi').volumeClaimTemplates.map((template) => ({
+      ...template,
+      spec: { ...template.spec, storageClassName: 'fast' },
+    }));
+    const change = { volumeMigration: {}, volumeClaimTemplates: templates };
+    const unmigrated = forecast(set, { volumeClaimTemplates: templates }, { claims });
+    expect(unmigrated.notes).toEqual([
+      expect.stringContaining('PVCs of data keep their storage class'),
+    ]);
+    const { rollout, notes } = forecast(set, change, { claims });
+    expect(notes).toEqual([]);
+    expect(rollout.migratedClaims).toEqual(['data-web-2', 'data-web-1', 'data-web-0']);
+    expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
+  });
+
+  it('claims stay as they are where their class or their size says so', () => {
+    const storageClasses = [
+      { apiVersion: 'v1', kind: 'StorageClass', metadata: { name: 'local' }, provisioner: 'p' },
+    ];
+    const grown = forecast(set, withSize(set, '2Gi'), { claims, storageClasses });
+    expect(grown.rollout.grownClaims).toEqual([]);
+    expect(grown.notes[0]).toContain('Its storage class local does not set allowVolumeExpansion');
+    expect(forecast(set, withSize(set, '1Mi'), { claims }).notes[0]).toContain('cannot shrink');
+  });
+
+  it('the forecast notes that hooks run, and does not wait for them', () => {
+    const hooks = { leave: { command: ['true'] } };
+    const { rollout } = forecast(ordinal(web), { replicas: 2, hooks } as Partial<StatefulSetSpec>);
+    expect(rollout).toMatchObject({ steps: [{ pod: 'web-2', does: 'end' }], runsHooks: true });
+  });
+
+  it('OS-103: a new selector replaces the members one at a time', () => {
+    const labels = { app: 'new' };
+    const selected = { selector: { matchLabels: labels }, template: { metadata: { labels } } };
+    const { rollout } = forecast(ordinal(web), selected);
+    expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
+    expect(rollout).toMatchObject({ reachesEnd: true, leastAvailable: 2, stuck: [] });
+  });
+});
+
+it('SS-122: no pod is foreseen for a set whose name is too long, and why asks for another', () => {
+  const set = buildSet();
+  const wanted = { ...set, metadata: { ...set.metadata, name: 'a'.repeat(55) } };
+  const { steps, stuck } = forecastSet({ live: undefined, wanted }, buildFacts({})).rollout;
+  expect(steps).toEqual([]);
+  expect(stuck[0]?.how).toMatch(/too long.*at most 52/);
+  const refusal = 'metadata.labels: Invalid value: must be no more than 63 bytes';
+  expect(explainRefusal(wanted, refusal, undefined).opens[0]?.how).toMatch(/shorter name/);
+  expect(explainRefusal(set, refusal, undefined).opens[0]?.how).toMatch(/change the template/);
+});

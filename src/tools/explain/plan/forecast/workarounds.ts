@@ -1,0 +1,156 @@
+// Changes that a StatefulSet rejects, and the commands that make them anyway.
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { claimName } from '../../../../statefulset/controller/plan/claims.ts';
+import { changedFields, type FieldChange } from '../../../../core/api/meta/changed-fields.ts';
+import { recreationSteps, resizeObstacle } from '../../../owners/plan/recreation.ts';
+import { membersOf } from '../sets/engine-view.ts';
+import type { Facts } from '../facts.ts';
+import { applyCommand, kubectl, plainKubectl, patchCommand } from '../command.ts';
+import type { Step } from '../reason.ts';
+import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  revisionOf,
+} from '../../../../statefulset/controller/plan/identity.ts';
+
+const IMMUTABLE = /^spec\.(selector|serviceName|podManagementPolicy|volumeClaimTemplates)\b/;
+const TEMPLATE = /^spec\.volumeClaimTemplates\[([^\]]+)\]$/;
+
+/** The changes that require the set to be recreated. */
+export function immutableChanges(changes: readonly FieldChange[]): FieldChange[] {
+  return changes.filter(({ field }) => IMMUTABLE.test(field));
+}
+
+/** The steps of the workaround in order, with their consequences. */
+export function workaroundFor(
+  { live, wanted }: { live: AnySet; wanted: AnySet },
+  facts: Facts,
+): Step[] {
+  const steps = recreationSteps({
+    old: live,
+    wanted,
+    pods: membersOf(live, facts.pods).map(nameOf),
+    claimsOf: (template) => claimsOf(live, template, facts),
+    storage: storageOf(facts),
+    allowsLaterSteps: true,
+  });
+  return [
+    ...renameWarning(changedFields(live, wanted)),
+    ...steps.map(({ how, commands = [] }) => ({ how, commands })),
+    { how: 'Apply the manifest:', commands: [applyCommand(live)] },
+  ];
+}
+
+const storageOf = ({ volumes = [], storageClasses = [] }: Facts) => ({
+  volumes,
+  classes: storageClasses,
+});
+
+/** The members' PVCs of a claim template. If PVCs may not be read, each pod has one. */
+function claimsOf(set: AnySet, template: string, { claims, pods }: Facts): PersistentVolumeClaim[] {
+  const { indexOf } = desiredOrdinals(set);
+  const ofPod = (pod: Pod) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: `${template}-${nameOf(pod)}` },
+  });
+  return (claims ?? pods.map(ofPod)).filter((claim) => {
+    const { ordinal } = parsePodName(nameOf(claim));
+    return indexOf(ordinal) >= 0 && claimName(template, set, ordinal) === nameOf(claim);
+  });
+}
+
+function renameWarning(changes: readonly FieldChange[]): Step[] {
+  const templatesWithout = (side: 'from' | 'to') =>
+    changes.flatMap((change) =>
+      change[side] === undefined ? (TEMPLATE.exec(change.field)?.[1] ?? []) : [],
+    );
+  const [[added], [removed]] = [templatesWithout('from'), templatesWithout('to')];
+  if (added === undefined || removed === undefined) return [];
+  const how =
+    `The next steps start every member on an empty volume ${added}, and leave the PVCs of ${removed} unused. ` +
+    'To keep using that data, skip them, and follow the finding data-left-behind instead';
+  return [{ how, commands: [] }];
+}
+
+/**
+ * The steps that replace the pods in `lacking` one by one. These pods lack the volume of a new
+ * claim template, and must be in ascending order.
+ */
+export function replacementSteps(set: AnySet, lacking: readonly Pod[]): Step[] {
+  const [first, last] = [lacking[0], lacking.at(-1)];
+  if (!first || !last) return [];
+  const pod = [`pod/${nameOf(set)}-$i`, '-n', namespaceOf(set)];
+  // The timeout is long, so that the loop does not delete the next pod merely because this one is
+  // slow.
+  const waitFor = (what: string) => plainKubectl('wait', ...pod, `--for=${what}`, '--timeout=24h');
+  const deletion = {
+    ...plainKubectl('delete', ...pod),
+    ordinals: { first: ordinalOf(first), last: ordinalOf(last) },
+    followedBy: [waitFor('create'), waitFor('condition=Ready')],
+  };
+  const how =
+    'A StatefulSet cannot add a volume to a running pod, so after the apply, delete the pods one ' +
+    'at a time, the lowest first (an OrdinalSet does all this itself; see `ordinal adopt`):';
+  return [{ how, commands: [deletion] }];
+}
+
+/**
+ * Returns a step that advances `currentRevision`, which an update with `OnDelete` leaves unchanged
+ * and from which a partition recreates pods. If all pods are updated, briefly switching to
+ * `RollingUpdate` advances it.
+ */
+export function advanceRevisionStep(
+  live: AnySet,
+  wanted: AnySet,
+  pods: readonly Pod[],
+): Step | undefined {
+  const { currentRevision, updateRevision } = live.status ?? {};
+  const isBehind =
+    live.spec?.updateStrategy?.type === 'OnDelete' &&
+    currentRevision !== updateRevision &&
+    pods.length > 0 &&
+    pods.every((pod) => revisionOf(pod) === updateRevision);
+  // With the same template, the controller finds all pods updated and advances `currentRevision`
+  // anyway.
+  const isNewer = changedFields(live, wanted).some(({ field }) =>
+    field.startsWith('spec.template'),
+  );
+  const hasPartition = (wanted.spec?.updateStrategy?.rollingUpdate?.partition ?? 0) > 0;
+  if (!isBehind || !isNewer || !hasPartition) return undefined;
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 0 } };
+  return {
+    how:
+      'OnDelete has left currentRevision on an older template, to which the pods below the partition ' +
+      'would return at their next restart. Before you apply this, advance it; no pod restarts:',
+    commands: [
+      patchCommand(live, { spec: { updateStrategy } }),
+      kubectl('wait', live, `--for=jsonpath={.status.currentRevision}=${updateRevision}`),
+    ],
+  };
+}
+
+const STORAGE = /^spec\.volumeClaimTemplates\[([^\]]+)\]\.spec\.resources\.requests\.storage$/;
+
+/** Why existing PVCs cannot get the template's new size, or undefined if they can. */
+export function growthObstacle(
+  live: AnySet,
+  { field, from, to }: FieldChange,
+  facts: Facts,
+): string | undefined {
+  const template = STORAGE.exec(field)?.[1];
+  if (template === undefined || typeof from !== 'string' || typeof to !== 'string')
+    return undefined;
+  const [claim] = claimsOf(live, template, facts);
+  return resizeObstacle({ template, from, to }, claim, storageOf(facts));
+}
+
+/** Also true if the StorageClass is unknown. */
+export function canGrow(claim: PersistentVolumeClaim, { storageClasses }: Facts): boolean {
+  const storageClass = storageClasses?.find((item) => nameOf(item) === classOf(claim));
+  return storageClass === undefined || storageClass.allowVolumeExpansion === true;
+}

@@ -1,0 +1,136 @@
+import { describe, expect, it } from 'vitest';
+import type {
+  PersistentVolumeClaim,
+  PodSpec,
+  StorageClass,
+} from '../../../../core/api/generated/types.ts';
+import {
+  buildNode,
+  buildPod,
+} from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { writeReasons, writeStep } from '../../written.ts';
+import { explainPlacement } from './explain-placement.ts';
+import { buildFacts } from '../facts.fixture.ts';
+import type { Facts } from '../facts.ts';
+
+function explain(spec: Partial<PodSpec>, parts: Partial<Facts> = {}, requests = {}) {
+  const reasons = explainPlacement(buildPod('web-0', { spec, requests }), buildFacts(parts));
+  return writeReasons(reasons, writeStep);
+}
+
+describe('nodes that do not fit', () => {
+  it('for lack of a resource are reported with the requested and the free amount', () => {
+    const busy = { ...buildPod('other', { requests: { cpu: '3' } }) };
+    busy.spec = { containers: [], ...busy.spec, nodeName: 'a' };
+    const spec = buildPod('x', { requests: { cpu: '3500m' } }).spec;
+    const nodes = [buildNode('a'), buildNode('b', { allocatable: { cpu: '2' } })];
+    const [reason] = explain({ ...spec }, { nodes, allPods: [busy] });
+    expect(reason?.message).toBe(
+      'none of 2 nodes fits: a, b lack cpu (3500m requested, 2 free at most)',
+    );
+  });
+
+  it('because of a cordon or a taint are reported with the commands that remove it', () => {
+    const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' };
+    const nodes = [
+      buildNode('a', { spec: { unschedulable: true } }),
+      buildNode('b', { spec: { taints: [taint] } }),
+    ];
+    const [reason] = explain({}, { nodes });
+    expect(reason?.message).toContain('a is cordoned; b has the taint gpu=yes:NoSchedule');
+    expect(reason?.opens[0]?.commands).toEqual([
+      'kubectl uncordon a',
+      'kubectl taint node b gpu:NoSchedule-',
+    ]);
+  });
+
+  it('for lack of a label are reported with the command that adds it', () => {
+    const [reason] = explain({ nodeSelector: { disk: 'ssd' } });
+    expect(reason?.opens[0]?.commands).toEqual(['kubectl label node a disk=ssd']);
+  });
+
+  it('are reported with the one label, value or affinity term that is missing', () => {
+    const node = buildNode('a');
+    const labels = { ...node.metadata.labels, disk: 'hdd', os: 'linux' };
+    const nodes = [{ ...node, metadata: { ...node.metadata, labels } }];
+    const [selected] = explain({ nodeSelector: { os: 'linux', disk: 'ssd' } }, { nodes });
+    expect(selected?.message).toMatch(/requires: disk=ssd$/);
+    expect(selected?.opens[0]?.commands).toEqual(['kubectl label node --overwrite a disk=ssd']);
+    const matchExpressions = [{ key: 'zone', operator: 'In', values: ['b', 'c'] }];
+    const terms = { nodeSelectorTerms: [{ matchExpressions }] };
+    const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: terms };
+    const [attracted] = explain({ affinity: { nodeAffinity } }, { nodes });
+    expect(attracted?.message).toMatch(/requires: zone In b,c$/);
+    expect(attracted?.opens[0]?.commands).toEqual(['kubectl label node a zone=b']);
+  });
+
+  it("are described by the scheduler's message if they cannot be read", () => {
+    const pod = buildPod('web-0');
+    const message = '0/3 nodes are available: 3 Insufficient cpu.';
+    const conditions = [{ type: 'PodScheduled', status: 'False', message }];
+    const facts = buildFacts({ nodes: undefined });
+    expect(explainPlacement({ ...pod, status: { conditions } }, facts)).toMatchObject([
+      { reason: 'Unschedulable', message: `the scheduler reports that no node fits: ${message}` },
+    ]);
+  });
+});
+
+describe('claims', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-0' } }];
+  const claim = (parts: Partial<PersistentVolumeClaim> = {}): PersistentVolumeClaim => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data-web-0', namespace: 'shop', uid: 'claim' },
+    status: { phase: 'Pending' },
+    ...parts,
+  });
+  const classOf = (name: string, parts: Partial<StorageClass> = {}): StorageClass => ({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name },
+    provisioner: 'disks.io',
+    ...parts,
+  });
+  const reasonFor = (
+    given: PersistentVolumeClaim | undefined,
+    storageClasses: StorageClass[] = [],
+  ) =>
+    explain({ volumes }, { claims: given ? [given] : [], storageClasses }).map(
+      ({ reason }) => reason,
+    );
+
+  it('are reported before any reason about nodes', () => {
+    const fast = { storageClassName: 'fast' };
+    expect(reasonFor(undefined)).toEqual(['ClaimMissing']);
+    expect(reasonFor(claim())).toEqual(['NoDefaultClass']);
+    expect(reasonFor(claim({ spec: fast }))).toEqual(['NoSuchClass']);
+    expect(reasonFor(claim({ spec: fast }), [classOf('fast')])).toEqual(['VolumeNotProvisioned']);
+    const byHand = classOf('fast', { provisioner: 'kubernetes.io/no-provisioner' });
+    expect(reasonFor(claim({ spec: fast }), [byHand])).toEqual(['NoVolume']);
+    expect(reasonFor(claim({ spec: { volumeName: 'gone' }, status: { phase: 'Lost' } }))).toEqual([
+      'VolumeLost',
+    ]);
+  });
+
+  it('with WaitForFirstConsumer are not blamed for an unscheduled pod', () => {
+    const lazy = classOf('fast', { volumeBindingMode: 'WaitForFirstConsumer' });
+    expect(reasonFor(claim({ spec: { storageClassName: 'fast' } }), [lazy])).toEqual([
+      'NotScheduled',
+    ]);
+  });
+});
+
+it('a ReadWriteOncePod PVC that another pod uses is explained with that pod', () => {
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const claim: PersistentVolumeClaim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'data' },
+    spec: { accessModes: ['ReadWriteOncePod'] },
+    status: { phase: 'Bound' },
+  };
+  const pods = [buildPod('holder', { spec: { volumes, nodeName: 'a' } })];
+  const [reason] = explain({ volumes }, { claims: [claim], pods });
+  expect(reason?.message).toContain('ReadWriteOncePod, and pod holder uses it');
+  expect(reason?.opens[0]?.how).toMatch(/^stop holder/);
+});

@@ -1,0 +1,320 @@
+// Explains why a pod is unscheduled, by running the scheduler's filters on each node.
+import { EXISTING_ANTI_AFFINITY } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
+import type { Node, Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { isOnNoNode } from '../../../../core/api/storage/lost-volume.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import {
+  chooseNode,
+  type ClusterView,
+  type UnfitNode,
+} from '../../../../cluster/controllers/scheduler/plan/choose-node.ts';
+import {
+  ClusterState,
+  SCHEDULER_NAME,
+} from '../../../../cluster/controllers/scheduler/plan/cluster-state.ts';
+import type { NodeFacts } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import {
+  podFacts,
+  type PodFacts,
+} from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import { hasMovedGate } from '../../../../core/api/ordinal/move-record.ts';
+import {
+  blockerSelects,
+  isBlocker,
+  STOPS_FOR_BACKUP,
+} from '../../../../core/api/ordinal/restore-blocker.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
+import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
+import { explainClaim } from '../volumes/explain-claim.ts';
+import type { Facts } from '../facts.ts';
+import { kubectl, plainKubectl, whyCommand } from '../command.ts';
+import { recoveriesOf } from '../volumes/lost-volume.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import {
+  explainUnfitNodes,
+  isOnlyCordoned,
+  PERMANENT_REASONS,
+  TOLERABLE_REASONS,
+} from './unfit-nodes.ts';
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+
+/** What keeps the pod from getting a node. */
+export function explainPlacement(pod: Pod, facts: Facts): Reason[] {
+  const gates = pod.spec?.schedulingGates ?? [];
+  if (gates.length > 0) {
+    const names = gates.map(({ name }) => name).join(', ');
+    return [
+      makeReason('SchedulingGated', {
+        message: `the pod cannot be scheduled until its scheduling gates are removed: ${names}`,
+        since: pod.metadata.creationTimestamp,
+        opens: hasMovedGate(pod.spec)
+          ? 'do not remove the gate: the set has moved to another cluster'
+          : 'the controller or user that set the gates has to remove them',
+      }),
+    ];
+  }
+  const blocker = explainBlocker(pod, facts) ?? explainBackup(pod, facts);
+  if (blocker) return [blocker];
+  const claims = explainClaims(pod, facts);
+  if (claims.length > 0) return claims;
+  return [
+    explainLostVolume(pod, facts) ?? explainExclusive(pod, facts) ?? explainNodes(pod, facts),
+  ];
+}
+
+/** Explains a ReadWriteOncePod PVC that another pod has. */
+function explainExclusive(pod: Pod, { claims = [], pods }: Facts): Reason | undefined {
+  const exclusive = claims
+    .filter(({ spec }) => spec?.accessModes?.includes('ReadWriteOncePod'))
+    .map(nameOf)
+    .filter((name) => claimNames(pod).includes(name));
+  const holdersOf = (name: string) =>
+    pods.filter((one) => one.spec?.nodeName && !isTerminal(one) && claimNames(one).includes(name));
+  const name = exclusive.find((one) => holdersOf(one).length > 0);
+  const [holder] = name === undefined ? [] : holdersOf(name);
+  if (!holder) return undefined;
+  const isLeaving = isTerminating(holder);
+  return makeReason('NoNodeFits', {
+    message: `PVC ${name} has the access mode ReadWriteOncePod, and pod ${nameOf(holder)} uses it`,
+    since: pod.metadata.creationTimestamp,
+    opens: isLeaving
+      ? `wait until ${nameOf(holder)} has stopped`
+      : `stop ${nameOf(holder)}, or give each pod its own PVC. A Deployment with such a PVC needs one replica and the strategy Recreate`,
+    byItself: isLeaving,
+  });
+}
+
+function explainBlocker(pod: Pod, { pods }: Facts): Reason | undefined {
+  const blocker = pods.find(
+    (one) => isBlocker(one) && !isTerminal(one) && blockerSelects(one, pod),
+  );
+  if (!blocker) return undefined;
+  return makeReason('RestoreBlocker', {
+    message: `\`ordinal restore\` keeps it from starting until its data is complete, with pod ${nameOf(blocker)}`,
+    since: pod.metadata.creationTimestamp,
+    opens: 'finish that restore or call it off; this shows how:',
+    commands: [whyCommand(blocker)],
+  });
+}
+
+function explainBackup(pod: Pod, { pods }: Facts): Reason | undefined {
+  const backupOf = ({ metadata }: Pod) => metadata.annotations?.[STOPS_FOR_BACKUP];
+  const helper = pods.find((one) => backupOf(one) && !isTerminal(one) && blockerSelects(one, pod));
+  if (!helper) return undefined;
+  return makeReason('StoppedForBackup', {
+    message: `the backup ${backupOf(helper)} keeps it from starting while pod ${nameOf(helper)} copies its volumes`,
+    since: pod.metadata.creationTimestamp,
+    opens:
+      'it starts when the copy has ended; if `ordinal backup` was killed, that takes up to six minutes',
+    byItself: true,
+  });
+}
+
+function explainLostVolume(pod: Pod, { claims = [], volumes = [], nodes = [] }: Facts) {
+  const isLost = ({ spec }: PersistentVolumeClaim) =>
+    volumes.some((volume) => nameOf(volume) === spec?.volumeName && isOnNoNode(volume, nodes));
+  const claim = claims.find((one) => claimNames(pod).includes(nameOf(one)) && isLost(one));
+  const recoveries = claim && recoveriesOf(pod, claim);
+  if (!claim || !recoveries) return undefined;
+  return makeReason('VolumeLost', {
+    message: `the volume of PVC ${nameOf(claim)} is on a node that no longer exists`,
+    since: pod.metadata.creationTimestamp,
+    ...recoveries,
+  });
+}
+
+/**
+ * Explains the PVCs that keep the pod from being scheduled, because they are missing or have no
+ * volume.
+ */
+function explainClaims(pod: Pod, facts: Facts): Reason[] {
+  if (!facts.claims) return [];
+  return claimNames(pod).flatMap((name) => {
+    const claim = facts.claims?.find((candidate) => nameOf(candidate) === name);
+    if (claim) {
+      const reason = claim.status?.phase === 'Bound' ? undefined : explainClaim(claim, facts);
+      const isLost = claim.status?.phase === 'Lost' && !claim.metadata.deletionTimestamp;
+      const recoveries = reason && isLost && recoveriesOf(pod, claim);
+      if (!recoveries) return reason ?? [];
+      return makeReason('VolumeLost', {
+        message: reason.message,
+        since: claim.metadata.creationTimestamp,
+        ...recoveries,
+      });
+    }
+    return makeReason('ClaimMissing', {
+      message: `PVC ${name} does not exist`,
+      since: pod.metadata.creationTimestamp,
+      opens: 'create the PVC; a set creates only the PVCs of its volumeClaimTemplates',
+    });
+  });
+}
+
+function explainNodes(pod: Pod, facts: Facts): Reason {
+  const condition = findCondition(pod.status?.conditions, 'PodScheduled');
+  const since = condition?.lastTransitionTime ?? pod.metadata.creationTimestamp;
+  const view = viewOf(pod, facts);
+  const decision = view && chooseNode(podFacts(pod), view);
+  const said = condition?.status === 'False' ? (condition.message ?? '') : '';
+  if (view && decision && !decision.node) {
+    const own = podFacts(pod);
+    if (decision.unfit.length > 0)
+      return explainRefusal(own, lastingCauses(pod, decision.unfit, view), since);
+    return makeReason('NoNodeFits', {
+      message: decision.message.replace(/\.$/, ''),
+      since,
+      opens: 'make sure that at least one node is ready:',
+      commands: [plainKubectl('get', 'nodes')],
+    });
+  }
+  const scheduler = pod.spec?.schedulerName ?? SCHEDULER_NAME;
+  if (decision?.node && said.includes(EXISTING_ANTI_AFFINITY)) {
+    return makeReason('NotScheduled', {
+      message:
+        'the pod whose anti-affinity kept it pending, such as the helper pod of a backup, is gone',
+      since,
+      opens: `${scheduler} tries again within five minutes`,
+      byItself: true,
+    });
+  }
+  return makeReason(said ? 'Unschedulable' : 'NotScheduled', {
+    message: said
+      ? `the scheduler reports that no node fits: ${said}`
+      : `${scheduler} has not scheduled the pod`,
+    since,
+    opens: said
+      ? 'fix the cause named in the message; the events have more details:'
+      : `wait for ${scheduler}, and check that it is running`,
+    byItself: said === '',
+    commands: said ? [kubectl('describe', pod)] : [],
+  });
+}
+
+/**
+ * Replaces a taint or cordon as a node's obstacle if the pod's volume or selector also rules the
+ * node out. The scheduler names only the first obstacle, and removing that one would not help.
+ */
+function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView): UnfitNode[] {
+  const spec = { containers: [], ...pod.spec, tolerations: [{ operator: 'Exists' }] };
+  const tolerant = podFacts({ ...pod, spec });
+  const [same, others]: [UnfitNode[], UnfitNode[]] = [[], []];
+  for (const one of unfit) {
+    const decision = one.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
+      ? chooseNode(tolerant, { ...view, nodes: [one.node] })
+      : undefined;
+    const [deeper] = !decision || decision.node ? [] : decision.unfit;
+    if (deeper?.reasons.some((reason) => PERMANENT_REASONS.includes(reason))) others.push(deeper);
+    else same.push(one);
+  }
+  return [...same, ...others];
+}
+
+function explainRefusal(
+  facts: PodFacts,
+  unfit: readonly UnfitNode[],
+  since: string | undefined,
+): Reason {
+  const parts = explainUnfitNodes(facts, unfit);
+  const isCordoned = isOnlyCordoned(unfit);
+  const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
+  return makeReason('NoNodeFits', {
+    message: `none of ${counted(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
+    since,
+    opens: [...new Set(ways.map(({ remedy }) => remedy))].join('; or '),
+    commands: ways.flatMap(({ command }) => command ?? []),
+    ...(!isCordoned && { ofTemplate: true }),
+  });
+}
+
+/** The scheduler's view of the cluster, or undefined if a required resource was not read. */
+function viewOf(pod: Pod, facts: Facts, given?: ClusterState): ClusterView | undefined {
+  const { nodes, allPods, claims = [], volumes, storageClasses } = facts;
+  const isOurs = (pod.spec?.schedulerName ?? SCHEDULER_NAME) === SCHEDULER_NAME;
+  const needsVolumes = claimNames(pod).length > 0;
+  if (!nodes || !allPods || !isOurs) return undefined;
+  if (needsVolumes && (!volumes || !storageClasses || !facts.claims)) return undefined;
+  const state = given ?? stateOf(facts, nodes, allPods);
+  const claimByKey = new Map(claims.map((claim) => [keyOf(claim), claim]));
+  return {
+    nodes: state.nodes(),
+    avoiding: state.avoiding(),
+    // Namespace selectors are rare, so the labels of namespaces are not read, and only the pod's
+    // own namespace can match.
+    namespaceLabels: (name) =>
+      name === namespaceOf(pod) ? { 'kubernetes.io/metadata.name': name } : undefined,
+    volumes: {
+      claim: (key) => claimByKey.get(key),
+      volume: (name) => volumes?.find((volume) => nameOf(volume) === name),
+      volumesOf: (name) => (volumes ?? []).filter((volume) => classOf(volume) === name),
+      storageClass: (name) => storageClasses?.find((item) => nameOf(item) === name),
+      reservation: () => undefined,
+      drivers: () => new Map(),
+      isUsedByOther: (claimKey, podKey) => state.isUsedByOther(claimKey, podKey),
+    },
+  };
+}
+
+/** Cached per `Facts`, because many pods may be pending. */
+const states = new WeakMap<Facts, ClusterState>();
+
+function stateOf(facts: Facts, nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
+  const state = states.get(facts) ?? buildState(nodes, pods);
+  states.set(facts, state);
+  return state;
+}
+
+function buildState(nodes: readonly Node[], pods: readonly Pod[]): ClusterState {
+  const state = new ClusterState();
+  for (const node of nodes) state.setNode(node);
+  for (const pod of pods) state.setPod(pod);
+  return state;
+}
+
+/** Simulates the scheduling of future pods, taking earlier placements into account. */
+export interface Placement {
+  /**
+   * Simulates scheduling the pod, and returns why no node fits. Undefined if a node fits, or if
+   * that cannot be determined.
+   */
+  place(pod: Pod): Reason | undefined;
+  /**
+   * Why a running pod's node cannot fit its new requests. `isForGood` means that even the empty
+   * node could not.
+   */
+  resize(pod: Pod): { readonly reason: Reason; readonly isForGood: boolean } | undefined;
+  remove(pod: Pod): void;
+}
+
+export function createPlacement(facts: Facts): Placement {
+  const state = buildState(facts.nodes ?? [], facts.allPods ?? []);
+  const isThere = (name: string) => facts.claims?.some((claim) => nameOf(claim) === name) === true;
+  const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {
+    const whole = viewOf(pod, facts, on);
+    if (!whole) return undefined;
+    const isOpen = ({ name }: NodeFacts) => nodeName === undefined || name === nodeName;
+    const view = { ...whole, nodes: whole.nodes.filter(isOpen) };
+    const own = podFacts(pod);
+    // PVCs that are created with the pod get their volumes wherever it is scheduled.
+    const decision = chooseNode({ ...own, claims: own.claims.filter(isThere) }, view);
+    if (!decision.node) {
+      return decision.unfit.length > 0 ? explainRefusal(own, decision.unfit, undefined) : undefined;
+    }
+    const spec = { containers: [], ...pod.spec, nodeName: decision.node.name };
+    on.setPod({ ...pod, spec });
+    return undefined;
+  };
+  return {
+    place: (pod) => place(pod),
+    resize(pod) {
+      state.deletePod(keyOf(pod));
+      const { nodeName } = pod.spec ?? {};
+      const reason = place(pod, nodeName);
+      const alone = buildState(facts.nodes ?? [], []);
+      return reason && { reason, isForGood: place(pod, nodeName, alone) !== undefined };
+    },
+    remove: (pod) => state.deletePod(keyOf(pod)),
+  };
+}

@@ -1,0 +1,71 @@
+// Finds a workload's pods and merges their reasons, which pods of one template usually share.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import {
+  controllerOf,
+  nameOf,
+  uidOf,
+  type KubernetesObject,
+} from '../../../../core/api/meta/object.ts';
+import { HASH_LABEL } from '../../../../cluster/controllers/deployment/plan/replica-sets.ts';
+import { explainPod } from './explain-pod.ts';
+import type { Facts } from '../facts.ts';
+import { reasonAbout, type Reason } from '../reason.ts';
+
+/** Derives the Deployment from the ReplicaSet's name, so that ReplicaSets need not be read. */
+export function workloadKeyOf(pod: Pod): string {
+  const owner = controllerOf(pod);
+  const suffix = `-${pod.metadata.labels?.[HASH_LABEL]}`;
+  const isOfDeployment = owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix);
+  return isOfDeployment ? `Deployment/${owner.name.slice(0, -suffix.length)}` : (owner?.uid ?? '');
+}
+
+const keyOfWorkload = (workload: KubernetesObject) =>
+  workload.kind === 'Deployment' ? `Deployment/${nameOf(workload)}` : uidOf(workload);
+
+/** The keys of all workloads whose explanations cover their own pods. */
+export function workloadKeysOf(facts: Facts): ReadonlySet<string> {
+  const { sets = [], deployments = [], daemonSets = [], jobs = [] } = facts;
+  return new Set([...sets, ...deployments, ...daemonSets, ...jobs].map(keyOfWorkload));
+}
+
+/** Cached per pod list, which all workloads of a namespace share. */
+const indexes = new WeakMap<readonly Pod[], Map<string, Pod[]>>();
+
+export function podsOf(workload: KubernetesObject, { pods }: Facts): readonly Pod[] {
+  let index = indexes.get(pods);
+  if (!index) {
+    index = new Map();
+    indexes.set(pods, index);
+    for (const pod of pods) {
+      const key = workloadKeyOf(pod);
+      const others = index.get(key);
+      if (others) others.push(pod);
+      else index.set(key, [pod]);
+    }
+  }
+  return index.get(keyOfWorkload(workload)) ?? [];
+}
+
+/** Returns each reason once with an example pod. Reasons that need the user's action come first. */
+export function explainPods(pods: readonly Pod[], facts: Facts): Reason[] {
+  const groups = new Map<string, { pod: Pod; reason: Reason; count: number }>();
+  for (const pod of pods) {
+    for (const reason of explainPod(pod, facts)) {
+      // The text after the colon varies with addresses and times.
+      const key = `${reason.reason} ${reason.message.split(/[:,]/, 1)[0]}`;
+      const known = groups.get(key);
+      const isBetter = !known || tellsMore(reason, known.reason);
+      groups.set(key, { ...(isBetter ? { pod, reason } : known), count: (known?.count ?? 0) + 1 });
+    }
+  }
+  return [...groups.values()]
+    .map(({ pod, reason, count }) => {
+      const more = count > 1 ? ` and ${count - 1} more` : '';
+      return reasonAbout(pod, `pod ${nameOf(pod)}${more}`, reason);
+    })
+    .toSorted((left, right) => Number(left.byItself) - Number(right.byItself));
+}
+
+const tellsMore = (one: Reason, other: Reason) =>
+  (one.lastLines !== undefined && other.lastLines === undefined) ||
+  (other.byItself && !one.byItself);

@@ -1,0 +1,319 @@
+// Turns the planner's gates into reasons. A gate is a condition that makes a member wait, either
+// for another member or because of a field of the set.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { counted } from '../../../../core/base/pure/text.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  revisionOf,
+} from '../../../../statefulset/controller/plan/identity.ts';
+import { leads } from '../../../../statefulset/controller/plan/leader/leader-record.ts';
+import { noSpareMemberMessage } from '../../../../statefulset/controller/plan/membership/quorum.ts';
+import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { verifyFailureOf } from '../../../../statefulset/controller/plan/rollout/verify.ts';
+import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { GATES, type GateName } from '../../../../statefulset/controller/plan/waits/gates.ts';
+import { setObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { kubectl, patchCommand, type Command } from '../command.ts';
+import { explainLeavingPod, explainPendingLeave } from './explain-leaving.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import { updatePaceText, restartAdviser } from './restarts.ts';
+
+/** Gates about a pod's own state and PVCs, which explain-pod.ts explains. */
+const OWN: readonly GateName[] = [
+  'PodTerminal',
+  'PodTerminating',
+  'PodNotRunning',
+  'PodNotReady',
+  'ClaimUnbound',
+  'VolumeGrows',
+];
+
+/** Whether the gate blocks only the pod that causes it. */
+export const blocksOnlyOwnPod = (gate: GateName) => OF_ONE.has(gate);
+
+const OF_ONE: ReadonlySet<GateName> = new Set([
+  'PodNotAvailable',
+  'NotFirstUnavailable',
+  'MemberJoins',
+  'MemberLeaves',
+  'LeaveUnfinished',
+  'LeaveNeedsPod',
+  'MemberReplaced',
+  'ReplacementHeld',
+  'MemberResizes',
+  'MemberVerifies',
+  'LeaderHandsOver',
+  'LeaderCordoned',
+  'HookRefused',
+  'QuorumOfAll',
+]);
+
+/** Returns undefined for gates that are explained elsewhere. */
+export function explainWait(snapshot: Snapshot, wait: Wait): Reason | undefined {
+  const { gate, waitsFor, object, sinceMs, opensAtMs } = wait;
+  if (OWN.includes(gate) || object === setObject(snapshot)) return undefined;
+  const [, name = ''] = waitsFor.object.split('/');
+  const time = (ms: number | undefined) => (ms === undefined ? undefined : formatTime(ms));
+  return makeReason(gate, {
+    byItself: true,
+    ...(blocksOnlyOwnPod(gate) || !waitsFor.object.startsWith('Pod/')
+      ? {}
+      : { waitsFor: waitsFor.object }),
+    ...tell(snapshot, wait, name),
+    since: time(sinceMs),
+    opensAt: time(opensAtMs),
+  });
+}
+
+interface Explanation {
+  readonly message: string;
+  readonly opens: string;
+  readonly byItself?: boolean;
+  readonly commands?: readonly Command[];
+}
+
+function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
+  const { set } = snapshot;
+  switch (wait.gate) {
+    case 'EarlierSlot':
+      return {
+        message: `${name} must be ready first: the set starts its pods in order`,
+        opens: `wait for ${name}`,
+      };
+    case 'PodNotAvailable':
+      return {
+        message: `it must stay ready for ${set.spec?.minReadySeconds} s (minReadySeconds)`,
+        opens: 'no action is needed',
+      };
+    case 'ClaimStale':
+    case 'ClaimTerminating':
+      return {
+        message: `its PVC ${name} is being deleted, and must be gone before a new one is created`,
+        opens: `run \`ordinal why pvc/${name}\` for details`,
+      };
+    case 'LeaveNeedsPod':
+      return explainPendingLeave(snapshot, parsePodName(name).ordinal);
+    case 'RevisionUnproven':
+      return {
+        message: `it keeps its old template, also in a new pod, until the new one works in ${name}`,
+        opens: `see ${name}`,
+      };
+    case 'SlotsFirst':
+    case 'HigherCondemned':
+      return {
+        message:
+          `it will be removed after ${name}, because the set ` +
+          `has ${counted(desiredOrdinals(set).count, 'replica')}`,
+        opens: `wait for ${name}`,
+      };
+    case 'NotFirstUnavailable':
+      return {
+        message:
+          'it will be removed, but because it is not ready, all ' +
+          'lower ordinals must be ready first',
+        opens: 'wait for the pods with lower ordinals',
+      };
+    default:
+      return tellUpdate(snapshot, wait, name);
+  }
+}
+
+function tellUpdate(snapshot: Snapshot, wait: Wait, name: string): Explanation {
+  const { set } = snapshot;
+  const { gate, object, ordinals } = wait;
+  switch (gate) {
+    case 'ScalingFirst':
+    case 'UpdateOrder':
+    case 'UpdateBudget':
+      return {
+        message: `it will be updated after ${name}, ${turnOf(wait)}`,
+        opens: `wait for ${name}`,
+      };
+    case 'Partition':
+      return {
+        message: `partition ${partitionOf(set)} keeps it on the old template`,
+        opens: `lower the partition, and the set updates the pods ${updatePaceText(set)}:`,
+        byItself: false,
+        commands: [
+          patchCommand(set, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
+        ],
+      };
+    case 'Paused':
+      return {
+        message: 'the set is paused, so the pod keeps the old template',
+        opens: `resume the rollout, which updates the pods ${updatePaceText(set)}:`,
+        byItself: false,
+        commands: [patchCommand(set, { spec: { paused: false } })],
+      };
+    case 'OnDelete': {
+      const waiting = snapshot.pods.filter((pod) => isAmong(pod, ordinals));
+      const next = waiting.find((pod) => !isUp(pod)) ?? waiting.at(-1);
+      const isOld = (pod: Pod) => revisionOf(pod) !== nameOf(snapshot.revisions.update);
+      const restart = next && restartAdviser(snapshot, snapshot.pods.findLast(isOld))(next);
+      return {
+        message: 'it keeps the old template until you delete it (update strategy OnDelete)',
+        opens: 'delete the pods one at a time',
+        ...restart,
+        byItself: false,
+      };
+    }
+    case 'RecreateOldPods':
+      return {
+        message: `it will be created after the old pods, such as ${name}, are gone`,
+        opens: `wait for ${name}`,
+      };
+    default:
+      return (
+        tellHook(snapshot, gate, name) ??
+        tellOrdinal(snapshot, gate, name) ?? {
+          message: GATES[gate].why,
+          opens: `wait for ${object}`,
+        }
+      );
+  }
+}
+
+const isAmong = (pod: Pod, { first, last }: Wait['ordinals'] = { first: 0, last: 0 }) =>
+  first <= ordinalOf(pod) && ordinalOf(pod) <= last && !isTerminating(pod);
+
+function turnOf({ waitsFor: { field } }: Wait): string {
+  if (field === GATES.MemberVerifies.field) return 'in which hooks.verify must succeed';
+  if (field === GATES.MemberResizes.field) return 'which is being resized in place';
+  if (field === GATES.LeaveUnfinished.field) return 'which is still leaving';
+  return 'which must be ready';
+}
+
+/** Members of an OrdinalSet that wait for a hook. */
+function tellHook({ set, pods }: Snapshot, gate: GateName, name: string): Explanation | undefined {
+  const pod = pods.find((one) => nameOf(one) === name);
+  const hookEvents = {
+    opens: 'wait for the hook to succeed; the events show its progress:',
+    commands: [kubectl('describe', set)],
+  };
+  switch (gate) {
+    case 'MemberJoins':
+      return { message: "it is joining the application's cluster (hooks.join)", ...hookEvents };
+    case 'MemberReplaced':
+      return {
+        message: 'it is being replaced with a member that has empty volumes',
+        opens: 'wait until its pod and PVCs are deleted; if its node is gone, delete the Node',
+      };
+    case 'ReplacementHeld':
+      return {
+        message:
+          'it is to be replaced, but the other members have no quorum, or one has not stayed ready for 30s yet',
+        opens: 'make the other members ready, or restore a backup with `ordinal restore`',
+      };
+    case 'MemberLeaves':
+    case 'LeaveUnfinished':
+      return pod && explainLeavingPod(set, pod);
+    case 'LeaderHandsOver':
+      return {
+        message: 'it is handing over leadership, and then its pod is deleted',
+        ...hookEvents,
+      };
+    case 'LeaderCordoned':
+      return {
+        message: 'its node is cordoned, so it hands over leadership before it can be evicted',
+        ...hookEvents,
+      };
+    case 'MemberVerifies': {
+      const failure = pod && verifyFailureOf(pod);
+      if (!failure)
+        return { message: 'hooks.verify checks it before the update continues', ...hookEvents };
+      const opens = `the hook is retried every 10 s. If the template is at fault, fix it, and the set updates the pods ${updatePaceText(set)}:`;
+      return { message: failure, opens, byItself: false, commands: [kubectl('edit', set)] };
+    }
+    case 'HookRefused':
+      return {
+        message:
+          'a hook must run in this pod, but the pod was not created from a revision of the set',
+        opens:
+          'if it leads, hand over manually. Then delete the pod; a member that has to leave is started again for that:',
+        byItself: false,
+        commands: pod ? [kubectl('delete', pod)] : [],
+      };
+    default:
+      return undefined;
+  }
+}
+
+/** Explains the remaining gates that only OrdinalSets have. */
+function tellOrdinal(
+  { set, pods }: Snapshot,
+  gate: GateName,
+  name: string,
+): Explanation | undefined {
+  switch (gate) {
+    case 'HeirMissing':
+      return {
+        message: `it is the leader, and will be deleted when ${name} is ready to take over`,
+        opens: `wait for ${name}`,
+      };
+    case 'LeaderBroken':
+      if (!pods.some((pod) => leads(set, pod))) {
+        return {
+          message:
+            `the set has had no leader since ${name}, and this ` +
+            'member may be needed for the election',
+          opens: 'wait until another member is the leader, or for 30 s',
+        };
+      }
+      return {
+        message: `the leader ${name} is unhealthy, and may be the only member with all the data`,
+        opens: `wait until another member is the leader, or ${name} recovers`,
+      };
+    case 'MemberResizes': {
+      const conditions = pods.find((pod) => nameOf(pod) === name)?.status?.conditions;
+      const pending = findCondition(conditions, 'PodResizePending');
+      return pending
+        ? {
+            message: `it keeps running with its current resources: ${pending.message}`,
+            opens: 'free up resources on its node',
+          }
+        : { message: 'its CPU and memory are being resized in place', opens: 'wait for its node' };
+    }
+    case 'QuorumNeeded':
+      return {
+        message: 'deleting it would leave fewer than minAvailable members ready',
+        opens: 'wait for another member to become ready',
+      };
+    case 'QuorumOfAll': {
+      const wake = { ordinals: { ...set.spec?.ordinals, offline: null } };
+      const lower = { minAvailable: desiredOrdinals(set).count - 1 };
+      const rests = (set.spec?.ordinals?.offline ?? []).length > 0;
+      return {
+        message: noSpareMemberMessage(set) ?? GATES[gate].why,
+        opens: rests
+          ? 'bring the offline members back, or lower minAvailable:'
+          : 'lower minAvailable, so that members can be down one at a time:',
+        byItself: false,
+        commands: [patchCommand(set, { spec: rests ? wake : lower })],
+      };
+    }
+    case 'GroupTurn':
+      return {
+        message: `it will be updated after the set ${name} of its rollout group`,
+        opens: `run \`ordinal why oset/${name}\` for details`,
+      };
+    case 'VolumeMigrates': {
+      const copier = { apiVersion: 'v1', kind: 'Pod', metadata: { ...set.metadata, name } };
+      return {
+        message: `the pod ${name} checks its volume and copies it to another storage class`,
+        opens:
+          'wait for that pod to finish. If it does not exist, the events of the set say why, for example that the new volume was not empty:',
+        commands: [kubectl('logs', copier), kubectl('describe', set)],
+      };
+    }
+    default:
+      return undefined;
+  }
+}
+
+const partitionOf = ({ spec }: Snapshot['set']) =>
+  spec?.updateStrategy?.rollingUpdate?.partition ?? 0;

@@ -1,0 +1,127 @@
+// What `why` and `plan` say about a scale-down that is taken back, and about other budgets.
+import { expect, it } from 'vitest';
+import type {
+  Pod,
+  PodDisruptionBudget,
+  StatefulSet,
+} from '../../../../core/api/generated/types.ts';
+import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
+import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { LEAVE_FAILED, LEAVING } from '../../../../statefulset/controller/plan/membership/hooks.ts';
+import {
+  buildOrdinalSet,
+  claimTemplate,
+  storedClaim,
+} from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { explainEviction } from '../pods/explain-node.ts';
+import { explainSet } from './explain-set.ts';
+import { buildFacts, commandsFor, memberOf, observed } from '../facts.fixture.ts';
+import { forecastSet } from '../forecast/forecast-set.ts';
+
+const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
+const setOf = (spec: Partial<AnySetSpec>) =>
+  read(observed(buildOrdinalSet(spec) as StatefulSet) as AnySet) as StatefulSet;
+
+const LEAVES = {
+  hooks: { leave: { command: ['leave'] } },
+  volumeClaimTemplates: [claimTemplate('data')],
+  persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
+};
+const FAILED = { [LEAVING]: 'true', [LEAVE_FAILED]: '2026-01-01T00:00:00Z exit code 1: no room' };
+const CANCEL = 'kubectl annotate pod/web-2 -n shop apps.ordinal.dev/cancel-leave=true';
+
+function factsWith(set: StatefulSet, annotations: Record<string, string>) {
+  const pods = [0, 1, 2].map((ordinal): Pod => {
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: `data-web-${ordinal}` } }];
+    const pod = memberOf(set, ordinal, { spec: { volumes } });
+    return ordinal === 2 ? { ...pod, metadata: { ...pod.metadata, annotations } } : pod;
+  });
+  const claims = pods.map(({ metadata }) => ({
+    ...storedClaim(`data-${metadata.name}`),
+    status: { phase: 'Bound', capacity: { storage: '1Gi' } },
+  }));
+  return { pods, claims };
+}
+
+it('OS-308: why names the failure, what becomes of the data, and the command that cancels', () => {
+  const set = setOf(LEAVES);
+  const facts = factsWith(set, FAILED);
+  const { members, severity } = explainSet(set, buildFacts(facts));
+  expect(members.at(-1)?.waits[0]?.message).toMatch(
+    /still leaving.*exit code 1: no room.*If the hook succeeds.*data-web-2 is deleted/,
+  );
+  expect(severity).toBe('degraded');
+  expect(commandsFor(set, members.length - 1, facts)).toEqual([CANCEL]);
+});
+
+it('OS-308: plan says that setting replicas back does not end the leaving', () => {
+  const [live, wanted] = [setOf({ ...LEAVES, replicas: 2 }), setOf(LEAVES)];
+  const forecast = (marks: Record<string, string>) =>
+    forecastSet({ live, wanted }, buildFacts({ ...factsWith(live, marks), revisions: undefined }));
+  const { rollout } = forecast(FAILED);
+  expect(rollout).toMatchObject({ reachesEnd: false, steps: [] });
+  expect(rollout.stuck[0]?.commands[0]?.args).toContain('apps.ordinal.dev/cancel-leave=true');
+  const running = forecast({ [LEAVING]: 'true' });
+  expect(running.rollout.newClaims).toEqual(['data-web-2']);
+  expect(running.notes.join()).toMatch(
+    /web-2: it is still leaving.*data-web-2 is deleted.*cancel-leave=true/,
+  );
+});
+
+it('OS-308: plan warns of the deletion also if the leaving member has lost its pod', () => {
+  const smaller = setOf({ ...LEAVES, replicas: 2 });
+  const live = { ...smaller, status: { ...smaller.status!, leavingMembers: '2' } };
+  const { pods, claims } = factsWith(live, {});
+  const facts = buildFacts({ pods: pods.slice(0, 2), claims, revisions: undefined });
+  const forecast = (spec: Partial<AnySetSpec>) =>
+    forecastSet({ live, wanted: setOf({ ...LEAVES, ...spec }) }, facts);
+  expect(forecast({}).notes.join()).toMatch(/that data is deleted, unless .* Retain/);
+  const retained = forecast({ persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
+  expect(retained.rollout.newClaims).toEqual([]);
+});
+
+const budgetOf = (name: string, maxUnavailable: number): PodDisruptionBudget => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name, namespace: 'shop' },
+  spec: { maxUnavailable, selector: { matchLabels: { app: 'web' } } },
+  status: {
+    disruptionsAllowed: maxUnavailable,
+    currentHealthy: 3,
+    desiredHealthy: 1,
+    expectedPods: 3,
+  },
+});
+
+it.each([
+  [
+    { minAvailable: 'Majority' },
+    [budgetOf('of-chart', 1)],
+    /^the set has no .* of-chart .* keeps 2 of 3/,
+  ],
+  [
+    { minAvailable: 'Majority' },
+    [budgetOf('of-chart', 2)],
+    /^warning: .* of-chart .* can take the quorum/,
+  ],
+  [
+    {},
+    [budgetOf('a', 1), budgetOf('b', 2)],
+    /^warning: the PodDisruptionBudgets a and b select web-0/,
+  ],
+])('OS-333: why and plan name other budgets (%#)', (spec, budgets, note) => {
+  const set = setOf(spec);
+  const facts = buildFacts({ pods: [0, 1, 2].map((ordinal) => memberOf(set, ordinal)), budgets });
+  expect(explainSet(set, facts).notes?.join()).toMatch(note);
+  expect(forecastSet({ live: setOf({}), wanted: set }, facts).notes.join()).toMatch(note);
+});
+
+it('a drain waits for two budgets on one pod, although each allows an eviction', () => {
+  const nodes = [{ ...buildNode('a'), spec: { unschedulable: true } }];
+  const facts = buildFacts({ nodes, budgets: [budgetOf('weak', 2), budgetOf('strict', 1)] });
+  expect(explainEviction(memberOf(setOf({}), 0), facts)).toMatchObject({
+    reason: 'BudgetsOverlap',
+    opens: [{ commands: [{ args: ['delete', 'poddisruptionbudget/weak', '-n', 'shop'] }] }],
+  });
+});

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import {
+  MOVE,
+  MOVE_OWNER_ANNOTATION,
+  PLACEHOLDER_FOR_ANNOTATION,
+} from '../../../../core/api/ordinal/move-record.ts';
+import { buildSet } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { explainSet } from './explain-set.ts';
+import { buildFacts } from '../facts.fixture.ts';
+
+function reasonWith(annotations: Record<string, string>) {
+  const set = buildSet({ replicas: 0 });
+  return explainSet({ ...set, metadata: { ...set.metadata, annotations } }, buildFacts({}))
+    .waits[0];
+}
+
+test('the source of a move names the stopped member and the command that resumes the move', () => {
+  const stopped = { ordinals: [1], nodes: [] };
+  const record = { to: '--x', awayUid: 'b', own: { replicas: 3 }, atHome: 2, shared: [], stopped };
+  const reason = reasonWith({ [MOVE]: JSON.stringify(record) });
+  expect(reason?.message).toMatch(/moved so far: web-2; stopped.*: web-1$/);
+  expect(reason?.opens[0]?.commands[0]?.args.at(-1)).toBe('--to=--x');
+});
+
+test.each([
+  ['MoveUnderWay', { [PLACEHOLDER_FOR_ANNOTATION]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
+  ['Moved', { [PLACEHOLDER_FOR_ANNOTATION]: 'a' }],
+  ['MoveDamaged', { [MOVE]: '{' }],
+])('other sets of a move report %s', (reason, annotations) => {
+  expect(reasonWith(annotations)?.reason).toBe(reason);
+});

@@ -1,0 +1,66 @@
+// Explains a set that `ordinal move` is moving or has moved away. From its spec alone, such a set
+// would look healthy.
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  annotationOf,
+  requiredOrdinalsOf,
+  membersOnSide,
+  MOVE,
+  MOVE_OWNER_ANNOTATION,
+} from '../../../../core/api/ordinal/move-record.ts';
+import {
+  podNameOf,
+  recordOf,
+  PLACEHOLDER_FOR_ANNOTATION,
+  type MoveRecord,
+} from '../../../../core/api/ordinal/move-record.ts';
+import { kubectl, objectArguments, type Command } from '../command.ts';
+import { listed, makeReason, type Reason } from '../reason.ts';
+
+export function explainMove(set: AnySet): Reason | undefined {
+  const record = recordOf(set);
+  if (record === 'unreadable') {
+    return makeReason('MoveDamaged', {
+      message: `a move was begun, but its annotation ${MOVE} cannot be read`,
+      opens: 'repair the annotation as docs/guides/move.md describes:',
+      commands: [kubectl('get', set, '-o', 'yaml')],
+    });
+  }
+  if (record) return explainSource(set, record);
+  if (annotationOf(set, PLACEHOLDER_FOR_ANNOTATION) === undefined) return undefined;
+  if (annotationOf(set, MOVE_OWNER_ANNOTATION) !== undefined) {
+    return makeReason('MoveUnderWay', {
+      message: 'a move to this cluster is under way; the other members are in the source cluster',
+      opens: 'if `ordinal move` is no longer running, run it again in the source cluster',
+    });
+  }
+  const isApplied = requiredOrdinalsOf(set).length > 0;
+  return makeReason('Moved', {
+    message:
+      'a move has taken its members to another cluster, and its PVCs here have old data' +
+      (isApplied ? '; it was applied or scaled since then, but its pods must not start' : ''),
+    opens:
+      'use the other cluster, return with `ordinal move --back`, or delete the set and its PVCs',
+  });
+}
+
+function explainSource(set: AnySet, record: MoveRecord): Reason {
+  const pods = (ordinals: readonly number[]) => listed(ordinals.map((one) => podNameOf(set, one)));
+  const moved = membersOnSide(record, 'away');
+  const facts = [
+    `a move to ${record.to} is under way`,
+    moved.length > 0 && `moved so far: ${pods(moved)}`,
+    record.stopped && `stopped, and down in both clusters: ${pods(record.stopped.ordinals)}`,
+  ];
+  // The form `--to=VALUE` keeps an arbitrary value in the annotation from being parsed as an
+  // option.
+  const resume: Command = {
+    program: 'ordinal',
+    args: ['move', ...objectArguments(set), `--to=${record.to}`],
+  };
+  return makeReason('MoveUnderWay', {
+    message: facts.filter(Boolean).join('; '),
+    opens: 'if the command is no longer running, resume the move, or reverse it by adding --back:',
+    commands: [resume],
+  });
+}

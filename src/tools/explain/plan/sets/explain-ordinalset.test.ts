@@ -1,0 +1,86 @@
+// What `why` and `plan` report for the waits that only an OrdinalSet has, and for oversized sets.
+import { expect, it } from 'vitest';
+import type { Pod, StatefulSet } from '../../../../core/api/generated/types.ts';
+import type { AnySet, AnySetSpec, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
+import { withDefaults } from '../../../../core/api/ordinal/ordinalset-defaults.ts';
+import { formatTime } from '../../../../core/base/pure/time.ts';
+import { buildNode } from '../../../../cluster/controllers/scheduler/plan/cluster.fixture.ts';
+import { buildOrdinalSet } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { buildSet, NOW_MS } from '../../../../statefulset/controller/plan/testing/set-builder.ts';
+import { explainSet } from './explain-set.ts';
+import { buildFacts, commandsFor, memberOf, observed, said } from '../facts.fixture.ts';
+import { forecastSet } from '../forecast/forecast-set.ts';
+
+const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
+const hook = { command: ['true'] };
+const leader = { selector: { matchLabels: { role: 'primary' } } };
+
+function setOf(spec: Partial<AnySetSpec>, status: Partial<AnySetStatus> = {}): StatefulSet {
+  const set = observed(buildOrdinalSet(spec) as StatefulSet);
+  return read({
+    ...set,
+    status: { replicas: 3, ...set.status, ...status },
+  } as AnySet) as StatefulSet;
+}
+
+const marked = (pod: Pod, marks: Partial<Pod['metadata']>): Pod => ({
+  ...pod,
+  metadata: { ...pod.metadata, ...marks, labels: { ...pod.metadata.labels, ...marks.labels } },
+});
+
+it('OS-328: names the member that is being verified, and its failure', () => {
+  const set = setOf({ replicas: 2, hooks: { verify: hook } }, { currentRevision: 'web-old' });
+  const [old, updated] = [memberOf(set, 0, { revision: 'web-old' }), memberOf(set, 1)];
+  expect(said(set, { pods: [old, updated] })).toEqual([
+    'web-0 ready: UpdateOrder',
+    'web-1 ready: MemberVerifies',
+  ]);
+  const annotations = { 'apps.ordinal.dev/verify-failed': 'web-new: exit code 1: no rows' };
+  const pods = [old, marked(updated, { annotations })];
+  expect(explainSet(set, buildFacts({ pods })).members[1]?.waits).toMatchObject([
+    { message: 'hooks.verify failed in web-1: exit code 1: no rows', byItself: false },
+  ]);
+});
+
+it('OS-327: offers to delete an adopted pod in which a hook is due, and plan stops there', () => {
+  const set = setOf({ replicas: 0, hooks: { leave: hook } });
+  const pods = [memberOf(set, 0, { revision: 'foreign' })];
+  expect(said(set, { pods })).toEqual(['web-0 ready: HookRefused']);
+  expect(commandsFor(set, 0, { pods })).toEqual(['kubectl delete pod/web-0 -n shop']);
+  const { stuck } = forecastSet({ live: set, wanted: set }, buildFacts({ pods })).rollout;
+  expect(stuck).toMatchObject([{ how: expect.stringContaining('not created from a revision') }]);
+});
+
+it('OS-329: names the hand-over of a leader on a cordoned node', () => {
+  const set = setOf({ replicas: 2, leader, hooks: { handOver: hook } });
+  const pods = [
+    marked(memberOf(set, 0), { labels: { role: 'primary' } }),
+    memberOf(set, 1, { spec: { nodeName: 'b' } }),
+  ];
+  const nodes = [{ ...buildNode('a'), spec: { unschedulable: true } }, buildNode('b')];
+  expect(said(set, { pods, nodes })).toEqual(['web-0 ready: LeaderCordoned', 'web-1 ready']);
+});
+
+it('OS-326: knows from the status that a scale-down waits for an election', () => {
+  const lostTime = formatTime(NOW_MS - 5000);
+  const set = setOf({ replicas: 1, leader }, { leader: { name: 'web-0', lostTime } });
+  const pods = [memberOf(set, 0), memberOf(set, 1)];
+  expect(said(set, { pods })).toEqual(['web-0 ready', 'web-1 ready: LeaderBroken']);
+});
+
+it('OS-105: reports the error of a sync that keeps failing', () => {
+  const conditions = [{ type: 'SyncFailed', status: 'True', message: 'it is forbidden' }];
+  const { waits } = explainSet(setOf({ replicas: 0 }, { conditions }), buildFacts());
+  expect(waits).toMatchObject([
+    { reason: 'SyncFailed', message: expect.stringContaining('it is forbidden') },
+  ]);
+});
+
+it.each([
+  observed(buildSet({ replicas: 2_000_000_000 })),
+  setOf({ replicas: 2_000_000_000, ordinals: { removed: [1] } }),
+])('OS-107: a $kind of two billion members is reported as invalid', (set) => {
+  expect(explainSet(set, buildFacts()).waits).toMatchObject([{ reason: 'InvalidSpec' }]);
+  const { stuck } = forecastSet({ live: undefined, wanted: set }, buildFacts()).rollout;
+  expect(stuck).toMatchObject([{ how: expect.stringContaining('at most 100000 members') }]);
+});

@@ -1,0 +1,280 @@
+// Explains why a StatefulSet has not converged. The planner reports what waits for what. For
+// members that wait for no other member, the reason is sought outside the set.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { findCondition } from '../../../../core/api/meta/conditions.ts';
+import { helmReleaseOf, helmRollbackText } from '../../../../core/api/meta/helm-release.ts';
+import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { reportedStall, type Stall } from '../../../../core/api/ordinal/accepted-spec.ts';
+import { isDivided, type AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { validationErrorsOf } from '../../../../core/api/ordinal/ordinalset-validation.ts';
+import {
+  ordinalOf,
+  parsePodName,
+  podNameOf,
+  revisionOf,
+} from '../../../../statefulset/controller/plan/identity.ts';
+import { desiredOrdinals } from '../../../../statefulset/controller/plan/ordinals.ts';
+import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import type { Plan, Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import {
+  nameCollisionsOf,
+  sharedClaims,
+} from '../../../../statefulset/controller/plan/volumes/same-claims.ts';
+import { severalLeaders } from '../../../../statefulset/controller/plan/rollout/conditions.ts';
+import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { kubectl } from '../command.ts';
+import { isClaimOfSet, notesOnReleasedVolumes } from '../volumes/deleted-claims.ts';
+import { membersOf, runningSet, snapshotOf } from './engine-view.ts';
+import { notesOnBudgets } from './explain-budgets.ts';
+import { explainCreation } from './explain-creation.ts';
+import { explainWait, blocksOnlyOwnPod } from './explain-gate.ts';
+import { explainOldData, notesOnLeaving } from './explain-leaving.ts';
+import { explainMove } from './explain-move.ts';
+import { explainPeerDnsWait } from '../network/explain-peers.ts';
+import { explainPod, stateOf, stateSince } from '../pods/explain-pod.ts';
+import { explainRollback } from './explain-rollback.ts';
+import { explainSetService } from '../network/explain-set-service.ts';
+import { explainSetWaits } from './explain-whole.ts';
+import type { Facts } from '../facts.ts';
+import { withHelmRemedies } from '../helm-remedies.ts';
+import { explainDivided } from '../kinds/explain-divided.ts';
+import { mergeMembers } from './merge-members.ts';
+import { explainOutdated } from './outdated-pods.ts';
+import {
+  makeReason,
+  severityOf,
+  type Explained,
+  type MemberReport,
+  type Reason,
+} from '../reason.ts';
+import { explainReplacement, isStuck } from './replacement.ts';
+
+/** Explains what each member of a set waits for. The function is pure. */
+export function explainSet(set: AnySet, facts: Facts): ExplainedSet {
+  return withHelmRemedies(set, withRivals(set, facts, explainMembers(set, facts)));
+}
+
+function withRivals(
+  { status = { replicas: 0 } }: AnySet,
+  { nowMs }: Facts,
+  explained: ExplainedSet,
+): ExplainedSet {
+  const rivals = severalLeaders(status, nowMs);
+  if (!rivals) return explained;
+  const reason = makeReason(rivals.reason, {
+    message: rivals.message,
+    since: status.leader?.rivalsTime,
+    opens:
+      'stop the clients, and ask the database which member has the data to keep; if only one member leads, correct spec.leader.selector',
+  });
+  const severity = explained.severity === 'down' ? 'down' : 'degraded';
+  return { ...explained, severity, waits: [reason, ...explained.waits], isSettled: false };
+}
+
+type ExplainedSet = Explained & { readonly isSettled: boolean };
+
+function explainMembers(set: AnySet, facts: Facts): ExplainedSet {
+  const faults = [
+    ...validationErrorsOf(set),
+    ...(set.kind === 'OrdinalSet' ? claimFaults(set, facts) : []),
+  ];
+  const stall =
+    faults.length > 0
+      ? { reason: 'InvalidSpec' as const, message: faults.join('; ') }
+      : reportedStall(set);
+  // A divided set explains a missing link better, together with its clusters.
+  if (stall && (faults.length > 0 || !isDivided(set))) return explainStalled(set, stall, facts);
+  if (isDivided(set)) return explainDivided(set, facts);
+  const snapshot = snapshotOf(set, facts);
+  const decided = plan(snapshot);
+  const pods = new Map(snapshot.pods.map((pod) => [ordinalOf(pod), pod]));
+  const gates = gatesByOrdinal(snapshot, decided, facts);
+  const creations = creationsOf(snapshot, decided, facts);
+  const outdated = explainOutdated(snapshot, facts);
+  const owing = decided.waits.flatMap((wait) =>
+    wait.gate === 'LeaveNeedsPod' ? rangeOf(wait).first : [],
+  );
+  const reports = ordinalsOf(set, [...pods.keys(), ...owing]).map((ordinal): MemberReport => {
+    const pod = pods.get(ordinal);
+    const own = pod ? explainMember(pod, snapshot, facts) : (creations.get(ordinal) ?? []);
+    const overriding = outdated.get(ordinal);
+    // A pod that blocks its own replacement is not reported as waiting for others.
+    const others = own.some(isStuck) ? [] : (gates.get(ordinal) ?? []);
+    const state = stateOf(pod);
+    const since = pod && state !== 'ready' ? stateSince(pod) : undefined;
+    return {
+      object: podObject(podNameOf(set, ordinal)),
+      ordinals: { first: ordinal, last: ordinal },
+      state,
+      ...(since === undefined ? {} : { since }),
+      waits: overriding
+        ? [overriding, ...(pod ? explainPod(pod, facts) : [])]
+        : [...own, ...others],
+    };
+  });
+  const members = mergeMembers(reports);
+  const whole = explainSetWaits(snapshot, decided);
+  const isQuiet = whole.length === 0 && members.every((member) => member.waits.length === 0);
+  const service = explainSetService(set, facts, isQuiet);
+  const peers = explainPeerDnsWait(snapshot, members, facts);
+  const move = explainMove(set);
+  const released = notesOnReleasedVolumes(
+    namespaceOf(set),
+    (name) => isClaimOfSet(set, name),
+    facts,
+  );
+  const notes = [...notesOnFailure(set), ...peers.notes, ...released];
+  notes.push(...notesOnLeaving(snapshot, decided.waits), ...notesOnBudgets(snapshot));
+  const waits = [...(move ? [move] : []), ...whole, ...(service ? [service] : []), ...peers.waits];
+  return {
+    object: `${set.kind}/${nameOf(set)}`,
+    namespace: namespaceOf(set),
+    severity: severityOfSet(waits, members),
+    summary: summaryOf(snapshot, reports),
+    waits,
+    members,
+    ...(notes.length > 0 && { notes }),
+    isSettled: waits.length === 0 && members.every((member) => member.waits.length === 0),
+  };
+}
+
+/**
+ * Reports an exceeded progress deadline. It is only a note, because the members' reasons name the
+ * cause.
+ */
+function notesOnFailure(set: AnySet): string[] {
+  const progress = findCondition(set.status?.conditions, 'Progressing');
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return [];
+  const release = helmReleaseOf(set);
+  const rollback = release ? helmRollbackText(set, release) : '`ordinal rollout undo`';
+  const remedy = `fix the cause, or roll back with ${rollback}`;
+  return [`the rollout has failed, because ${progress.message}; ${remedy}`];
+}
+
+function severityOfSet(waits: readonly Reason[], members: readonly MemberReport[]) {
+  const all = [...waits, ...members.flatMap((member) => member.waits)];
+  return severityOf(all, members.length === 0 || members.some(({ state }) => state === 'ready'));
+}
+
+/** OS-409: two sets whose claims have the same names would share volumes. */
+function claimFaults(set: AnySet, { sets = [] }: Facts): string[] {
+  return nameCollisionsOf(set).flatMap((collision) =>
+    sets
+      .filter((other) => nameOf(other) === collision.set)
+      .flatMap((other) => sharedClaims(set, collision, other) ?? []),
+  );
+}
+
+/** The controller only repairs a set whose last edit it has not accepted (OS-109). */
+function explainStalled(set: AnySet, stall: Stall, facts: Facts) {
+  const reports = membersOf(set, facts.pods).map((pod): MemberReport => {
+    const ordinal = ordinalOf(pod);
+    const ordinals = { first: ordinal, last: ordinal };
+    const waits = explainPod(pod, facts);
+    return { object: podObject(nameOf(pod)), ordinals, state: stateOf(pod), waits };
+  });
+  const ready = reports.filter(({ state }) => state === 'ready').length;
+  const reason = makeReason('InvalidSpec', {
+    message: `${stall.reason === 'InvalidSpec' ? `${invalidText(set)}: ` : ''}${stall.message}`,
+    opens:
+      stall.reason === 'InvalidSpec'
+        ? 'correct the spec:'
+        : 'remove that cause, or correct the spec:',
+    commands: [kubectl('edit', editedObjectOf(set))],
+  });
+  return {
+    object: `${set.kind}/${nameOf(set)}`,
+    namespace: namespaceOf(set),
+    severity: severityOfSet([reason], reports),
+    summary: `${ready} of ${desiredOrdinals(runningSet(set, facts)).count} ready`,
+    waits: [reason],
+    members: mergeMembers(reports.toSorted((a, b) => a.ordinals.first - b.ordinals.first)),
+    isSettled: false,
+  };
+}
+
+/** An operator would revert an edit of its set, after that has restarted a member. */
+function editedObjectOf(set: AnySet) {
+  const { apiVersion = '', kind, name } = controllerOf(set) ?? {};
+  return kind ? { apiVersion, kind, metadata: { namespace: namespaceOf(set), name } } : set;
+}
+
+const invalidText = ({ status }: AnySet) =>
+  status?.accepted
+    ? 'its last edit is not carried out, and lost pods are recreated as they were'
+    : 'its spec is invalid, so the controller does not reconcile it';
+
+/** The existing and the desired ordinals, ascending. */
+function ordinalsOf(set: AnySet, others: readonly number[]): number[] {
+  const { count, ordinalAt } = desiredOrdinals(set);
+  const wanted = Array.from({ length: count }, (_, index) => ordinalAt(index));
+  return [...new Set([...wanted, ...others])].toSorted((left, right) => left - right);
+}
+
+function explainMember(pod: Pod, snapshot: Snapshot, facts: Facts): Reason[] {
+  const reasons = [...explainOldData(pod, snapshot), ...explainPod(pod, facts)];
+  return (
+    explainRollback(pod, reasons, { snapshot, facts }) ?? explainReplacement(pod, reasons, snapshot)
+  );
+}
+
+/**
+ * Maps each ordinal to the reasons why the controller makes that pod wait, apart from the pod's own
+ * state.
+ */
+function gatesByOrdinal(snapshot: Snapshot, { waits }: Plan, facts: Facts): Map<number, Reason[]> {
+  const found = new Map<number, Reason[]>();
+  for (const wait of waits) {
+    const reason = troubleOfHelper(wait, facts) ?? explainWait(snapshot, wait);
+    if (!reason) continue;
+    const { first, last } = rangeOf(wait);
+    for (let ordinal = first; ordinal <= last; ordinal++) {
+      // A pod whose update waits for that same pod is explained in replacement.ts.
+      const isItself = wait.waitsFor.object === podObject(podNameOf(snapshot.set, ordinal));
+      if (isItself && !blocksOnlyOwnPod(wait.gate)) continue;
+      found.set(ordinal, [...(found.get(ordinal) ?? []), reason]);
+    }
+  }
+  return found;
+}
+
+/** OS-404: why the helper pod of a migration cannot continue by itself, if that is so. */
+function troubleOfHelper({ gate, waitsFor }: Wait, facts: Facts): Reason | undefined {
+  if (gate !== 'VolumeMigrates') return undefined;
+  const pod = facts.pods.find((one) => podObject(nameOf(one)) === waitsFor.object);
+  const trouble = pod && explainPod(pod, facts).find(({ byItself }) => !byItself);
+  if (!trouble) return undefined;
+  const helper = `the pod ${nameOf(pod)}, which copies its volume to another storage class`;
+  return { ...trouble, message: `it is waiting for ${helper}: ${trouble.message}` };
+}
+
+function rangeOf({ object, ordinals }: Wait): { first: number; last: number } {
+  if (ordinals) return ordinals;
+  const { ordinal } = parsePodName(object.slice(object.indexOf('/') + 1));
+  return { first: ordinal, last: ordinal };
+}
+
+/** The reasons, by ordinal, why pods that no gate blocks are still missing. */
+function creationsOf(snapshot: Snapshot, { stages }: Plan, facts: Facts): Map<number, Reason[]> {
+  const found = new Map<number, Reason[]>();
+  for (const { ordinal, actions } of stages.flatMap(({ tasks }) => tasks)) {
+    for (const action of actions) {
+      if (action.type !== 'create-pod' || action.claims.terminating.length > 0) continue;
+      const creation = { pod: action.pod, claims: action.claims.create };
+      found.set(ordinal, [explainCreation(snapshot, creation, facts)]);
+    }
+  }
+  return found;
+}
+
+/** `1 of 3 ready, 2 of 3 updated`. */
+function summaryOf({ set, revisions, pods }: Snapshot, reports: readonly MemberReport[]): string {
+  const { count: wanted, indexOf } = desiredOrdinals(set);
+  const isWanted = ({ ordinals }: MemberReport) => indexOf(ordinals.first) >= 0;
+  const ready = reports.filter((report) => report.state === 'ready' && isWanted(report)).length;
+  const update = nameOf(revisions.update);
+  const members = pods.filter((pod) => indexOf(ordinalOf(pod)) >= 0);
+  const updated = members.filter((pod) => revisionOf(pod) === update).length;
+  const isUpdating = pods.some((pod) => revisionOf(pod) !== update);
+  return `${ready} of ${wanted} ready${isUpdating ? `, ${updated} of ${wanted} updated` : ''}`;
+}

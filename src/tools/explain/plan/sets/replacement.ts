@@ -1,0 +1,106 @@
+// A well-known problem of StatefulSets: an unready pod is not replaced when its template is
+// corrected, because the set waits for that very pod. The planner is asked whether this is the
+// case.
+import type { Pod } from '../../../../core/api/generated/types.ts';
+import { controllerOf, nameOf } from '../../../../core/api/meta/object.ts';
+import { revisionForNewPod } from '../../../../statefulset/controller/plan/new-pod.ts';
+import { ordinalOf, revisionOf } from '../../../../statefulset/controller/plan/identity.ts';
+import { plan } from '../../../../statefulset/controller/plan/plan.ts';
+import type { Snapshot, Wait } from '../../../../statefulset/controller/plan/snapshot.ts';
+import { podObject } from '../../../../statefulset/controller/plan/waits/waits.ts';
+import { kubectl, rolloutCommand } from '../command.ts';
+import { makeReason, type Reason, type Step } from '../reason.ts';
+
+const STUCK = 'StuckRollout';
+
+/** Adds the manual steps that are needed when the fix is a template change. */
+export function explainReplacement(
+  pod: Pod,
+  reasons: readonly Reason[],
+  snapshot: Snapshot,
+): Reason[] {
+  const broken = reasons.find(({ ofTemplate, byItself }) => ofTemplate === true && !byItself);
+  if (!broken) return [...reasons];
+  if (hasNewTemplate(pod, snapshot)) {
+    if (!holdsItself(pod, snapshot)) return [...reasons];
+    const stuck = makeReason(STUCK, {
+      message:
+        'it has an old template, and the set waits for it to become ready before updating it',
+      opens: 'delete the pod; it is recreated with the new template:',
+      commands: [kubectl('delete', pod)],
+    });
+    const opens = [{ how: 'the new template may already fix this', commands: [] }];
+    return [stuck, ...reasons.map((reason) => (reason === broken ? { ...reason, opens } : reason))];
+  }
+  const steps = stepsAfter(pod, snapshot);
+  return reasons.map((reason) =>
+    reason === broken ? { ...reason, opens: [...reason.opens, ...steps] } : reason,
+  );
+}
+
+export const isStuck = ({ reason }: Reason) => reason === STUCK;
+
+/** Suggests a rollback if possible, and the pod deletion that a corrected template requires. */
+function stepsAfter(pod: Pod, snapshot: Snapshot): Step[] {
+  const { set, revisions } = snapshot;
+  const { current, update } = revisions;
+  const isRolling = nameOf(current) !== nameOf(update) && revisionOf(pod) === nameOf(update);
+  const undo: Step = {
+    how: 'or roll back to the previous template:',
+    commands: [rolloutCommand('undo', set)],
+  };
+  const deletion = {
+    how:
+      'after you fix the template, delete this pod, because the set ' +
+      'does not replace a pod that is not ready:',
+    commands: [kubectl('delete', pod)],
+  };
+  // An operator would restore its template.
+  const canUndo = isRolling && !controllerOf(set);
+  return [...(canUndo ? [undo] : []), ...(needsDeletion(pod, snapshot) ? [deletion] : [])];
+}
+
+/** True if the set would not replace this broken pod after a change of its template. */
+export const needsDeletion = (pod: Pod, snapshot: Snapshot): boolean =>
+  holdsItself(pod, withNextTemplate(snapshot));
+
+/** Whether the pod would be recreated from a different revision. */
+function hasNewTemplate(pod: Pod, { set, revisions }: Snapshot): boolean {
+  return revisionOf(pod) !== nameOf(revisionForNewPod(set, ordinalOf(pod), revisions));
+}
+
+/** Caches the waiting updates of each snapshot, because a set may have a thousand broken pods. */
+const heldUpdates = new WeakMap<Snapshot, readonly Wait[]>();
+const nextSnapshots = new WeakMap<Snapshot, Snapshot>();
+
+/** Whether the broken pod's update waits for that same pod to be ready, which is a deadlock. */
+function holdsItself(pod: Pod, snapshot: Snapshot): boolean {
+  const object = podObject(nameOf(pod));
+  const ordinal = ordinalOf(pod);
+  const held =
+    heldUpdates.get(snapshot) ??
+    plan(snapshot).waits.filter(({ gate }) => gate === 'ScalingFirst' || isUpdateGate(gate));
+  heldUpdates.set(snapshot, held);
+  return held.some(
+    ({ gate, waitsFor, ordinals }) =>
+      // `ScalingFirst` waits for all members, and the other gates for a specific one.
+      (gate === 'ScalingFirst' || waitsFor.object === object) &&
+      ordinals !== undefined &&
+      ordinals.first <= ordinal &&
+      ordinal <= ordinals.last,
+  );
+}
+
+const isUpdateGate = (gate: string) => gate === 'UpdateOrder' || gate === 'UpdateBudget';
+
+/** The set after its template was changed once more. */
+function withNextTemplate(snapshot: Snapshot): Snapshot {
+  const known = nextSnapshots.get(snapshot);
+  if (known) return known;
+  const { revisions } = snapshot;
+  const metadata = { ...revisions.update.metadata, name: `${nameOf(revisions.update)}-next` };
+  const update = { ...revisions.update, metadata };
+  const next = { ...snapshot, revisions: { ...revisions, update } };
+  nextSnapshots.set(snapshot, next);
+  return next;
+}

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../../../core/api/generated/types.ts';
+import { buildSetWithClaims } from '../../../../statefulset/controller/plan/testing/rules-test-kit.ts';
+import { isClaimOfSet, terminatingClaimWarnings } from './deleted-claims.ts';
+import { build, secondsAgo, textAbout } from '../objects.fixture.ts';
+
+const claimOf = (phase: string, metadata = {}) =>
+  build<PersistentVolumeClaim>('PersistentVolumeClaim', 'data', {
+    metadata,
+    spec: { volumeName: 'old' },
+    status: { phase },
+  });
+const volumeOf = (namespace: string) =>
+  build<PersistentVolume>('PersistentVolume', 'old', {
+    spec: { persistentVolumeReclaimPolicy: 'Retain', claimRef: { namespace, name: 'data' } },
+  });
+
+test('a PVC that only a pod holds loses its data, unless its volume is retained', () => {
+  const deleted = [claimOf('Bound', { deletionTimestamp: secondsAgo(5) })];
+  expect(terminatingClaimWarnings([claimOf('Bound')], 'db-0')).toEqual([]);
+  expect(terminatingClaimWarnings(deleted, 'db-0')[0]).toContain('stops db-0. Its data is deleted');
+  expect(terminatingClaimWarnings(deleted, 'db-0', [volumeOf('shop')])[0]).toContain(
+    'old is retained',
+  );
+});
+
+test('the way back to a retained volume keeps the data of the new PVC', () => {
+  const about = (claim: PersistentVolumeClaim, namespace = 'shop') =>
+    textAbout(claim, { claims: [claim], releasedVolumes: [volumeOf(namespace)] });
+  const back = 'run `ordinal reassign pv/old --to data -n shop`';
+  expect(about(claimOf('Pending'))).toContain(`again, ${back}`);
+  expect(about(claimOf('Bound'))).toContain(`pvc/data --to data-newer -n shop\`, and ${back}`);
+  expect(about(claimOf('Bound'), 'other')).not.toContain('Released');
+});
+
+test('a set knows the PVCs of its members by their names', () => {
+  const names = ['data-web-7', 'data-web', 'data-web-x-0', 'other-web-0'];
+  expect(names.filter((name) => isClaimOfSet(buildSetWithClaims(), name))).toEqual(['data-web-7']);
+});

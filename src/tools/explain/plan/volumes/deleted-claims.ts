@@ -1,0 +1,66 @@
+// Explains a deleted PVC: a running pod first keeps it terminating, and then its volume may be
+// retained.
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
+import { parsePodName } from '../../../../statefulset/controller/plan/identity.ts';
+import type { Facts } from '../facts.ts';
+
+/** Warns about terminating PVCs, which disappear as soon as the change stops `pods`. */
+export function terminatingClaimWarnings(
+  claims: readonly PersistentVolumeClaim[],
+  pods: string,
+  volumes: Facts['volumes'] = [],
+): string[] {
+  return claims.filter(isTerminating).map((claim) => {
+    const name = claim.spec?.volumeName ?? '';
+    const fate = isRetained(claim, volumes)
+      ? `Its volume ${name} is retained, but no new pod gets it until you run \`ordinal reassign pv/${name}\``
+      : `Its data is deleted with it, unless you first set the reclaim policy of PersistentVolume ${name} to Retain`;
+    return `warning: PVC ${nameOf(claim)} is being deleted, and exists only until this change stops ${pods}. ${fate}.`;
+  });
+}
+
+/** Those of `terminatingClaimWarnings` whose volumes are deleted with their PVCs. */
+export const terminatingClaimLosses: typeof terminatingClaimWarnings = (
+  claims,
+  pods,
+  volumes = [],
+) =>
+  terminatingClaimWarnings(
+    claims.filter((claim) => !isRetained(claim, volumes)),
+    pods,
+  );
+
+const isRetained = ({ spec }: PersistentVolumeClaim, volumes: NonNullable<Facts['volumes']>) =>
+  volumes.find((one) => nameOf(one) === spec?.volumeName)?.spec?.persistentVolumeReclaimPolicy ===
+  'Retain';
+
+export function isClaimOfSet(set: AnySet, claim: string): boolean {
+  const { parent, ordinal } = parsePodName(claim);
+  const prefixes = set.spec?.volumeClaimTemplates?.map((one) => `${nameOf(one)}-${nameOf(set)}`);
+  return ordinal >= 0 && (prefixes ?? []).includes(parent);
+}
+
+/**
+ * Names the retained volumes whose deleted PVC matches `isMeant`, and says how to get each back.
+ */
+export function notesOnReleasedVolumes(
+  namespace: string,
+  isMeant: (claim: string) => boolean,
+  { releasedVolumes = [], claims = [] }: Facts,
+): string[] {
+  return releasedVolumes.flatMap((volume) => {
+    const { name = '', namespace: place } = volume.spec?.claimRef ?? {};
+    if (place !== namespace || !isMeant(name)) return [];
+    const present = claims.find((one) => nameOf(one) === name && namespaceOf(one) === namespace);
+    const reassign = (from: string, to: string) =>
+      `\`ordinal reassign ${from} --to ${to} -n ${namespace}\``;
+    const back = reassign(`pv/${nameOf(volume)}`, name);
+    const how =
+      present?.status?.phase === 'Bound'
+        ? `stop the pods that use the new PVC, keep its data with ${reassign(`pvc/${name}`, `${name}-newer`)}, and run ${back}`
+        : `run ${back}`;
+    return `PersistentVolume ${nameOf(volume)} is Released, and has the data of an earlier PVC ${name}. To use that data again, ${how}`;
+  });
+}

@@ -1,0 +1,259 @@
+// Explains why a PVC is unbound or stuck in deletion.
+import type {
+  PersistentVolumeClaim,
+  PersistentVolumeClaimCondition,
+  Pod,
+  StorageClass,
+} from '../../../../core/api/generated/types.ts';
+import { controllerOf, isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
+import { classOf, waitsForConsumer } from '../../../../core/api/storage/match-volume.ts';
+import { capacityOf } from '../../../../core/api/storage/volume-usage.ts';
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import { defaultClassOf } from '../../../../cluster/controllers/persistentvolume/plan/plan-claim.ts';
+import { SELECTED_NODE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { newestWarning, type Facts } from '../facts.ts';
+import {
+  applyCommand,
+  type Command,
+  kubectl,
+  plainKubectl,
+  patchCommand,
+  removeFinalizersCommand,
+  safeNameArgument,
+} from '../command.ts';
+import { pendingResize } from './pending-resize.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import { isUp } from '../../../../core/workload/plan/working-pods.ts';
+
+const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
+
+/** Returns undefined if the PVC is bound and healthy, or only waits for its pod. */
+export function explainClaim(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  if (isTerminating(claim)) return explainDeletion(claim, facts);
+  const phase = claim.status?.phase;
+  if (phase === 'Bound') return explainGrowth(claim, facts);
+  const since = claim.metadata.creationTimestamp;
+  const volume = claim.spec?.volumeName ?? '';
+  if (phase === 'Lost') {
+    const users = facts.pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
+    const rescue = users.some(isUp) ? 'first copy what its pod can still read. Then ' : '';
+    return makeReason('VolumeLost', {
+      message: `the volume ${volume} of PVC ${nameOf(claim)} no longer exists, and its data is lost`,
+      since,
+      opens: `${rescue}restore a backup, or delete this PVC and its pod, which is down until it has an empty PVC:`,
+      commands: [
+        kubectl('delete', claim, '--wait=false'),
+        ...users.map((pod) => kubectl('delete', pod)),
+      ],
+    });
+  }
+  return explainUnbound(claim, facts);
+}
+
+function explainUnbound(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  const since = claim.metadata.creationTimestamp;
+  const warning = newestWarning(facts, claim);
+  const said = warning?.message ? `: ${warning.message.trim().replaceAll('\n', ' ')}` : '';
+  const volume = claim.spec?.volumeName ?? '';
+  if (volume !== '') {
+    return makeReason('VolumeNotBound', {
+      message: `PVC ${nameOf(claim)} refers to the volume ${volume}, which is not bound to it${said}`,
+      since,
+      opens: 'check that this volume exists, is available and matches the PVC:',
+      commands: [plainKubectl('describe', 'pv', safeNameArgument(volume))],
+    });
+  }
+  const className = classOf(claim);
+  if (className === '') return explainNoClass(claim, facts);
+  const storageClass = facts.storageClasses?.find((item) => nameOf(item) === className);
+  if (facts.storageClasses && !storageClass) return explainUnknownClass(claim, facts);
+  const selected = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
+  if (waitsForConsumer(storageClass) && selected === '') return undefined;
+  const provisioner = storageClass?.provisioner ?? 'its provisioner';
+  if (provisioner === NO_PROVISIONER) return explainNoProvisioner(claim, className);
+  return makeReason('VolumeNotProvisioned', {
+    message: `PVC ${nameOf(claim)} is waiting for a volume from ${provisioner}${said}`,
+    since,
+    opens:
+      said === ''
+        ? `wait for ${provisioner}, and check that it is running:`
+        : `${provisioner} will retry; see the events of the PVC:`,
+    byItself: warning === undefined,
+    commands: [kubectl('describe', claim)],
+  });
+}
+
+/** Explains a PVC that no volume matches and whose class has no provisioner. */
+function explainNoProvisioner(claim: PersistentVolumeClaim, className: string): Reason {
+  return makeReason('NoVolume', {
+    message:
+      `no volume of class ${className} matches PVC ` +
+      `${nameOf(claim)}, and the class has no provisioner`,
+    since: claim.metadata.creationTimestamp,
+    opens: `create a PersistentVolume of class ${className} that is at least as large as the PVC`,
+    commands: [plainKubectl('get', 'pv')],
+  });
+}
+
+function explainNoClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+  const since = claim.metadata.creationTimestamp;
+  const classes = facts.storageClasses ?? [];
+  if (claim.spec?.storageClassName === '') return explainNoProvisioner(claim, '""');
+  const usual = defaultClassOf(classes);
+  const first = classes.find(({ provisioner }) => provisioner !== NO_PROVISIONER) ?? classes[0];
+  if (usual || !first) {
+    return makeReason(usual ? 'ClassComing' : 'NoDefaultClass', {
+      message: usual
+        ? `PVC ${nameOf(claim)} is about to get the default StorageClass ${nameOf(usual)}`
+        : `PVC ${nameOf(claim)} specifies no StorageClass, and the cluster has none`,
+      since,
+      opens: usual
+        ? 'wait for the volume controller'
+        : 'install a volume provisioner and its StorageClass',
+      byItself: usual !== undefined,
+    });
+  }
+  return makeReason('NoDefaultClass', {
+    message: `PVC ${nameOf(claim)} specifies no StorageClass, and none is the default`,
+    since,
+    opens: `mark one as the default (there ${namesOf(classes)}); the PVC then uses it automatically, but the scheduler may take five minutes to try its pod again:`,
+    commands: [
+      patchCommand(first, {
+        metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+      }),
+    ],
+  });
+}
+
+const namesOf = (classes: readonly StorageClass[]) =>
+  classes.length === 1
+    ? `is ${classes.map(nameOf).join()}`
+    : `are ${classes.map(nameOf).join(', ')}`;
+
+function explainUnknownClass(claim: PersistentVolumeClaim, facts: Facts): Reason {
+  const classes = facts.storageClasses ?? [];
+  const known = classes.length === 0 ? 'there is none' : `there ${namesOf(classes)}`;
+  return makeReason('NoSuchClass', {
+    message: `PVC ${nameOf(claim)} requests the StorageClass ${classOf(claim)}, which does not exist`,
+    since: claim.metadata.creationTimestamp,
+    opens:
+      'create this StorageClass, or specify another one in the manifest ' +
+      `(${known}) and have the PVC recreated, which keeps the pods:`,
+    commands: recreationOf(claim, facts),
+  });
+}
+
+/**
+ * The commands that recreate a PVC. A StatefulSet is deleted first, without its pods, because it
+ * would immediately recreate the PVC from its old template.
+ */
+function recreationOf(claim: PersistentVolumeClaim, { pods }: Facts): Command[] {
+  const user = pods.find((pod) => claimNames(pod).includes(nameOf(claim)));
+  const isOfTemplate = user !== undefined && nameOf(claim).endsWith(`-${nameOf(user)}`);
+  const { kind = '', name } = (isOfTemplate ? controllerOf(user) : undefined) ?? {};
+  const [deletion, apply] = [kubectl('delete', claim), applyCommand(claim)];
+  // An OrdinalSet replaces the PVC itself (OS-412). Deleting the PVC is not suggested, because that
+  // could delete the replacement.
+  if (kind === 'OrdinalSet') return [apply];
+  if (kind !== 'StatefulSet') return [deletion, apply];
+  const set = { apiVersion: 'apps/v1', kind, metadata: { ...claim.metadata, name } };
+  return [kubectl('delete', set, '--cascade=orphan'), deletion, apply];
+}
+
+function explainDeletion(claim: PersistentVolumeClaim, { pods }: Facts): Reason {
+  const since = claim.metadata.deletionTimestamp;
+  const users = pods.filter((pod) => claimNames(pod).includes(nameOf(claim)));
+  const [finalizer = ''] = claim.metadata.finalizers ?? [];
+  if (users.length > 0) return explainUse(claim, users);
+  return makeReason('Finalizer', {
+    message:
+      `PVC ${nameOf(claim)} is being ` +
+      `deleted${finalizer && `; the finalizer ${finalizer} blocks the deletion`}`,
+    since,
+    opens: finalizer
+      ? `wait for the controller that added ${finalizer}. Remove the ` +
+        'finalizer only if that controller is permanently gone:'
+      : 'wait for the garbage collector',
+    byItself: finalizer === '' || finalizer.startsWith('kubernetes.io/'),
+    commands:
+      finalizer && !finalizer.startsWith('kubernetes.io/') ? [removeFinalizersCommand(claim)] : [],
+  });
+}
+
+/**
+ * Explains a terminating PVC that pods still use. This is the last chance to keep the data: when
+ * the pods end, the PVC is deleted, and its volume with it.
+ */
+function explainUse(claim: PersistentVolumeClaim, users: readonly Pod[]): Reason {
+  const name = claim.spec?.volumeName ?? '';
+  const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } };
+  const reason = makeReason('ClaimInUse', {
+    message:
+      `PVC ${nameOf(claim)} is being deleted, but is still in ` +
+      `use by ${users.map(nameOf).join(', ')}`,
+    since: claim.metadata.deletionTimestamp,
+    opens: 'its data is deleted with it, unless you retain the volume:',
+    commands:
+      name === ''
+        ? []
+        : [patchCommand(volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })],
+  });
+  const finish = users.some((pod) => controllerOf(pod))
+    ? {
+        how: 'to finish the deletion, scale down or delete the workload that uses the PVC',
+        commands: [],
+      }
+    : {
+        how: 'to finish the deletion, which loses the data unless the volume is retained, delete what uses the PVC:',
+        commands: users.map((pod) => kubectl('delete', pod)),
+      };
+  return { ...reason, opens: [...reason.opens, finish] };
+}
+
+/** Explains the pending expansion of a bound PVC. */
+function explainGrowth(claim: PersistentVolumeClaim, facts: Facts): Reason | undefined {
+  const wanted = claim.spec?.resources?.requests?.['storage'];
+  const condition = claim.status?.conditions?.find(({ type }) =>
+    ['FileSystemResizePending', 'Resizing', 'ControllerResizeError', 'NodeResizeError'].includes(
+      type,
+    ),
+  );
+  if (!condition || condition.status !== 'True') return undefined;
+  if (claim.status?.allocatedResourceStatuses?.['storage']?.endsWith('Infeasible')) {
+    return explainRefusedGrowth(claim, condition);
+  }
+  const needsPod = condition.type === 'FileSystemResizePending';
+  const warning = newestWarning(facts, claim);
+  const resize = pendingResize(claim, facts);
+  const said = warning?.message ?? (needsPod ? undefined : condition.message);
+  return makeReason('VolumeGrows', {
+    message:
+      `the volume of PVC ${nameOf(claim)} is being expanded ` +
+      `to ${wanted}${said ? `: ${said}` : ''}`,
+    since: condition.lastTransitionTime,
+    opens: `wait for the ${needsPod ? 'node to resize the file system' : 'provisioner'}`,
+    ...resize,
+    byItself: warning === undefined && resize?.byItself !== false,
+  });
+}
+
+/**
+ * Explains a rejected expansion. The suggested size is just above the current capacity, because
+ * Kubernetes does not allow lowering the request any further.
+ */
+function explainRefusedGrowth(
+  claim: PersistentVolumeClaim,
+  { message, lastTransitionTime }: PersistentVolumeClaimCondition,
+): Reason {
+  const wanted = claim.spec?.resources?.requests?.['storage'];
+  const size = claim.status?.capacity?.['storage'] ?? '';
+  const storage = `${Math.floor(capacityOf(claim) / 2 ** 20) + 1}Mi`;
+  return makeReason('VolumeCannotGrow', {
+    message:
+      `the volume of PVC ${nameOf(claim)} cannot be expanded ` +
+      `from ${size} to ${wanted}: ${message}`,
+    since: lastTransitionTime,
+    opens: 'request a smaller size, which must be more than the current one:',
+    commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+  });
+}

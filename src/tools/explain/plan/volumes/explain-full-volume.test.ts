@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
+import { explainFullClaim } from './explain-full-volume.ts';
+import type { Facts } from '../facts.ts';
+
+const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+const facts = {
+  nowMs: 0,
+  pods: [
+    {
+      kind: 'Pod',
+      metadata: { namespace: 'shop', name: 'db-0' },
+      spec: { volumes },
+      status: { phase: 'Running' },
+    },
+  ],
+  fills: new Map([['shop/data', { capacityBytes: 2 ** 26, availableBytes: 0 }]]),
+} as unknown as Facts;
+
+function adviceFor(storage: string, conditions: object[] = []) {
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'shop', name: 'data' },
+    spec: { resources: { requests: { storage } } },
+    status: { capacity: { storage: '64Mi' }, conditions },
+  } as PersistentVolumeClaim;
+  return explainFullClaim(claim, 'it', facts)[0]?.opens[0]?.commands[0]?.args.join(' ');
+}
+
+test('the advice for a full volume moves on with each step that the user takes', () => {
+  expect(adviceFor('64Mi')).toContain('"storage":"128Mi"');
+  expect(adviceFor('1Gi')).toBe('describe persistentvolumeclaim/data -n shop');
+  const pending = { type: 'FileSystemResizePending', status: 'True' };
+  expect(adviceFor('1Gi', [pending])).toBe('delete pod/db-0 -n shop');
+});
+
+test('a volume without free inodes is full, whatever room it has', () => {
+  const claim = { metadata: { namespace: 'shop', name: 'data' }, kind: 'PersistentVolumeClaim' };
+  const messagesFor = (inodesFree: number) => {
+    const fill = { capacityBytes: 2 ** 26, availableBytes: 2 ** 25, inodes: 2048, inodesFree };
+    const known = { ...facts, fills: new Map([['shop/data', fill]]) };
+    return explainFullClaim(claim as PersistentVolumeClaim, 'it', known).map((one) => one.message);
+  };
+  expect(messagesFor(0)).toEqual(['it can take no more files: all of its 2048 inodes are used']);
+  expect(messagesFor(500)).toEqual([]);
+});
+
+test('no expansion is advised for a volume that shares a full file system', () => {
+  const fills = new Map([['shop/data', { capacityBytes: 2 ** 36, availableBytes: 0 }]]);
+  const claim = {
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'shop', name: 'data' },
+    status: { capacity: { storage: '64Mi' } },
+  } as unknown as PersistentVolumeClaim;
+  expect(explainFullClaim(claim, 'it', { ...facts, fills })).toMatchObject([
+    { message: expect.stringContaining('shares a file system'), opens: [{ commands: [] }] },
+  ]);
+});

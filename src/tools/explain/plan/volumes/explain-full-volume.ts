@@ -1,0 +1,103 @@
+// Explains full volumes, which are identified by their PVCs.
+import { claimNames } from '../../../../core/api/core/volume/claims-of-pod.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
+import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
+import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
+import { classOf } from '../../../../core/api/storage/match-volume.ts';
+import { sharesFileSystem } from '../../../../core/api/storage/volume-usage.ts';
+import { patchCommand, kubectl } from '../command.ts';
+import { explainBreakage } from '../pods/explain-breakage.ts';
+import type { Facts, ClaimUsageStats } from '../facts.ts';
+import { pendingResize } from './pending-resize.ts';
+import { makeReason, type Reason } from '../reason.ts';
+import { canGrow } from '../forecast/workarounds.ts';
+
+const MIB = 2 ** 20;
+/**
+ * The free space below which a volume counts as full, because writes fail before the last block is
+ * used. The byte limit exists because 2% of a large volume is still plenty.
+ */
+const FULL = { share: 0.02, bytes: 16 * MIB, inodes: 16 };
+
+function lacksBytes(fill: ClaimUsageStats | undefined): boolean {
+  if (!fill || fill.capacityBytes === 0) return false;
+  return fill.availableBytes <= Math.min(fill.capacityBytes * FULL.share, FULL.bytes);
+}
+
+const lacksInodes = (fill: ClaimUsageStats | undefined) =>
+  !!fill?.inodes &&
+  (fill.inodesFree ?? Infinity) <= Math.min(fill.inodes * FULL.share, FULL.inodes);
+
+export const isFull = (fill: ClaimUsageStats | undefined) => lacksBytes(fill) || lacksInodes(fill);
+
+/** `what` names the volume in the message, such as `its volume`. */
+export function explainFullClaim(
+  claim: PersistentVolumeClaim,
+  what: string,
+  facts: Facts,
+): Reason[] {
+  const broken = explainBreakage(claim, what);
+  const fill = facts.fills?.get(keyOf(claim));
+  if (broken.length > 0 || !isFull(fill)) return broken;
+  if (sharesFileSystem(claim, fill)) {
+    return [
+      makeReason('VolumeFull', {
+        message: `${what} shares a file system with other data, and that has no free ${lacksBytes(fill) ? 'space' : 'inodes'}`,
+        opens: 'free up space on that file system, or enlarge it; expanding the PVC adds no space',
+      }),
+    ];
+  }
+  const size = claim.status?.capacity?.['storage'] ?? '0';
+  const message = lacksBytes(fill)
+    ? `${what} is full: all of its ${size} are used`
+    : `${what} can take no more files: all of its ${fill?.inodes} inodes are used`;
+  const requested = claim.spec?.resources?.requests?.['storage'] ?? size;
+  if (parseQuantityToNumber(requested) > parseQuantityToNumber(size)) {
+    const resize = pendingResize(claim, facts);
+    const { opens, commands } = resize ?? {
+      opens: 'see its progress:',
+      commands: [kubectl('describe', claim)],
+    };
+    const asked = `an expansion to ${requested} has been requested; ${opens}`;
+    return [makeReason('VolumeFull', { message, opens: asked, commands })];
+  }
+  const cleanUp = lacksBytes(fill) ? 'free up space' : 'delete files';
+  if (!canGrow(claim, facts)) {
+    const opens = `${cleanUp}, or restore a backup to a larger volume; the StorageClass ${classOf(claim)} does not allow volume expansion`;
+    return [makeReason('VolumeFull', { message, opens })];
+  }
+  const twiceMib = Math.ceil((2 * parseQuantityToNumber(size)) / MIB);
+  const storage = twiceMib % 1024 === 0 ? `${twiceMib / 1024}Gi` : `${twiceMib}Mi`;
+  return [
+    makeReason('VolumeFull', {
+      message,
+      opens: `${cleanUp}, or expand the volume:`,
+      commands: [patchCommand(claim, { spec: { resources: { requests: { storage } } } })],
+    }),
+  ];
+}
+
+export function explainFullClaims(pod: Pod, facts: Facts): Reason[] {
+  const names = claimNames(pod);
+  return (names.length === 0 ? [] : (facts.claims ?? []))
+    .filter((claim) => names.includes(nameOf(claim)))
+    .flatMap((claim) => explainFullClaim(claim, `the volume of its PVC ${nameOf(claim)}`, facts));
+}
+
+/**
+ * Returns the PVCs that the out-of-space message `said` may be about: the full ones, or else those
+ * whose mount paths it names, or else all.
+ */
+export function suspectedClaims(pod: Pod, said: string, { fills }: Facts): string[] {
+  const all = claimNames(pod);
+  const full = all.filter((name) => isFull(fills?.get(`${namespaceOf(pod)}/${name}`)));
+  if (full.length > 0) return full;
+  const { containers = [], initContainers = [], volumes = [] } = pod.spec ?? {};
+  const mounts = [...containers, ...initContainers].flatMap(
+    ({ volumeMounts = [] }) => volumeMounts,
+  );
+  const named = volumes
+    .filter(({ name }) => mounts.some((one) => one.name === name && said.includes(one.mountPath)))
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  return named.length > 0 ? named : all;
+}

@@ -1,0 +1,12 @@
+import { defineConfig } from 'vitest/config';
+
+export default defineConfig({
+  json: { namedExports: false },
+  test: {
+    include: ['test/databases/mongodb/real.test.ts'],
+    expect: { poll: { timeout: 20_000 } },
+    testTimeout: 1_800_000,
+    hookTimeout: 120_000,
+    reporters: ['verbose'],
+  },
+});

@@ -1,0 +1,108 @@
+// The fallback where namespaces are refused: pods as plain processes, by the same commands.
+import { cpSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { pod, shell, WAIT_FOR_TERM } from '../support/manifests.ts';
+import { describeWithKubectl, TestServer } from '../support/server.ts';
+import { until } from '../support/until.ts';
+
+function answering(text: string) {
+  const program = `require('node:net')
+    .createServer((socket) => socket.end('${text}')).listen(8080, process.env.POD_IP)`;
+  const command = [process.execPath, '--eval', program];
+  const env = [{ name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }];
+  return pod('served', { name: 'main', image: 'host', command, env });
+}
+
+async function ask(address: string, port: number): Promise<string> {
+  const answer: Buffer[] = await connect(port, address)
+    .toArray()
+    .catch(() => []);
+  return Buffer.concat(answer).toString();
+}
+
+describeWithKubectl('pods as plain processes', () => {
+  const server = new TestServer('--runtime', 'process');
+  beforeAll(async () => {
+    await server.start();
+  });
+  afterAll(async () => {
+    await server.dispose();
+  });
+
+  test('a plain-process pod answers at the node port of its Service', async () => {
+    await server.apply(answering('plain'));
+    const expose = ['expose', 'pod', 'served', '--type', 'NodePort', '--port', '80'];
+    await server.kubectl(...expose, '--target-port', '8080');
+    const port = Number(await server.field('svc served', '{.spec.ports[0].nodePort}'));
+    await until('the pod answers', async () => (await ask('127.0.0.1', port)) === 'plain');
+    await server.kubectl('delete', 'pod,svc', 'served', '--timeout=20s');
+  });
+
+  test('a plain-process pod runs, logs, execs, survives the server and stops gracefully', async () => {
+    expect(server.ready.runtime).toBe('process');
+    await server.apply(pod('plain', shell(WAIT_FOR_TERM)));
+    await server.kubectl('wait', '--for=condition=Ready', 'pod/plain', '--timeout=20s');
+    const identity = '{.status.containerStatuses[0].containerID} {.status.podIP}';
+    const before = await server.field('pod plain', identity);
+    expect((await server.run(['exec', 'plain', '--', 'sh', '-c', 'exit 5'])).code).toBe(5);
+    await server.kill();
+    await server.start();
+    expect(await server.field('pod plain', identity)).toBe(before);
+    expect((await server.run(['exec', 'plain', '--', 'true'])).code).toBe(0);
+    expect(await server.kubectl('logs', 'plain')).toBe('started\n');
+    const logs = server.following('logs', '-f', 'plain');
+    await until('the log is followed', () => logs.output() === 'started\n');
+    await server.kubectl('delete', 'pod', 'plain', '--timeout=20s');
+    await logs.ended;
+    expect(logs.output()).toBe('started\nstopping\n');
+  });
+});
+
+describeWithKubectl('several clusters of plain processes', () => {
+  const NODE_PORT = 31_888;
+  const create = () => new TestServer('--runtime', 'process');
+  const servers = [create(), create(), create(), create()] as const;
+  const nodeAddress = (server: TestServer) =>
+    server.field('node ordinal-0', '{.status.addresses[0].address}');
+  const expectOwnPod = async (server: TestServer) => {
+    const askPod = async () => {
+      const address = await server.field('pod served', '{.status.podIP}');
+      return address && (await ask(address, 8080));
+    };
+    await expect.poll(askPod).toBe(server.dataDir);
+    await expect.poll(async () => ask(await nodeAddress(server), NODE_PORT)).toBe(server.dataDir);
+  };
+
+  beforeAll(async () => {
+    await Promise.all(servers.map((server) => server.start()));
+    for (const server of servers) {
+      await server.apply(answering(server.dataDir));
+      const ports = ['--tcp=80:8080', `--node-port=${NODE_PORT}`];
+      await server.kubectl('create', 'service', 'nodeport', 'served', ...ports);
+      await server.kubectl('label', 'pod', 'served', 'app=served');
+    }
+  });
+  afterAll(() => Promise.all(servers.map((server) => server.dispose())));
+
+  test('each of two clusters reaches only its own pod, directly and through its node', async () => {
+    for (const server of servers) await expectOwnPod(server);
+  });
+
+  test('pods keep their network reserved while the server is down', async () => {
+    const [first, second] = servers;
+    const before = await nodeAddress(first);
+    await Promise.all([first.kill(), second.kill()]);
+    // The second cluster now asks for the network of the first.
+    const record = 'runtime/loopback.json';
+    cpSync(join(first.dataDir, record), join(second.dataDir, record));
+    await second.start();
+    await first.start();
+    await expectOwnPod(first);
+    await expectOwnPod(second);
+    expect(await nodeAddress(first)).toBe(before);
+    const restarts = '{.status.containerStatuses[0].restartCount}';
+    expect(await second.field('pod served', restarts)).toBe('0');
+  });
+});

@@ -1,0 +1,172 @@
+// `ordinal apply` on a control plane without pods. test/e2e/package/readme.test.ts runs it with
+// pods.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { LAST_APPLIED } from '../../../src/core/api/meta/patch/apply-patch.ts';
+import { configMaps, deployments, statefulSets } from '../../../src/core/api/resources.ts';
+import { startControlPlane, type ControlPlane } from '../../../src/testing.ts';
+import { kubectlPath, runCommand } from '../support/kubectl.ts';
+import { ordinal } from '../support/server.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ordinal-apply-'));
+const env = { KUBECONFIG: join(folder, 'kubeconfig') };
+let plane: ControlPlane;
+
+beforeAll(async () => {
+  plane = await startControlPlane({ controllers: '' });
+  writeFileSync(env.KUBECONFIG, plane.kubeconfig);
+});
+
+afterAll(async () => {
+  await plane.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const apply = (stdin: string, ...more: string[]) =>
+  ordinal(['apply', '-f', '-', ...more], { env, stdin });
+const named = (name: string) => ({ namespace: 'default', name });
+const mapOf = (name: string) => plane.client.resource(configMaps).get(named(name));
+
+const map = (name: string, data = '{}') => `apiVersion: v1
+kind: ConfigMap
+metadata: {name: ${name}}
+data: ${data}
+`;
+
+const workload = (kind: string, name: string, spec: string) => `apiVersion: apps/v1
+kind: ${kind}
+metadata: {name: ${name}}
+spec:
+  selector: {matchLabels: {app: ${name}}}
+  template:
+    metadata: {labels: {app: ${name}}}
+    spec: {containers: [{name: c, image: none}]}
+  ${spec}
+`;
+
+test.skipIf(kubectlPath === undefined)(
+  'kubectl and apply take turns on an object, and each removes what the other had set',
+  async () => {
+    const kubectl = (stdin: string) =>
+      runCommand([kubectlPath ?? '', 'apply', '-f', '-'], { env, stdin });
+    await kubectl(map('turns', '{a: x, b: "<y>"}'));
+    const recorded = (await mapOf('turns')).metadata.annotations?.[LAST_APPLIED];
+    expect((await apply(map('turns', '{b: "<y>", c: z}'))).stdout).toMatch(
+      /^applying to context \S+ \(https:.*\nconfigmap\/turns configured\n$/,
+    );
+    expect((await mapOf('turns')).data).toEqual({ b: '<y>', c: 'z' });
+    expect(await kubectl(map('turns', '{b: "<y>"}'))).toMatchObject({ code: 0, stderr: '' });
+    expect((await mapOf('turns')).data).toEqual({ b: '<y>' });
+    await apply(map('turns', '{a: x, b: "<y>"}'));
+    expect((await mapOf('turns')).metadata.annotations?.[LAST_APPLIED]).toBe(recorded);
+  },
+);
+
+test('a new strategy removes the defaults of the earlier one', async () => {
+  await apply(workload('Deployment', 'api', ''));
+  await apply(workload('Deployment', 'api', 'strategy: {type: Recreate}'));
+  const { spec } = await plane.client.resource(deployments).get(named('api'));
+  expect(spec?.strategy).toEqual({ type: 'Recreate' });
+});
+
+const NAMESPACE = 'apiVersion: v1\nkind: Namespace\nmetadata: {name: new}\n';
+
+test.each([
+  ['a misspelt field', workload('StatefulSet', 'a', 'replica: 2'), /input:14: .*"spec.replica"/],
+  ['an invalid value', workload('StatefulSet', 'a', 'replicas: -1'), /input:14: .*spec.replicas/],
+  ['a missing kind', 'apiVersion: v1\n', /-:6: a document is not an object/],
+  ['an unknown kind', map('a').replace('v1', 'example.com/v1'), /input:6: .*has no kind/],
+  ['a missing namespace', map('a, namespace: none'), /input:6: .*none does not exist/],
+  ['annotations that are a text', map('a, annotations: x'), /input:8: .*annotations/],
+  [
+    'a mistake in a new namespace',
+    `${map('a, namespace: new', '[]')}---\n${NAMESPACE}`,
+    /input:9: /,
+  ],
+])('%s is reported with its line, and nothing is applied', async (_, faulty, complaint) => {
+  const { code, stderr } = await apply(`${map('first')}---\n${faulty}`);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(complaint)]);
+  await expect(mapOf('first')).rejects.toThrow('not found');
+});
+
+test('a refusal that no dry run shows names the objects that were applied', async () => {
+  const immutable = `${map('twice', '{a: x}')}immutable: true\n`;
+  const { code, stderr } = await apply(
+    [immutable, map('twice', '{a: z}'), map('last')].join('---\n'),
+  );
+  expect(code).toBe(1);
+  expect(stderr).toContain(
+    'Applied: configmap/twice. Not applied: configmap/twice, configmap/last',
+  );
+});
+
+test('a CRD is applied before its objects, wherever it is listed', async () => {
+  const { code, stdout } = await apply(`apiVersion: example.org/v1
+kind: Note
+metadata: {name: one}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: notes.example.org}
+spec:
+  group: example.org
+  scope: Namespaced
+  names: {kind: Note, plural: notes}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+`);
+  expect([code, stdout]).toEqual([0, expect.stringMatching(/org created\nnote\/one created\n$/)]);
+});
+
+test('a scale-down that deletes PVCs needs --allow-data-loss', async () => {
+  const set = (replicas: number) =>
+    workload(
+      'StatefulSet',
+      'db',
+      `replicas: ${replicas}
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}
+  volumeClaimTemplates:
+    - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`,
+    );
+  const replicas = async () =>
+    (await plane.client.resource(statefulSets).get(named('db'))).spec?.replicas;
+  await apply(set(3));
+  expect((await apply(set(2))).stderr).toContain('[ORD_APPLY_DATA_LOSS]');
+  expect(await replicas()).toBe(3);
+  expect((await apply(set(2), '--allow-data-loss')).code).toBe(0);
+  expect(await replicas()).toBe(2);
+});
+
+test('a volume at another mount path needs --allow-data-loss', async () => {
+  const set = (path: string) =>
+    workload(
+      'StatefulSet',
+      'moved',
+      'volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]',
+    ).replace('image: none', `$&, volumeMounts: [{name: data, mountPath: ${path}}]`);
+  const claim = `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data-moved-0}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`;
+  await apply(`${claim}\n---\n${set('/data')}`);
+  expect((await apply(set('/other'))).stderr).toContain('[ORD_APPLY_DATA_LOSS]');
+});
+
+test('--wait prints the answer of why and fails if the rollout does not finish', async () => {
+  const result = await apply(workload('StatefulSet', 'late', ''), '--wait', '--timeout', '1s');
+  expect(result).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('statefulset/late in default: 0 of 1 ready'),
+    stderr: expect.stringContaining('[ORD_TIMEOUT]'),
+  });
+});
+
+test('without a cluster, the message says how to start one', async () => {
+  const stopped = await startControlPlane({ controllers: '' });
+  const file = join(folder, 'stopped');
+  writeFileSync(file, stopped.kubeconfig);
+  await stopped.stop();
+  const { stderr } = await apply(map('a'), '--kubeconfig', file);
+  expect(stderr).toMatch(/cannot reach context .* up --detach/);
+});
