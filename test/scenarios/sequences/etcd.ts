@@ -212,9 +212,11 @@ export const tenDrainsScenario: Scenario = {
         await db.running([0, 1, 2]);
         await namespace.until('the leader is protected', () => leader() !== undefined);
         const node = leader()?.spec?.nodeName ?? '';
-        await cluster.api
-          .kubectl(['drain', node, '--pod-selector=app=db', '--timeout=180s'])
-          .finally(() => cluster.api.kubectl(['uncordon', node]));
+        try {
+          await cluster.api.kubectl(['drain', node, '--pod-selector=app=db', '--timeout=180s']);
+        } finally {
+          await cluster.api.kubectl(['uncordon', node]);
+        }
         await database.writer.untilWriting(namespace, `after drain ${count}`);
       }
       await db.running([0, 1, 2]);
