@@ -164,9 +164,9 @@ describeWithKubectl('kubectl against the API', () => {
   test('delete: every cascade mode, by file and by label; wait --for=delete', async () => {
     for (const mode of ['background', 'foreground', 'orphan']) {
       await server.apply(configMap(`gone-${mode}`, {}));
-      expect(await server.kubectl('delete', 'configmap', `gone-${mode}`, `--cascade=${mode}`)).toBe(
-        `configmap "gone-${mode}" deleted\n`,
-      );
+      expect(
+        await server.kubectl('delete', 'configmap', `gone-${mode}`, `--cascade=${mode}`),
+      ).toMatch(new RegExp(`^configmap "gone-${mode}" deleted( from default namespace)?\n$`));
     }
     const path = file('gone.json', configMap('gone', {}));
     await server.kubectl('apply', '-f', path);

@@ -270,15 +270,17 @@ describeWithKubectl('kubectl and objects', () => {
     expect(await server.kubectl('kustomize', scratch)).toContain('name: my-base\n');
     expect(await server.kubectl('apply', '-k', scratch)).toBe('configmap/my-base created\n');
     expect(await server.kubectl('apply', '-k', scratch)).toBe('configmap/my-base unchanged\n');
-    expect(await server.kubectl('delete', '-k', scratch)).toBe('configmap "my-base" deleted\n');
+    expect(await server.kubectl('delete', '-k', scratch)).toMatch(
+      /^configmap "my-base" deleted( from default namespace)?\n$/,
+    );
   });
 
   test('replace --force recreates the object', async () => {
     const path = file('forced.json', configMap('forced', { k: 'v' }));
     await server.kubectl('create', '-f', path);
     const before = await server.field('cm forced', '{.metadata.uid}');
-    expect(await server.kubectl('replace', '--force', '-f', path)).toBe(
-      'configmap "forced" deleted\nconfigmap/forced replaced\n',
+    expect(await server.kubectl('replace', '--force', '-f', path)).toMatch(
+      /^configmap "forced" deleted( from default namespace)?\nconfigmap\/forced replaced\n$/,
     );
     expect(await server.field('cm forced', '{.metadata.uid}')).not.toBe(before);
   });

@@ -150,10 +150,13 @@ describeWithPods('kubectl and workloads', () => {
     for (const name of names) await server.apply(pod(name, stubborn));
     await server.kubectl('wait', '--for=condition=Ready', 'pod', ...names, '--timeout=20s');
     const forced = await server.run(['delete', 'pod', 'one', '--force', '--grace-period=0']);
-    expect(forced).toMatchObject({ code: 0, stdout: 'pod "one" force deleted\n' });
+    expect(forced).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^pod "one" force deleted( from default namespace)?\n$/),
+    });
     expect(forced.stderr).toContain('Immediate deletion does not wait');
-    expect(await server.kubectl('delete', 'pod', '-l', 'pod=two', '--now')).toBe(
-      'pod "two" deleted\n',
+    expect(await server.kubectl('delete', 'pod', '-l', 'pod=two', '--now')).toMatch(
+      /^pod "two" deleted( from default namespace)?\n$/,
     );
     await server.kubectl('delete', 'pod', 'three', '--wait=false', '--grace-period=60');
     expect(await server.kubectl('get', 'pod', 'three')).toMatch(/three +1\/1 +Terminating /);

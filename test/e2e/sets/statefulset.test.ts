@@ -103,7 +103,9 @@ describeWithPods('the StatefulSet of the documentation', () => {
   test('a deleted pod comes back: same name, same volume and data, its name follows', async () => {
     const uid = await server.field('pod web-1', '{.metadata.uid}');
     await inPod('web-1', `echo kept >${PAGE}/index.html`);
-    expect(await server.kubectl('delete', 'pod', 'web-1')).toBe('pod "web-1" deleted\n');
+    expect(await server.kubectl('delete', 'pod', 'web-1')).toMatch(
+      /^pod "web-1" deleted( from default namespace)?\n$/,
+    );
     await until('web-1 is a new pod', async () => {
       const { stdout } = await server.run([
         'get',
