@@ -27,7 +27,7 @@ async function until(find) {
   }
 }
 
-void test('an informer sees what is created and deleted', async () => {
+void test('an informer receives events for created and deleted objects', async () => {
   const plane = await startControlPlane({ controllers: '' });
   const config = new KubeConfig();
   config.loadFromString(plane.kubeconfig);

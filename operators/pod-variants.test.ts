@@ -23,7 +23,7 @@ test.each(Object.entries(PODS))('a %s with assigned IDs names no user or group',
   expect(text).toContain('"runAsNonRoot":true');
 });
 
-test('--openshift applies to sets that have not run, and the others keep their user', () => {
+test('--openshift switches to assigned user IDs only for sets that have not run yet', () => {
   const setIn = (variant: string) => ({
     apiVersion: 'v1',
     kind: 'OrdinalSet',
@@ -44,6 +44,12 @@ test.each([
   ['MongoDB', 'v3-no-requests', '99d043f'],
   ['Cassandra', 'v1', 'ccece532'],
   ['Cassandra', 'v2', '47d2db38'],
-] as const)('the pods of a %s in the variant %s are as released', (kind, variant, hash) => {
-  expect(Object.values(variantAnnotations(variant, PODS[kind](variant)))).toEqual([variant, hash]);
-});
+] as const)(
+  'the pod template of a %s in the variant %s has the same hash as in its release',
+  (kind, variant, hash) => {
+    expect(Object.values(variantAnnotations(variant, PODS[kind](variant)))).toEqual([
+      variant,
+      hash,
+    ]);
+  },
+);

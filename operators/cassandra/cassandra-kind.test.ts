@@ -8,7 +8,7 @@ const spec = { version: '5.0.9', racks: ['a', 'b', 'c'], nodes: 3, storage: '100
 const shop = (more: object, name = 'shop') =>
   admit(cassandras, { metadata: { name }, spec: { ...spec, ...more } });
 
-test('four lines are a set for each rack, in one rollout, of the official image', async () => {
+test('a minimal Cassandra gives one set per rack, in one rollout group, with the official image', async () => {
   const sets = forecastObjects(await shop({ nodes: 4, zones: { b: 'west' } }), undefined).sets;
   const told = sets.map(({ metadata, spec: set }) => [
     metadata.name,
@@ -26,14 +26,14 @@ test('four lines are a set for each rack, in one rollout, of the official image'
   );
 });
 
-test('another size, a snapshot or a replacement restarts no node', async () => {
+test('changing nodes, snapshots, replace or repairSchedule leaves the pod template unchanged', async () => {
   const more = { nodes: 9, snapshots: ['x'], replace: ['0'.repeat(36)], repairSchedule: '' };
   const templateOf = async (given: object) =>
     forecastObjects(await shop(given), undefined).sets[0]?.spec?.template;
   expect(await templateOf(more)).toEqual(await templateOf({}));
 });
 
-test('a Cassandra of an earlier release gets the new defaults when its pods change anyway', async () => {
+test('a Cassandra of an earlier release gets new pod defaults only with another template change', async () => {
   const live = await shop({});
   const templateAfter = async (change: object) =>
     JSON.stringify(forecastObjects(await shop(change), live).sets[0]?.spec?.template);

@@ -172,7 +172,7 @@ describe('scaling down', () => {
     expect([few.ledger.leaving, full.ledger.leaving]).toEqual([undefined, undefined]);
   });
 
-  test('the pod stays until the ring has lost its host ID, whatever nodetool or addresses say', () => {
+  test('a decommissioned node is removed only when its host ID has left the ring', () => {
     const done = { ...leaving, reports: task('a-1', 'leave done') };
     expect(planned({ ...done, ring: { 'a-1': 'UL' } }).ledger.members).toHaveProperty('a-1');
     const { ledger } = planned({ ...done, ring: { 'a-1': undefined } });
@@ -203,7 +203,7 @@ describe('scaling down', () => {
     expect(chores[0]).toBe('a-1 repair --full');
   });
 
-  test('a node that is wanted again after it has left joins as a new one once its PVC is gone', () => {
+  test('a decommissioned node that is scaled up again joins as a new node after its PVC is deleted', () => {
     const { ledger } = planned({ ...leaving, spec: { nodes: 4 }, ring: { 'a-1': undefined } });
     const wanted = { spec: { nodes: 4 } };
     expect(planned({ ...wanted, ledger, claims: { 'a-1': {} } }).ledger).toEqual(ledger);
@@ -215,12 +215,12 @@ describe('scaling down', () => {
 });
 
 describe('replacing a node', () => {
-  test('a pod that is deleted by hand comes back with its data, and nothing is done', () => {
+  test('a manually deleted pod is reported as NodeDown, and causes no action', () => {
     const gone = planned({ pods: { 'a-0': undefined }, reports: { 'a-0': undefined } });
     expect(gone).toMatchObject({ actions: [], says: 'NodeDown: shop-a-0 is not ready' });
   });
 
-  test("a node with an empty volume replaces its host ID's last address, also while another is down", () => {
+  test('a node with an empty volume starts as the replacement of its old address, even if another is down', () => {
     const lost = { ...empty('a-0'), pods: { 'a-0': {}, 'b-0': {} }, ring: { 'a-0': 'DN' } };
     expect(planned(lost).actions).toEqual([['start', 'a-0', seeds('c-0'), '10.0.97.0']]);
     expect(planned(empty('a-0'))).toMatchObject({
@@ -242,7 +242,7 @@ describe('replacing a node', () => {
     expect(alone).toMatchObject({ actions: [], wait: { reason: 'DataLost', needsHelp: true } });
   });
 
-  test('`replace` deletes the PVC of the named node once, and not one that is still needed', () => {
+  test("spec.replace deletes the named node's PVC once, and not while another node is down", () => {
     const spec = { replace: [idOf('a-0')] };
     const { ledger } = planned({ spec, pods: { 'a-0': {} } });
     expect(planned({ spec, ledger }).actions).toEqual([['delete-claim', 'a-0']]);
@@ -269,7 +269,7 @@ describe('volumes with foreign data', () => {
     expect(blocked.actions).toEqual([['task', 'b-0', '1', 'cleanup']]);
   });
 
-  test('a new node may have a host ID only after it was seen empty', () => {
+  test('a new node may join with any host ID only after its volume was seen empty', () => {
     const added = { ...NEWCOMER, members: { 'a-1': { mustBeEmpty: true } }, pods: { 'a-1': {} } };
     const foreign = planned({ ...added, reports: { 'a-1': FOREIGN } });
     expect(foreign.says).toMatch(/^ForeignVolume: .* pvc\/data-shop-a-1 pod\/shop-a-1$/);
@@ -279,24 +279,24 @@ describe('volumes with foreign data', () => {
     expect(Object.keys(withdrawn.ledger.members)).toEqual(THREE);
   });
 
-  test('a member keeps its host ID when its volume reports another', () => {
+  test('a volume with another host ID is reported as ForeignVolume, and the ledger keeps the old ID', () => {
     const { ledger, says } = planned({ reports: { 'b-0': FOREIGN } });
     expect(says).toMatch(/^ForeignVolume: shop-b-0 cannot use PVC data-shop-b-0/);
     expect(ledger.members['b-0']).toEqual({ hostId: idOf('b-0') });
   });
 
-  test('a retained ledger without any data is reported', () => {
+  test('DataLost is reported if the ledger has members but no volume has data', () => {
     const reports = Object.fromEntries(THREE.map((node) => [node, 'waiting']));
     expect(planned({ reports })).toMatchObject({ actions: [], wait: { reason: 'DataLost' } });
   });
 
-  test('a retained ledger of other racks is refused', () => {
+  test('a stored ledger is refused if its racks differ from those in the spec', () => {
     const cassandra = cassandras.object({ name: 'shop' }, { version: '5.0.9', storage: '1Gi' });
     const stored = JSON.stringify(planned({}).ledger);
     expect(() => readLedger(cassandra, new Map(), stored)).toThrow('have the racks a, b, c');
   });
 
-  test('a dead node that the ledger does not know is named', () => {
+  test('a dead node that is not in the ledger blocks a join, with advice to run nodetool removenode', () => {
     const ring = { 'a-1': undefined, 'b-9': 'DN' };
     const { actions, says } = planned({ ...NEWCOMER, ...empty('a-1'), ring });
     expect(actions).toEqual([]);
@@ -343,7 +343,7 @@ describe('maintenance tasks', () => {
 });
 
 test.each(['InvalidSpec', 'UpdateRefused'])(
-  'a set that is stalled by %s names its cause',
+  'a set that is stalled by %s is reported with the cause',
   (progress) => {
     const detail = 'spec.overrides[0]: env[0].value must be a string';
     const { says, wait, actions } = planned({ progress, detail, spec: { nodes: 4 } });

@@ -177,7 +177,7 @@ describe('without a primary', () => {
     expect(planned({ states, facts: { rejectingKey: [0, 2] } }).reason).toBe('KeyfileMismatch');
   });
 
-  test('a new primary that refuses commitmentStatus still counts', async () => {
+  test('a new primary is reported as PRIMARY even if it refuses commitmentStatus', async () => {
     const run = async (command: Document) => {
       if (command['commitmentStatus']) throw Object.assign(new Error('not yet'), { code: 10_107 });
       const members = [{ name: 'a', stateStr: 'PRIMARY', self: true }];
@@ -198,7 +198,7 @@ describe('without a primary', () => {
 describe('volumes', () => {
   const alone = { states: { 0: 'PRIMARY' } };
 
-  test('a removed member rejoins only if its oplog fits', () => {
+  test("a removed member is added again only if its oplog has not diverged from the primary's", () => {
     const back = { states: { 0: 'PRIMARY', 1: 'REMOVED' }, configured: [0], spec: { members: 2 } };
     expect(planned(back).text).toMatch(/add shop-1$/);
     const divergence = { lastWrite: '2.0', since: new Date(0).toISOString() };
@@ -276,7 +276,7 @@ describe('the readiness of a restarted member', () => {
     ['the primary sees it as down', { stateStr: DOWN }, false],
     ['a member has not reached it in a minute', { stateStr: DOWN, uptime: 60 }, true],
     ['it was ready before', { stateStr: DOWN, gate: 'True' }, true],
-  ])('%s', (_, difference, expected) => {
+  ])('depends on whether the other members have reached it: %s', (_, difference, expected) => {
     const { observer, stateStr, ageMs, uptime, gate } = { ...REACHED, ...difference };
     const facts = factsOf({});
     const name = hostOf(facts.mongodb, 1);
@@ -290,7 +290,7 @@ describe('the readiness of a restarted member', () => {
 });
 
 test.each(['InvalidSpec', 'UpdateRefused'])(
-  'a set that is stalled by %s names its cause',
+  'a set that is stalled by %s is reported with the cause',
   (reason) => {
     const message = 'spec.overrides[0]: env[0].value must be a string';
     const stalledAt = (observedGeneration: number) => {
@@ -327,7 +327,7 @@ describe('the election term', () => {
     });
   });
 
-  test('gets a margin for unseen elections once after each restore', () => {
+  test('is raised by 1000 once after each restore', () => {
     const set = {
       metadata: { annotations: { 'ordinal.dev/last-restore': 'a' } },
     } as unknown as OrdinalSet;

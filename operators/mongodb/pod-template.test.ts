@@ -42,14 +42,14 @@ test.each([
   expect(containerOf(shop(), variant)?.resources !== undefined).toBe(has);
 });
 
-test('a MongoDB of an earlier release gets the new defaults when its pods change anyway', () => {
+test('a MongoDB of an earlier release gets new pod defaults only with another template change', () => {
   const imageAfter = (spec: Partial<MongoDB['spec']>) =>
     forecastObjects(shop(spec), shop()).sets[0]?.spec.template.spec?.containers[0]?.image;
   expect(imageAfter({ members: 5, storage: '20Gi' })).toBe('mongo:8.0');
   expect(imageAfter({ args: ['--quiet'] })).toBe('docker.io/library/mongo:8.0');
 });
 
-test('a forecast has the FCVs that the operator records for restores', () => {
+test('the forecast set has the annotation supported-fcvs', () => {
   const annotations = forecastObjects(shop(), shop()).sets[0]?.metadata.annotations;
   expect(annotations?.['databases.ordinal.dev/supported-fcvs']).toBe('7.0,7.3,8.0');
 });

@@ -19,7 +19,7 @@ function printedEntry(images: readonly string[], entry?: string) {
 test.each([
   ['a later change of the version', ['mongo:6.0', 'mongo:7.0'], ['mongo:7.0', 'mongo:4.4']],
   ['an error after a warning', ['mysql:8.0.33', 'mysql:8.0.30'], ['mysql:8.0.33', 'mysql:5.7']],
-])('the printed entry accepts its finding, but not %s', (_, images, others) => {
+])('the printed accept entry suppresses its own finding, but not %s', (_, images, others) => {
   const entry = printedEntry(images);
   expect(entry).toContain(`from: "${images[0]}"`);
   expect(printedEntry(images, entry)).toBeUndefined();
@@ -29,6 +29,6 @@ test.each([
 test.each([
   ['{ rule: no-backup, severity: low, reason: r }', 'a severity other than warning'],
   ['{ rule: pvc-deleted, from: a, reason: r }', 'only for not-examined and major-version'],
-])('%s is refused', (entry, message) => {
+])('the invalid accept entry %s is refused', (entry, message) => {
   expect(() => read(entry)).toThrow(message);
 });

@@ -17,7 +17,7 @@ it('adopt warns how to change the Helm chart, and names the release if it is kno
   expect(helmWarning(set({ labels }), 'StatefulSet')).toContain('The Helm release still');
 });
 
-it('is silent about third-party sets', () => {
+it('adopt prints no Helm warning for a set that Helm does not manage', () => {
   const labels = { 'app.kubernetes.io/managed-by': 'Kustomize' };
   expect(helmWarning(set({ labels }), 'StatefulSet')).toBeUndefined();
 });

@@ -44,7 +44,10 @@ function testIn(shell: string, name: string, body: () => void): void {
   const isThere = has(shell);
   if (!isThere && process.env['NOTHING_MISSING'] !== 'true')
     process.stderr.write(`skipped: no ${shell}\n`);
-  test.skipIf(!isThere && process.env['NOTHING_MISSING'] !== 'true')(`${shell}: ${name}`, body);
+  test.skipIf(!isThere && process.env['NOTHING_MISSING'] !== 'true')(
+    `completion in ${shell} handles: ${name}`,
+    body,
+  );
 }
 
 testIn('bash', 'commands, options, choices and files', () => {

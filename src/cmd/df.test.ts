@@ -44,13 +44,16 @@ test.each([
   { what: "the node's small disk", volume: disk(1, 0.5), node: disk(1, 0.49), isShared: true },
   { what: "a disk as large as the node's", volume: disk(1, 0.9), node: disk(1, 0.2) },
   { what: 'a disk that was rounded up', volume: disk(1.2, 1), node: disk(20, 5) },
-])('a PVC of 1Gi on $what', ({ volume, node, isShared }) => {
-  const pvcRef = { namespace: 'shop', name: 'data' };
-  const pods = [{ podRef: { namespace: 'shop', name: 'a' }, volume: [{ pvcRef, ...volume }] }];
-  const [fill] = claimUsagesOf([claim('data')], [{ node: { fs: node }, pods }]);
-  const { availableBytes } = volume;
-  const figures = isShared
-    ? { capacityBytes: GIB, availableBytes, sharesFileSystem: true }
-    : volume;
-  expect(fill).toEqual({ namespace: 'shop', claim: 'data', pods: ['a'], ...figures });
-});
+])(
+  'df reports whether a 1Gi PVC shares its file system when it is on $what',
+  ({ volume, node, isShared }) => {
+    const pvcRef = { namespace: 'shop', name: 'data' };
+    const pods = [{ podRef: { namespace: 'shop', name: 'a' }, volume: [{ pvcRef, ...volume }] }];
+    const [fill] = claimUsagesOf([claim('data')], [{ node: { fs: node }, pods }]);
+    const { availableBytes } = volume;
+    const figures = isShared
+      ? { capacityBytes: GIB, availableBytes, sharesFileSystem: true }
+      : volume;
+    expect(fill).toEqual({ namespace: 'shop', claim: 'data', pods: ['a'], ...figures });
+  },
+);

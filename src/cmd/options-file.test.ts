@@ -76,13 +76,13 @@ test.each([
   expect([options, warnings]).toEqual([{}, expect.stringContaining(warning)]);
 });
 
-test('-A replaces the namespace of an audit', () => {
+test('-A overrides the audit namespace from the options file', () => {
   expect(read('audit: { namespace: shop }', ['-A'], 'audit').options).toEqual({
     allNamespaces: true,
   });
 });
 
-test('a section accepts findings for its command only, besides those at the top', () => {
+test("findings that are accepted in a command's section apply only to that command, on top of the global ones", () => {
   const [shared, own] = ['shared', 'own'].map((reason) => ({ rule: 'pvc-deleted', reason }));
   const text = JSON.stringify({ accept: [shared], lint: { accept: [own] } });
   expect(read(text, [], 'lint').accepted).toEqual([own, shared]);
@@ -114,6 +114,6 @@ test.each([
     'accept: [{ rule: pvc-deleted-on-uninstall, reason: r, object: b }]',
     'not of the form KIND/NAME',
   ],
-])('%j is refused', (yaml, message) => {
+])('the invalid options file %j is refused', (yaml, message) => {
   expect(() => read(yaml)).toThrow(message);
 });

@@ -175,17 +175,17 @@ beforeAll(async () => {
   small = await leastOfThree('small');
 });
 
-test('the work for each pod of a set is within its budget, however large the set', async () => {
+test('the work per pod stays within its performance budget, however large the set', async () => {
   expect(excess(10, small, small)).toBe('');
   expect(excess(200, await takeThrough('large', 200), small)).toBe('');
 });
 
-test('the work for a pod is the same beside many others', async () => {
+test('the work per pod does not grow when 500 other pods exist', async () => {
   await Promise.all([settled('others'), cluster.create(statefulSets, setOf('others', 500))]);
   expect(excess(10, await leastOfThree('beside'), small)).toBe('');
 });
 
-test('the work for the name of a pod is the same beside many others of its Service', async () => {
+test("the work for a pod's DNS name does not grow with the number of pods in its Service", async () => {
   const service = 'web.default.svc.cluster.local';
   const zone = new Zone('cluster.local');
   const records = (slice: number, size: number) =>
@@ -210,7 +210,7 @@ const START_BUDGETS = {
 };
 
 test.skipIf(process.platform !== 'linux')(
-  'the start of a cluster is within its budget',
+  'the start of a cluster stays within its performance budget',
   async () => {
     const taken = await countStart();
     for (const program of ['launcher', 'server'] as const) {

@@ -12,7 +12,7 @@ const secretFor = (namespace: string, name: string, account: string) =>
     type,
   });
 
-it('API-1102: a Secret that names an account gets its token, and goes with the account', async () => {
+it('API-1102: a Secret that names a ServiceAccount gets its token, and is deleted with the account', async () => {
   const namespace = await cluster.namespace('tokens');
   const account = { metadata: { namespace, name: 'robot' } };
   const { metadata } = await cluster.create(serviceAccounts, account);
@@ -37,7 +37,7 @@ it('API-1102: a Secret that names an account gets its token, and goes with the a
   await cluster.gone(secrets, name);
 });
 
-it('API-1102: a Secret whose account is not there is removed', async () => {
+it('API-1102: a token Secret whose ServiceAccount does not exist is deleted', async () => {
   const namespace = await cluster.namespace('tokens');
   await secretFor(namespace, 'orphan', 'nobody');
   await cluster.gone(secrets, { namespace, name: 'orphan' });

@@ -121,7 +121,7 @@ describe('requests for its group version', () => {
     expect(extension.asked).toHaveLength(before);
   });
 
-  it('may be larger than what we would read ourselves', async () => {
+  it('may exceed the body size limit of our own API server', async () => {
     const annotations = { text: 'x'.repeat(8 * 1024 * 1024) };
     const { code, body } = await create('large', { annotations });
     expect([code, body.length > annotations.text.length]).toEqual([201, true]);
@@ -171,7 +171,7 @@ describe('requests for its group version', () => {
 describe('discovery', () => {
   const versions = [{ groupVersion: 'ext.example.com/v1', version: 'v1' }];
 
-  it('has its group by priority, and says what it serves', async () => {
+  it('lists the aggregated group in priority order, with its resources', async () => {
     const { body } = await call('/apis');
     const { groups } = JSON.parse(body) as { groups: { name: string }[] };
     // Those of custom resources have the lowest.
@@ -189,7 +189,7 @@ describe('discovery', () => {
     });
   });
 
-  it('leads to its OpenAPI document', async () => {
+  it("links to the aggregated server's OpenAPI document", async () => {
     const { paths } = JSON.parse((await call('/openapi/v3')).body) as {
       paths: Record<string, { serverRelativeURL: string }>;
     };
@@ -199,7 +199,7 @@ describe('discovery', () => {
 });
 
 describe('its objects', () => {
-  it('go with their namespace', async () => {
+  it('are deleted with their namespace', async () => {
     const metadata = { name: 'ending' };
     const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata };
     await plane.client.resource(namespaces).create(namespace);
@@ -211,7 +211,7 @@ describe('its objects', () => {
     expect([...extension.things.keys()]).not.toContain('ending/a');
   });
 
-  it('go with their owner, also after a watch was cut', async () => {
+  it('are deleted with their owner, also after a watch was interrupted', async () => {
     extension.cut();
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owner' } };
     const api = plane.client.resource(configMaps);
@@ -264,7 +264,7 @@ describe('an unavailable aggregated server', () => {
     await expect.poll(failures, WAIT).toEqual(['NamespaceDeletionDiscoveryFailure']);
   });
 
-  it('is forgotten with its API service', async () => {
+  it('is removed from discovery when its APIService is deleted', async () => {
     await plane.client.resource(apiServices).delete({ name: NAME });
     expect(await call(ROOT)).toMatchObject({ code: 404 });
     await expect.poll(() => call('/api/v1/namespaces/kept'), WAIT).toMatchObject({ code: 404 });

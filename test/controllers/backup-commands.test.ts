@@ -41,7 +41,7 @@ test('`list` is a target only if it is an existing folder of backups', async () 
   expect(await json('backup list list')).toHaveProperty('backups.length', 2);
 });
 
-test('-n without a subject warns that the whole cluster is taken', async () => {
+test('backup with -n but no object warns that the whole cluster is backed up', async () => {
   const { stdout, stderr } = await run('backup all/ -n default');
   expect(stderr).toMatch(/namespace\/default.*--all-namespaces/);
   expect(stdout).toContain('-all: ');

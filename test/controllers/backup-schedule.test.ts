@@ -169,7 +169,7 @@ test('a target that no Job can write to is refused', async () => {
   expect(stderr).toContain('a Job cannot write to gs://b');
 });
 
-test('the Jobs name a retained copy, and delete it with --delete-retained', async () => {
+test('the Jobs report retained temporary volumes and snapshots, and delete them with --delete-retained', async () => {
   const namespace = await cluster.namespace('retained');
   const metadata = { name: 'kept' };
   await cluster.create(storageClasses, { metadata, provisioner: 'a.b', reclaimPolicy: 'Retain' });
@@ -219,7 +219,7 @@ test('the schedule keeps the last 48 hours, whatever else it keeps', async () =>
   expect(stdout.match(/--keep\S*/g)).toEqual([...policy, ...policy]);
 });
 
-test('each Job opts out of meshes, ends before the next one is due, and fits the platform', async () => {
+test('each Job opts out of service meshes, has a deadline before the next run, and supports OpenShift', async () => {
   const words =
     'integration backup restic:azure:c:/ -A --image=i --restic-secret=r --openshift --timeout=2m';
   const { stdout } = await ordinal(words.split(' '));

@@ -73,7 +73,7 @@ const volumePolicy = async (name: string) =>
 const contentPolicy = async (name: string) =>
   (await cluster.get(volumeSnapshotContents, { name }))?.spec.deletionPolicy;
 
-test('only the copies of this backup are deleted, whatever the others are called', async () => {
+test('a backup deletes only its own temporary copies, whatever other objects are called', async () => {
   const { namespace, claim, plan, warnings, work } = await setUp();
   const volumeOf = async (name: string, phase = 'Released', volume?: string) =>
     await bind(await createClaim(namespace, name), phase, volume);
@@ -112,7 +112,7 @@ test('only the copies of this backup are deleted, whatever the others are called
   );
 });
 
-test('the volume of a copy is not retained while it is read, so a kill does not leave it', async () => {
+test('a temporary volume is not retained while it is read, so that a killed backup does not leak it', async () => {
   const { namespace } = await setUp();
   const copy = await bind(await createClaim(namespace, `${JOB}-0-0`), 'Bound');
   await stopRetainingVolumes(cluster.client, ['already-gone', copy]);

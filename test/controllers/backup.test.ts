@@ -219,7 +219,7 @@ const FOREIGN_OBJECTS = [
   'admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration metadata: {name: hook, uid: i}, webhooks: [{clientConfig: {service: {namespace: addon}}}]',
 ];
 
-test('a restore fits the classes to this cluster, and omits old machines and what is excluded', async () => {
+test('a restore adapts StorageClasses to this cluster, and omits machine-specific and excluded objects', async () => {
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
   await cluster.create(storageClasses, {
     metadata: { name: 'local', annotations },
@@ -351,7 +351,7 @@ test('a PVC whose manifest has a data source is named before it is restored', as
   expect(warnings).toEqual([expect.stringMatching(/default\/clone .* spec.dataSourceRef/)]);
 });
 
-test('a restore in place fails if another one has written to its PVC since', async () => {
+test('an in-place restore fails if another restore has written to its PVC in the meantime', async () => {
   const namespace = await cluster.namespace('overwritten');
   const claim = await cluster.create(persistentVolumeClaims, claimOf(namespace, 'data'));
   const annotations = restoredMarks('second', claim.metadata.uid!);

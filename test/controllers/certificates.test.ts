@@ -63,7 +63,7 @@ function whoIs(cert: string, key: string): Promise<unknown> {
 }
 
 describe('a client certificate', () => {
-  it('API-709, API-1102: is issued after approval, and its holder is known by it', async () => {
+  it('API-709, API-1102: is issued after approval, and authenticates its holder', async () => {
     const { request, key } = signingRequest({ commonName: 'jane', organizations: ['team'] });
     // As the documents have it: without usages of the key.
     await ask('jane', { request, usages: ['client auth'], expirationSeconds: 3600 });
@@ -108,7 +108,7 @@ describe('a node agent’s certificate', () => {
     organizations: ['system:nodes'],
   });
 
-  it('API-709: is approved by itself for users with the right to it', async () => {
+  it('API-709: is approved automatically for users who have the permission', async () => {
     await ask('node', { request, signerName: KUBELET });
     const conditions = async () => (await get('node')).status?.conditions;
     await expect.poll(conditions).toMatchObject([{ type: 'Approved', reason: 'AutoApproved' }]);

@@ -33,7 +33,7 @@ const evict = (namespace: string, name: string) =>
       { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } },
     );
 
-it('SS-967, SS-968: follow a set through readiness, evictions and scaling', async () => {
+it("SS-967, SS-968: a PDB's status follows a set through readiness changes, evictions and scaling", async () => {
   await cluster.node('calm');
   const namespace = await cluster.namespace('calm');
   await createBudget(namespace, { maxUnavailable: 1 });
@@ -56,7 +56,7 @@ it('SS-967, SS-968: follow a set through readiness, evictions and scaling', asyn
   await cluster.eventually(() => numbers(namespace), [2, 1, 2, 1]);
 });
 
-it('SS-967: a change of the budget is followed', async () => {
+it("SS-967: a PDB's status is updated when its spec changes", async () => {
   const namespace = await cluster.namespace('changed');
   await createBudget(namespace, { minAvailable: 0 });
   await cluster.create(pods, podOf(namespace, 'p'));
@@ -94,7 +94,7 @@ it('SS-967: a pod without a controller is not counted, and an unknown controller
   }, ['SyncFailed: configmaps does not implement the scale subresource']);
 });
 
-it('SS-967: other controllers tell their size by their scale', async () => {
+it('SS-967: the expected pod count of other controllers is read from their scale subresource', async () => {
   const namespace = await cluster.namespace('scaled');
   const version = {
     name: 'v1',

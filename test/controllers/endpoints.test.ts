@@ -81,7 +81,7 @@ describe('slices', () => {
     await cluster.eventually(() => endpointsOf(namespace), ['10.0.0.2 - false/false/false']);
   });
 
-  it('SS-903, SS-911: a hostname needs the Service as subdomain, and one of its own', async () => {
+  it('SS-903, SS-911: an endpoint has a hostname only if the pod sets one and has the Service as subdomain', async () => {
     const namespace = await cluster.namespace('hostname');
     await makeService(namespace);
     const spec = { hostname: 'a', subdomain: 'other' };
@@ -104,7 +104,7 @@ describe('slices', () => {
     );
   });
 
-  it('SS-915: pods of a node that is not there are left out, unless all are published', async () => {
+  it('SS-915: pods on a missing node are omitted, unless publishNotReadyAddresses is set', async () => {
     const namespace = await cluster.namespace('no-node');
     await makeService(namespace, { ports: [{ port: 80 }] });
     await cluster.create(services, {
@@ -153,7 +153,7 @@ describe('slices', () => {
     expect(await slicesOf(namespace)).toHaveLength(1);
   });
 
-  it('SS-905: more than a hundred endpoints need another slice; they go with the Service', async () => {
+  it('SS-905: more than 100 endpoints are split into several slices, which are deleted with the Service', async () => {
     const namespace = await cluster.namespace('large');
     await makeService(namespace);
     const all = Array.from({ length: 120 }, (_, index) => index + 1);
@@ -171,7 +171,7 @@ describe('slices', () => {
     await cluster.eventually(() => sizes(), []);
   });
 
-  it('a named target port leads each pod to its own port', async () => {
+  it("a named target port resolves to each pod's own port number", async () => {
     const namespace = await cluster.namespace('ports');
     const port = { name: 'http', port: 80, targetPort: 'web' };
     await makeService(namespace, { ports: [port] });
@@ -189,7 +189,7 @@ describe('slices', () => {
 });
 
 describe('the legacy object', () => {
-  it('separates ready from not ready addresses and goes with the Service', async () => {
+  it('separates ready from not ready addresses, and is deleted with the Service', async () => {
     const namespace = await cluster.namespace('legacy');
     await makeService(namespace, { ports: [{ port: 80 }] });
     await startPod(namespace, 'a', { ip: '10.0.5.1', ready: true });

@@ -44,7 +44,7 @@ async function worked(namespace: string): Promise<void> {
 }
 
 describe('background', () => {
-  it('SS-601, SS-607: three levels go, whatever their kinds', async () => {
+  it('SS-601, SS-607: three levels of owners and dependents are deleted, whatever their kinds', async () => {
     const namespace = await cluster.namespace('tree');
     const a = await create(namespace, 'a');
     const b = await create(namespace, 'b', { ownerReferences: [ownedBy(a)] });
@@ -92,7 +92,7 @@ describe('background', () => {
     await cluster.gone(configMaps, { namespace, name: 'c' });
   });
 
-  it('SS-601: an owner that is held by a finalizer still lives', async () => {
+  it('SS-601: dependents are kept while a finalizer blocks the deletion of their owner', async () => {
     const namespace = await cluster.namespace('held');
     const a = await create(namespace, 'a', { finalizers: ['example.com/x'] });
     await create(namespace, 'b', { ownerReferences: [ownedBy(a)] });
@@ -133,7 +133,7 @@ describe('background', () => {
 describe('foreground', () => {
   const blockOwnerDeletion = true;
 
-  it('SS-603, SS-608: over three levels, each waits for the one below', async () => {
+  it('SS-603, SS-608: across three levels, each owner is deleted only after its dependents', async () => {
     const namespace = await cluster.namespace('deep');
     const a = await create(namespace, 'a');
     const b = await create(namespace, 'b', {
@@ -157,7 +157,7 @@ describe('foreground', () => {
     expect(await find(namespace, 'b')).toBeUndefined();
   });
 
-  it('SS-608: objects that own each other, and block, go all the same', async () => {
+  it('SS-608: objects that own each other with blockOwnerDeletion are still deleted', async () => {
     const namespace = await cluster.namespace('circle');
     const a = await create(namespace, 'a');
     const b = await create(namespace, 'b', {
@@ -203,7 +203,7 @@ describe('foreground', () => {
 });
 
 describe('orphaning', () => {
-  it('SS-604: dependents stay without reference, also those made a moment ago', async () => {
+  it('SS-604: dependents are kept and lose their owner reference, even those created just before', async () => {
     const namespace = await cluster.namespace('orphan');
     const a = await create(namespace, 'a');
     const all = Array.from({ length: 10 }, (_, index) => `b${index}`);

@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([here.stop(), there.stop()]));
 
-test('the id of a cluster is a label of DNS, whatever its context is called', () => {
+test("a cluster's ID is a valid DNS label, whatever its context is called", () => {
   const names = ['b', 'B', 'arn:aws:eks:eu-west-1:123456789012:cluster/shop', '---', 'ü'];
   const ids = names.map(clusterIdOf);
   expect(ids[0]).toBe('b');
@@ -28,7 +28,7 @@ test('the id of a cluster is a label of DNS, whatever its context is called', ()
   for (const id of ids) expect(id).toMatch(/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/);
 });
 
-test('a client follows the Secret of its link: made, changed and removed', async () => {
+test("a linked cluster's client follows the creation, change and deletion of the link's Secret", async () => {
   const informers = createInformerFactory({ ...tools, client: here.client });
   // Nobody is at the address that the link has: only who dials gets there.
   const dial = async () => connect(Number(new URL(there.server).port), '127.0.0.1');

@@ -50,7 +50,7 @@ test.each([
   [false, 'accounts'],
   [true, 'up'],
 ])(
-  'with tunnels %s each reaches the other API, with few permissions',
+  "linked clusters reach each other's API server with limited permissions (tunnels: %s)",
   async (hasTunnels, state) => {
     const [a, b] = await startPair(hasTunnels);
     await createLink(a, b);
@@ -88,7 +88,7 @@ test('a cluster is not linked to itself, nor under a second name', async () => {
   );
 });
 
-test('exports that differ say so in both clusters, and an import waits for its namespace', async () => {
+test('conflicting ServiceExports are reported in both clusters, and a ServiceImport waits for its namespace', async () => {
   const [a, b] = await startPair(true);
   await createLink(a, b);
   const metadata = { namespace: 'shop', name: 'db' };
@@ -128,7 +128,7 @@ test('exports that differ say so in both clusters, and an import waits for its n
     });
 });
 
-test('a watch through a tunnel ends with it', async () => {
+test('a watch through a tunnel ends when the tunnel closes', async () => {
   const [a, b] = await startPair(true);
   await createLink(a, b);
   const rules = [{ apiGroups: [''], resources: ['namespaces'], verbs: ['watch'] }];

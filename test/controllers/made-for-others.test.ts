@@ -12,7 +12,7 @@ import { podOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: '*' });
 
-it('a pod with a generic ephemeral volume gets a claim of its own, which goes with it', async () => {
+it('a pod with a generic ephemeral volume gets its own PVC, which is deleted with the pod', async () => {
   const namespace = await cluster.namespace('ephemeral');
   const resources = { requests: { storage: '1Gi' } };
   const volumeClaimTemplate = {
@@ -28,7 +28,7 @@ it('a pod with a generic ephemeral volume gets a claim of its own, which goes wi
   await cluster.gone(persistentVolumeClaims, name);
 });
 
-it('a PVC of that name with another owner is left alone, and reported', async () => {
+it("an existing PVC with the ephemeral volume's name and another owner is left alone, and reported", async () => {
   const namespace = await cluster.namespace('ephemeral');
   const resources = { requests: { storage: '1Gi' } };
   const spec = { accessModes: ['ReadWriteOnce'], resources };

@@ -58,7 +58,7 @@ describe('what every namespace has', () => {
 });
 
 describe('the end of a namespace', () => {
-  it('SS-612: everything in it goes, pods before what they need', async () => {
+  it('SS-612: all its objects are deleted, and pods before the objects that they depend on', async () => {
     const namespace = await cluster.namespace('full');
     const labels = { app: 'web' };
     await cluster.create(services, {
@@ -120,7 +120,7 @@ describe('the end of a namespace', () => {
 });
 
 describe('protection of storage', () => {
-  it('SS-871: a claim stays while a placed pod names it, whatever its phase', async () => {
+  it("SS-871: a deleted PVC stays while a scheduled pod uses it, whatever the pod's phase", async () => {
     const namespace = await cluster.namespace('used');
     const claim = { namespace, name: 'c' };
     const spec = { storageClassName: namespace };
@@ -140,7 +140,7 @@ describe('protection of storage', () => {
     await cluster.gone(persistentVolumeClaims, claim);
   });
 
-  it('SS-871: pods without a node hold no claim', async () => {
+  it('SS-871: unscheduled pods do not block the deletion of a PVC', async () => {
     const namespace = await cluster.namespace('unplaced');
     const spec = { storageClassName: namespace };
     await cluster.create(persistentVolumeClaims, claimOf(namespace, 'c', spec));
@@ -149,13 +149,13 @@ describe('protection of storage', () => {
     await cluster.gone(persistentVolumeClaims, { namespace, name: 'c' });
   });
 
-  it('SS-872: a free volume goes at once', async () => {
+  it('SS-872: an unbound PersistentVolume is deleted immediately', async () => {
     await createVolume(cluster, 'free-volume');
     await cluster.client.resource(persistentVolumes).delete({ name: 'free-volume' });
     await cluster.gone(persistentVolumes, { name: 'free-volume' });
   });
 
-  it('a class of volume attributes stays while a claim has it', async () => {
+  it('a deleted VolumeAttributesClass stays while a PVC uses it', async () => {
     const namespace = await cluster.namespace('fast');
     const name = { name: namespace };
     const driver = { driverName: 'example.com/disk', parameters: { iops: '100' } };

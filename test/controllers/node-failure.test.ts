@@ -55,7 +55,7 @@ describe('a pod that terminates without end', () => {
     expect(await web.uid(0)).toBe(before);
   });
 
-  it('SS-945, SS-949: a deletion by force frees the name, whatever the node still runs', async () => {
+  it('SS-945, SS-949: is replaced after a force deletion, even if its node still runs it', async () => {
     const namespace = await cluster.namespace('forced');
     const web = await createRunningSet(cluster, namespace);
     await web.run(0);
@@ -76,7 +76,7 @@ describe('a pod that terminates without end', () => {
 
 describe('pods that end on their node', () => {
   it.each(['Failed', 'Succeeded'] as const)(
-    'SS-951: a pod of phase %s is made again under its name, with the same claim',
+    'SS-951: a pod in phase %s is recreated with the same name and the same PVC',
     async (phase) => {
       const namespace = await cluster.namespace(phase.toLowerCase());
       const claimTemplate = {
@@ -104,7 +104,7 @@ describe('pods that end on their node', () => {
     },
   );
 
-  it('SS-952: a container that is restarted is a matter of readiness only', async () => {
+  it('SS-952: a container restart affects only readiness, and the pod is not replaced', async () => {
     const namespace = await cluster.namespace('restart');
     const web = await createRunningSet(cluster, namespace);
     await web.run(0);

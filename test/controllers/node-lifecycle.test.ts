@@ -84,7 +84,7 @@ async function revive(name: string): Promise<void> {
 }
 
 describe('a node that falls silent', () => {
-  it('SS-941: its pods are not ready, but nothing is deleted; then all is as before', async () => {
+  it('SS-941: is tainted and its pods become unready but are not deleted; they recover when it returns', async () => {
     const { namespace, web, node } = await runningPair('silent');
     const uid = await web.uid(1);
     alive.delete(node);
@@ -133,7 +133,7 @@ describe('a node that falls silent', () => {
     expect(await web.uid(1)).not.toBe(uid);
   });
 
-  it('SS-948: its volumes are attached to nothing, so nothing is detached; their pod waits', async () => {
+  it('SS-948: has no volume to detach, and the replacement pod is unschedulable until the node returns', async () => {
     const namespace = await cluster.namespace('volumes');
     const claim = claimOf(namespace, 'data', { storageClassName: 'local' });
     const web = await createRunningSet(cluster, namespace, {

@@ -69,7 +69,7 @@ describe('a kind from defineKind', () => {
     expectTypeOf<{ replicas: 1 }>().not.toExtend<Parameters<typeof caches.object>[1]>();
   });
 
-  test('gives defaults as the server does', async () => {
+  test('applies the same defaults as the API server', async () => {
     const whole = { ...spec, replicas: 3, mode: 'Memory', limits: { keys: 10 } };
     expect((await admit(caches, { spec })).spec).toEqual(whole);
     expect(caches.object({ name: 'a' }, spec).spec).toEqual(whole);
@@ -86,7 +86,7 @@ describe('a kind from defineKind', () => {
     await expect(admit(caches, { spec: given })).rejects.toThrow(words);
   });
 
-  test('has rules about changes', async () => {
+  test('enforces transition rules on updates', async () => {
     await admit(caches, { spec: { storage: '2Gi' } }, { spec });
     const smaller = admit(caches, { spec: { storage: '900Mi' } }, { spec });
     await expect(smaller).rejects.toThrow('can only grow');
@@ -171,7 +171,7 @@ const reading = operatorWith({
 });
 
 describe('a controller', () => {
-  test('owns, watches and writes its status once, in each of its namespaces only', async () => {
+  test('owns objects, reacts to watched objects and writes status, only in its own namespaces', async () => {
     const [second, foreign] = [await newNamespace(), await newNamespace()];
     const { namespace, started } = await start(reading, { namespaces: [second] });
     for (const one of [foreign, namespace, second]) await create(one);
@@ -186,7 +186,7 @@ describe('a controller', () => {
     expect(other.status).toBeUndefined();
   });
 
-  test('has the permissions that follow from that', () => {
+  test('gets RBAC rules that are derived from the kinds that it owns and watches', () => {
     const lines = rightsOf(reading).map(
       ({ resources, verbs }) => `${resources?.[0]} ${verbs.join()}`,
     );
@@ -285,7 +285,7 @@ describe('metrics and health', () => {
     await started.stop();
   });
 
-  test('say what is not ready', async () => {
+  test('report which part of the operator is not ready', async () => {
     const absent = defineResource({ ...names, kind: 'Absent', plural: 'absents' });
     const operator = createOperator({
       name: 'early',
@@ -307,7 +307,7 @@ describe('metrics and health', () => {
     expect((await fetch(`${operator.metricsUrl}/healthz`)).status).toBe(200);
   });
 
-  test('durations that do not fit are named', () => {
+  test('inconsistent leader election durations are refused with their values', () => {
     const leaderElection = { namespace: 'default', leaseDurationMs: 5000 };
     expect(() => createOperator({ ...reading, client: plane.client, leaderElection })).toThrow(
       'the leader election durations are inconsistent: lease 5000, renewal 10000',
@@ -357,7 +357,7 @@ test('a failing reconcile leaves a warning on its object', async () => {
 });
 
 describe('webhooks', () => {
-  test('change and refuse objects, and go with the operator', async () => {
+  test('mutate and reject objects, and are removed when the operator stops', async () => {
     const webhook = webhookFor(caches, {
       operations: ['CREATE', 'DELETE'],
       mutate: (cache, { user }) => ({ ...cache, spec: { ...cache.spec, secret: user.username } }),

@@ -54,7 +54,7 @@ async function start(name: string, options: Partial<OperatorOptions> = {}): Prom
 const writerOf = (namespace: string) => async () =>
   (await cluster.get(configMaps, { namespace, name: 'a' }))?.data?.['by'];
 
-test('what an object owns is repaired', async () => {
+test('an operator repairs the objects that its custom resource owns', async () => {
   const namespace = await cluster.namespace('operator');
   await start('one', { namespace });
   await cluster.create(secrets, { metadata: { namespace, name: 'a' } });
@@ -134,7 +134,7 @@ test('a request without a namespace says that it needs one', async () => {
   await expect(api.get({ name: 'x' })).rejects.toThrow('no namespace was given');
 });
 
-test('a kind without a definition is named, with what to do', async () => {
+test('a kind without a CRD gives an error that names the kind and the next step', async () => {
   const parts = { group: 'example.com', version: 'v1', kind: 'Cache', plural: 'caches' };
   const { connection } = openCluster({ kubeconfig: cluster.kubeconfig });
   const transport = createHttpTransport({
@@ -190,7 +190,7 @@ test('an operator that loses its Lease stops with ORD_LEADERSHIP_LOST', async ()
   await ended;
 });
 
-test('manifests of a control plane need a definition before their objects', async () => {
+test('startControlPlane() rejects a manifest whose kind has no CRD', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-manifests-'));
   writeFileSync(
     join(folder, 'odd.yaml'),

@@ -23,7 +23,7 @@ test.each(CORRECT_EDITS)('OS-111: %s is accepted, as in a StatefulSet', async (_
   expect(verdicts).toEqual({ StatefulSet: undefined, OrdinalSet: undefined });
 });
 
-test('OS-111: a stored set with mistakes can be scaled, but gets no further mistake', async () => {
+test('OS-111: a stored invalid set can be scaled, but further invalid changes are refused', async () => {
   const api = cluster.client.resource(ordinalSets);
   const set = editedSet(namespace, ({ main, spec }) => {
     main.resources = { limits: { memory: '2GB' } };

@@ -197,7 +197,7 @@ test('OS-108: several managers share a pod template, also after an undo', async 
   expect(await release('1')).toEqual(good);
 });
 
-test('OS-503: what a StatefulSet can not do is not lost silently', async () => {
+test('OS-503: converting to a StatefulSet is refused while the set uses fields that a StatefulSet lacks', async () => {
   const namespace = await cluster.namespace('kept');
   await cluster.create(ordinalSets, {
     metadata: { namespace, name: 'web' },
@@ -225,7 +225,7 @@ test('OS-503: what a StatefulSet can not do is not lost silently', async () => {
   await expect(adoptSet(absent)).rejects.toSatisfy(isNotFound);
 });
 
-test('OS-505: a set stays as it is if an operator owns it, or no controller takes over', async () => {
+test('OS-505: a set is not converted if an operator owns it, or if no controller takes it over', async () => {
   const plane = await startControlPlane({ controllers: '*,-ordinalset' });
   onTestFinished(() => plane.stop());
   const { client } = plane;

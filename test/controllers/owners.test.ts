@@ -79,7 +79,7 @@ const report = () => {};
 const purposeIn = (namespace: string, claim = 'files') =>
   ({ command: 'restore', namespace, claims: [claim] }) as const;
 
-test('another process resumes what was suspended, once no other PVC needs that', async () => {
+test('another process can resume a suspended owner, once no other PVC needs the suspension', async () => {
   await kustomization('both', ['one', 'two']);
   const [one, two] = [await deployment('one', 'both'), await deployment('two', 'both')];
   const read = () => cluster.client.resource(deployments).get({ namespace: 'one', name: 'web' });
@@ -108,7 +108,7 @@ test('another process resumes what was suspended, once no other PVC needs that',
   expect((await ownersOf(one)).map(isSuspended)).toEqual([false]);
 });
 
-test('a label does not make an owner of something that deploys elsewhere', async () => {
+test('a Kustomization named by a label is not treated as the owner if it deploys to another namespace', async () => {
   await kustomization('payments', ['payments']);
   const web = await deployment('tenant', 'payments');
   const spec = {
@@ -176,7 +176,7 @@ test('an owner in another namespace that lists no objects is named, but not susp
   expect((await ownersOf(web)).map(isSuspended)).toEqual([false]);
 });
 
-test('a set is not scaled to zero if it has meanwhile been told to delete its PVCs then', async () => {
+test('a set is not scaled to zero if whenScaled: Delete was set in the meantime', async () => {
   const labels = { app: 'db' };
   const spec = {
     selector: { matchLabels: labels },

@@ -68,7 +68,7 @@ describe('rollouts', () => {
     await cluster.eventually(async () => (await web.set()).status?.updatedReplicas, 2);
   });
 
-  it('SS-1009: the name of a revision stays that of the recorded template', async () => {
+  it('SS-1009: revision names match those recorded from Kubernetes 1.36 for the same template', async () => {
     const namespace = await cluster.namespace('hash');
     // Recorded from a 1.36 server: any other name restarts all pods of all sets after an upgrade.
     const grace = { terminationGracePeriodSeconds: 5, containers: [{ name: 'c', image: 'app:1' }] };
@@ -86,7 +86,7 @@ describe('rollouts', () => {
 });
 
 describe('claims', () => {
-  it('SS-1005: whenScaled Delete, down and up at once: the ordinal waits and starts empty', async () => {
+  it('SS-1005: with whenScaled Delete, a quick scale-down and scale-up recreates the pod with an empty PVC', async () => {
     const namespace = await cluster.namespace('down-up');
     const web = await createRunningSet(cluster, namespace, {
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },

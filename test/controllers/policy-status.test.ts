@@ -30,7 +30,7 @@ async function warningsOf(name: string, spec: ValidatingAdmissionPolicySpec) {
   return (await statusOf(name, spec))?.typeChecking?.expressionWarnings;
 }
 
-it('API-931: a policy that fits has an empty type check, by the manager of the reference', async () => {
+it('API-931: a valid policy gets an empty typeChecking status, from the same field manager as upstream', async () => {
   const validations = [
     {
       expression:
@@ -48,7 +48,7 @@ it('API-931: a policy that fits has an empty type check, by the manager of the r
   expect(managers).toContainEqual(['validatingadmissionpolicy-status', 'Apply', 'status']);
 });
 
-it('API-931: fields that a kind does not have are warned of, messages too', async () => {
+it('API-931: unknown fields in expressions and message expressions give type-check warnings', async () => {
   const warnings = await warningsOf('foo', {
     ...onDeployments,
     validations: [
@@ -73,7 +73,7 @@ it('API-931: fields that a kind does not have are warned of, messages too', asyn
   ]);
 });
 
-it('API-931: each of several kinds is reported, in order; wildcards are not looked at', async () => {
+it('API-931: each matched kind gets its own warning, in order, and wildcards are not type-checked', async () => {
   const validations = [{ expression: 'object.spec.replicas > 1' }];
   const rules = [
     ...matching(['', 'apps'], ['v1'], ['pods', 'deployments', 'configmaps', 'pods/status'])
@@ -90,7 +90,7 @@ it('API-931: each of several kinds is reported, in order; wildcards are not look
   );
 });
 
-it('API-931: variables have types, parameters those of their kind', async () => {
+it('API-931: variables and params are type-checked', async () => {
   const warnings = await warningsOf('typed', {
     ...onDeployments,
     paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },

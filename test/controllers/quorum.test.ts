@@ -163,7 +163,7 @@ test('OS-315: members get other CPU and memory while they run', async () => {
   await cluster.eventually(reason, 'Complete');
 });
 
-test('OS-310: the budget comes and goes with minAvailable; that of somebody else stays', async () => {
+test("OS-310: a PDB is created and deleted with minAvailable, and a user's own PDB is left alone", async () => {
   const namespace = await cluster.namespace('budget');
   const name = { namespace, name: 'web' };
   const selector = { matchLabels: { app: 'other' } };

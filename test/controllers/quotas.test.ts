@@ -25,7 +25,7 @@ const definition: CustomResourceDefinition = {
   },
 };
 
-it('API-931: quotas count objects of custom kinds, and those that are gone no longer', async () => {
+it('API-931: quotas count custom resources, and stop counting deleted ones', async () => {
   const namespace = await cluster.namespace('crontabs');
   const name = { namespace, name: 'few' };
   const hard = { 'count/crontabs.example.com': '2' };

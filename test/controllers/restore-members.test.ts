@@ -68,7 +68,7 @@ test('a restore in place warns of the Secrets that have changed since the backup
   ]);
 });
 
-test('a restore in place asks for no outage of a pod that has another subPath', async () => {
+test('an in-place restore does not require stopping a pod that mounts another subPath', async () => {
   const [namespace, labels] = [await cluster.namespace('shared'), { app: 'wiki' }];
   const mounting = (subPath: string) => ({
     containers: [

@@ -64,7 +64,7 @@ async function shop(pod: PodSpec = { containers: [{ name: 'c', image: 'i' }] }) 
   return { metadata, copy, original, options, ofBackup: warnings.splice(0), warnings };
 }
 
-test('a copy names what reaches the original, also in a dry run, and asks first', async () => {
+test('restoring a copy warns of objects that can reach the original, also in a dry run, and asks first', async () => {
   const { metadata, copy, options, warnings } = await shop();
   await previewRestore(open(), options);
   const ofDryRun = warnings.splice(0);
@@ -81,7 +81,7 @@ test('a copy names what reaches the original, also in a dry run, and asks first'
   expect((await cluster.get(cronJobs, copy))?.spec?.suspend).toBe(false);
 });
 
-test('the schedule is named in another cluster, and not when the original comes back', async () => {
+test('a restored backup CronJob gets a warning in another cluster, but not in the original one', async () => {
   const { metadata, original, warnings } = await shop();
   await cluster.client.resource(cronJobs).delete(metadata);
   await restore(open(), { ...original, confirm: async () => false });
@@ -105,7 +105,7 @@ test("a copy that could write to the original's files is refused while that exis
   expect(await restore(open(), options)).toMatchObject({ hasWritten: true });
 });
 
-test("an OrdinalSet whose override names the original's PVC is no harmless copy", async () => {
+test("a copy of an OrdinalSet whose override names the original's PVC is not treated as harmless", async () => {
   const [namespace, labels] = [await cluster.namespace('override'), { app: 'db' }];
   await cluster.create(persistentVolumeClaims, claimOf(namespace, 'files'));
   const { containers } = UPLOADS;
@@ -183,7 +183,7 @@ test('a volume that the backup lacks is named only if its workload is restored',
   expect(warnings).toEqual([expect.stringContaining('nfs volume uploads')]);
 });
 
-test("with --this-cluster, no namespace shows another cluster's backup as its last", async () => {
+test("backup list --this-cluster does not show another cluster's backup as the last complete one", async () => {
   const to = join(root, 'two-clusters');
   await backup(open(elsewhere), { to });
   const list = async (one: typeof cluster) =>
@@ -194,7 +194,7 @@ test("with --this-cluster, no namespace shows another cluster's backup as its la
   expect(other).not.toContain('LAST COMPLETE');
 });
 
-test('the isolation never cuts off a namespace that is in use, and names its gaps', async () => {
+test('an isolated restore is refused for a namespace that is in use, and for pods with hostNetwork', async () => {
   const { metadata, options, original } = await shop({ ...UPLOADS, hostNetwork: true });
   const isolate = (more: object) => restore(open(), { ...original, isolated: true, ...more });
   await expect(isolate({})).rejects.toThrow('needs one of its own');

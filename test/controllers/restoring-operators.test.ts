@@ -64,7 +64,7 @@ async function backUp(namespace: string) {
   return { open, said, options: { from: folder, set, warn: (text: string) => said.push(text) } };
 }
 
-test('a Kafka is paused until it has its ID, and a finished action is left out', async () => {
+test('a restored Kafka is paused until its cluster ID is set, and a completed Restore object is skipped', async () => {
   const namespace = await cluster.namespace('kafka');
   await create(kafkas, namespace, { clusterId: 'first', ...ready('True') });
   await create(pools, namespace, { nodeIds: [3, 5] });
@@ -91,7 +91,7 @@ test('a Kafka is paused until it has its ID, and a finished action is left out',
   expect(said.join()).not.toContain('no operator has confirmed');
 });
 
-test('only a Cluster with a primary is given its PVC, and its health is reported', async () => {
+test('a CloudNativePG Cluster adopts its restored PVC only if it has a primary, and its health is reported', async () => {
   const namespace = await cluster.namespace('pg');
   const owner = await create(clusters, namespace, { targetPrimary: 'db', ...ready('True') });
   await cluster.create(persistentVolumeClaims, {

@@ -22,7 +22,7 @@ const condition = async (namespace: string, name: string) => {
 };
 
 describe('the scheduler', () => {
-  it('says why a pod waits, places it when a node appears, and tells both', async () => {
+  it('reports why a pod is unschedulable, schedules it when a node appears, and records both events', async () => {
     const namespace = await cluster.namespace('place');
     await cluster.create(pods, podOf(namespace, 'p', { spec: { nodeSelector: { room: '1' } } }));
     const message = 'no nodes available to schedule pods';
@@ -72,7 +72,7 @@ describe('the scheduler', () => {
     await cluster.eventually(() => nodeOf(namespace, 'gated'), 'room-1');
   });
 
-  it('SS-873: a pod waits for its claim to be there', async () => {
+  it('SS-873: does not schedule a pod until its PVC exists', async () => {
     const namespace = await cluster.namespace('claim');
     await cluster.create(pods, podOf(namespace, 'p', { claim: 'data' }));
     await cluster.eventually(
@@ -188,7 +188,7 @@ describe('the scheduler', () => {
     expect(await state('plain')).toEqual(['Pending', undefined]);
   });
 
-  it('places hundreds of pods, none twice, as many a node as it can hold', async () => {
+  it('schedules hundreds of pods, each once, and no more on a node than it can hold', async () => {
     const namespace = await cluster.namespace('many');
     const spec = { nodeSelector: { crowd: 'yes' } };
     await cluster.node('crowd-1', { crowd: 'yes' });

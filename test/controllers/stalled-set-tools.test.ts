@@ -45,7 +45,7 @@ const rename: Edit = ({ spec, main }) => {
   main.volumeMounts = [{ name: 'datadir', mountPath: '/data' }];
 };
 
-test('plan refuses a renamed claim template, with the annotation that accepts it', async () => {
+test('plan refuses a renamed claim template, and names the annotation that allows the change', async () => {
   expect((await planOf(await runningSet(), rename))?.refusal).toContain('=data:datadir');
 });
 
@@ -57,7 +57,7 @@ test('plan says that the set would stall if Pod Security refuses its new pods', 
   expect(planned?.notes).toEqual([expect.stringMatching(/would stall.*PodSecurity/)]);
 });
 
-test('plan warns about a divided set whose Role lets it elect through the API', async () => {
+test('plan warns about a multi-cluster set whose Role lets it elect a leader through the Kubernetes API', async () => {
   const namespace = await cluster.namespace('elects');
   const clusters = [{ context: 'a', ordinals: 0 }, { context: 'b' }];
   const [apiVersion, metadata] = ['rbac.authorization.k8s.io/v1', { namespace, name: 'db' }];
@@ -75,7 +75,7 @@ test('plan warns about a divided set whose Role lets it elect through the API', 
   );
 });
 
-test('adopt names the stall that keeps a field from being removed', async () => {
+test('adopt reports that the set is stalled if that prevents removing an unsupported field', async () => {
   const namespace = await runningSet(({ spec }) => (spec.minAvailable = 1));
   const name = { namespace, name: 'db' };
   const { spec } = editedSet(namespace, rename);
@@ -87,7 +87,7 @@ test('adopt names the stall that keeps a field from being removed', async () => 
   await expect(adopting).rejects.toMatchObject({ action: expect.stringContaining('is stalled') });
 });
 
-test('a backup of a set that has never been valid restores past the admission policy', async () => {
+test('the admission policy does not block restoring a set that has never been valid', async () => {
   const namespace = await cluster.namespace('invalid');
   const set = editedSet(namespace, ({ main, spec }) => {
     spec.replicas = 0;

@@ -110,7 +110,7 @@ describe('claims', () => {
     expect((await claim(namespace, 1))?.metadata.uid).toBe(before?.metadata.uid);
   });
 
-  it('SS-218: outlive the set, and a new one of the name uses them', async () => {
+  it('SS-218: outlive the set, and a new set with the same name reuses them', async () => {
     const { namespace, podNames } = await runningPair('outlive');
     const before = await claim(namespace, 0);
     await removeSet(namespace);
@@ -124,7 +124,7 @@ describe('claims', () => {
     expect((await claim(namespace, 0))?.metadata.uid).toBe(before?.metadata.uid);
   });
 
-  it('SS-221: a template that nothing mounts is fine', async () => {
+  it('SS-221: a claim template that no container mounts still becomes a volume of the pod', async () => {
     const { pod } = await runningPair('mounts');
     const spec = (await pod(0))?.spec;
     expect(spec?.volumes?.map(({ name }) => name)).toContain('data');
@@ -187,7 +187,7 @@ describe('retention on scale-down', () => {
     expect((await claim(namespace, 1))?.metadata.uid).toBe(before[0]?.metadata.uid);
   });
 
-  it('SS-276: policies change on a live set', async () => {
+  it('SS-276: changing the retention policy of a running set updates the owner references of its PVCs', async () => {
     const { namespace, change } = await runningPair('policy', { whenDeleted: 'Delete' });
     const owned = async () => owners(await claim(namespace, 0));
     await cluster.eventually(owned, ['StatefulSet web']);
@@ -249,7 +249,7 @@ describe('deletion', () => {
     await cluster.eventually(() => claims(namespace), []);
   });
 
-  it('SS-274: only claims of condemned pods go where that is the policy', async () => {
+  it('SS-274: with only whenScaled Delete, just the PVCs of pods being scaled down are deleted', async () => {
     const { namespace, change } = await runningPair('condemned', { whenScaled: 'Delete' });
     await hold(namespace, 'web-1', ['example.com/hold']);
     await change({ replicas: 1 });
@@ -284,7 +284,7 @@ describe('deletion', () => {
     expect(references).toEqual([]);
   });
 
-  it('SS-606: while it is being deleted, pods are neither made nor deleted', async () => {
+  it('SS-606: a set that is being deleted neither creates nor deletes pods', async () => {
     const { namespace, set, podNames, pod } = await runningPair('going');
     const name = { namespace, name: 'web' };
     const sets = cluster.client.resource(statefulSets);
@@ -410,7 +410,7 @@ describe('names', () => {
     expect(await cluster.get(pods, { namespace, name: `${long}-0` })).toBeUndefined();
   });
 
-  it('SS-123: a pod name has 63 characters, as a host and as a label', async () => {
+  it('SS-123: a pod name is limited to 63 characters, because it is used as a hostname and a label', async () => {
     const namespace = await cluster.namespace('longer');
     const long = 'n'.repeat(62);
     await create(namespace, long);

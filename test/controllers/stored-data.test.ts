@@ -26,7 +26,7 @@ test('stored data is written only if it differs, and never over a concurrent wri
   await expect(second.write({ password: 'b' })).rejects.toSatisfy(isConflict);
 });
 
-test('stored data has an owner only if it must be deleted with it, and foreign data is recognized', async () => {
+test('stored data has an owner reference only if it must be deleted with its owner; foreign data is detected', async () => {
   await (await open('two', true)).write({});
   expect((await stored('two')).ownerReferences).toMatchObject([{ uid: 'u', controller: true }]);
   await (await open('two')).write({});

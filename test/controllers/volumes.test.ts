@@ -33,7 +33,7 @@ const makeClass = (name: string, change: object = {}) =>
   });
 
 describe('binding', () => {
-  it('SS-861, SS-862: the smallest volume that suffices, with both marks of the binder', async () => {
+  it('SS-861, SS-862: a PVC binds to the smallest sufficient volume, and gets both binding annotations', async () => {
     const namespace = await cluster.namespace('bind');
     const storageClassName = namespace;
     await createVolume(cluster, `${namespace}-large`, { storageClassName, storage: '9Gi' });
@@ -61,7 +61,7 @@ describe('binding', () => {
     expect(volume?.status?.phase).toBe('Bound');
   });
 
-  it('SS-862: a volume that comes later is found at once', async () => {
+  it('SS-862: a pending PVC binds as soon as a matching volume is created', async () => {
     const namespace = await cluster.namespace('later');
     await makeClass(namespace);
     await makeClaim(namespace, 'c', { storageClassName: namespace });
@@ -73,7 +73,7 @@ describe('binding', () => {
     await cluster.eventually(() => claimState(namespace, 'c'), `Bound ${namespace}-a`);
   });
 
-  it('SS-861: claims that come together get a volume each', async () => {
+  it('SS-861: PVCs that are created at the same time each get their own volume', async () => {
     const namespace = await cluster.namespace('race');
     const all = Array.from({ length: 20 }, (_, index) => index);
     const storageClassName = namespace;
@@ -104,7 +104,7 @@ describe('binding', () => {
     expect(await claimState(namespace, 'd')).toBe(`Pending ${volumeName}`);
   });
 
-  it('SS-867: a named volume that is not there or not fit is waited for', async () => {
+  it('SS-867: a PVC stays pending if the volume that it names is missing or unsuitable', async () => {
     const namespace = await cluster.namespace('unfit');
     const storageClassName = namespace;
     const small = `${namespace}-small`;
@@ -134,7 +134,7 @@ describe('binding', () => {
     await cluster.eventually(() => claimState(namespace, 'c'), `Bound ${namespace}-mine`);
   });
 
-  it('SS-864: a waiting class waits for a pod, unless a volume is reserved for the claim', async () => {
+  it('SS-864: a WaitForFirstConsumer PVC waits for a pod, unless a volume is reserved for it', async () => {
     const namespace = await cluster.namespace('consumer');
     const storageClassName = namespace;
     await makeClass(namespace, { volumeBindingMode: 'WaitForFirstConsumer' });
@@ -152,7 +152,7 @@ describe('binding', () => {
     await cluster.eventually(() => claimState(namespace, 'mine'), `Bound ${namespace}-mine`);
   });
 
-  it('SS-865: a class that is not there is reported as a warning', async () => {
+  it('SS-865: a missing StorageClass is reported as a warning event', async () => {
     const namespace = await cluster.namespace('absent');
     await makeClaim(namespace, 'c', { storageClassName: namespace });
     await cluster.eventually(
@@ -162,7 +162,7 @@ describe('binding', () => {
     expect(await claimState(namespace, 'c')).toBe('Pending');
   });
 
-  it('SS-865: without class and volume a claim waits and says so', async () => {
+  it('SS-865: a PVC without a class or a matching volume stays pending, with an event', async () => {
     const namespace = await cluster.namespace('none');
     await makeClaim(namespace, 'c', { storageClassName: '' });
     await cluster.eventually(
@@ -236,7 +236,7 @@ describe('binding', () => {
 });
 
 describe('reclaiming', () => {
-  it('SS-869, SS-870: Retain keeps the volume from a new claim of the same name', async () => {
+  it('SS-869, SS-870: a retained volume is not bound to a new PVC of the same name until claimRef is cleared', async () => {
     const namespace = await cluster.namespace('retain');
     const storageClassName = namespace;
     const name = `${namespace}-a`;
@@ -255,7 +255,7 @@ describe('reclaiming', () => {
     await cluster.eventually(() => claimState(namespace, 'c'), `Bound ${name}`);
   });
 
-  it('SS-869: Delete without somebody who can delete fails and says so', async () => {
+  it('SS-869: the policy Delete fails with a message if no provisioner can delete the volume', async () => {
     const namespace = await cluster.namespace('cannot');
     const name = `${namespace}-a`;
     await cluster.create(persistentVolumes, {
@@ -274,7 +274,7 @@ describe('reclaiming', () => {
     await cluster.eventually(() => volumePhase(name), 'Failed');
   });
 
-  it('SS-864, SS-865, SS-869, SS-874: a volume of the local class is made, grows and goes', async () => {
+  it('SS-864, SS-865, SS-869, SS-874: a volume of the local class is provisioned, expanded and deleted', async () => {
     const namespace = await cluster.namespace('local');
     const labels = { 'kubernetes.io/hostname': 'machine' };
     await cluster.create(nodes, { metadata: { name: 'n', labels } });
@@ -319,7 +319,7 @@ describe('reclaiming', () => {
     await cluster.gone(persistentVolumes, { name: volumeName });
   });
 
-  it('SS-864: a selected node that is gone is taken back, so that another can be chosen', async () => {
+  it("SS-864: a PVC's selected node is cleared if that node is gone, so that another can be chosen", async () => {
     const namespace = await cluster.namespace('reselect');
     await makeClaim(namespace, 'c', { storageClassName: 'local' });
     const name = { namespace, name: 'c' };

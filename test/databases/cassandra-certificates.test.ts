@@ -7,7 +7,7 @@ import { syncCertificates } from '../../operators/cassandra/certificates.ts';
 import type { Context } from '../../operators/cassandra/observe.ts';
 import { secretsOf, userCertificate } from './certificates.ts';
 
-test("the user's CA stays published until no node shows that certificate", async () => {
+test("the user's CA stays published until no Cassandra node serves the user's certificate", async () => {
   const plane = await startControlPlane({ nodes: 0 });
   onTestFinished(() => plane.stop());
   const { client } = plane;

@@ -32,7 +32,7 @@ describe('where a set waits for its user for ever', () => {
   });
 
   it.each(['OrderedReady', 'Parallel'])(
-    'OS-302: a better template always ends what a broken one has begun (%s)',
+    'OS-302: a corrected template always unblocks a rollout that a broken template has stalled (%s)',
     (policy) => {
       const name = `OrdinalSet 1.36 ${policy} Rolling partition 0: broken template`;
       // Only the broken template itself waits for the user.
@@ -40,7 +40,7 @@ describe('where a set waits for its user for ever', () => {
     },
   );
 
-  it('SS-456: the stuck state of SS-455 is gone with 1.37', () => {
+  it('SS-456: the stuck rollout of SS-455 does not occur with Kubernetes 1.37', () => {
     const name = '1.37 gate Parallel Rolling partition 0 max 1: broken template';
     expect([...search(named(name)).deadEnds.keys()]).toEqual(['SS-491']);
   });

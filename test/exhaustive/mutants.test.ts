@@ -82,7 +82,7 @@ describe('a search finds a planner that', () => {
     expect(violation?.rule).toContain(rule);
   });
 
-  it('SS-801: a sync that does not wait for its own deletions takes one pod too many', () => {
+  it('SS-801: does not wait for its own deletions, and so deletes one pod too many', () => {
     const calm = configuration(`${ordered} 0: 3 replicas, old caches`);
     expect(search(calm).violation).toBeUndefined();
     const { violation } = search({ ...calm, awaitsDeletions: false });

@@ -37,12 +37,12 @@ function proofsOf(item: string): Proof[] {
   }));
 }
 
-test('every command of kubectl has a proof', () => {
+test('every command in the kubectl reference links to a test', () => {
   expect(items.length).toBeGreaterThan(40);
   expect(items.filter((item) => proofsOf(item).length === 0)).toEqual([]);
 });
 
-test('every proof is the end of the title of a test', () => {
+test('every test that the kubectl reference links to exists under that title', () => {
   const isThere = ({ title, path }: Proof) =>
     existsSync(at(path)) &&
     Array.from(readFileSync(at(path), 'utf8').matchAll(TITLE), ([, text = '']) => text).some(

@@ -142,7 +142,7 @@ test('documents name only scripts that exist', () => {
   expect(unknown).toEqual([]);
 });
 
-test('nothing committed knows of one machine or of a registry', () => {
+test('no committed file contains a machine-specific path or a registry address', () => {
   const places = [root, homedir()].filter((path) => path.split('/').length > 2);
   const elsewhere =
     /\b(npm\.pkg|npmjs|jfrog|artifactory|verdaccio|nexus)\.|google-cloud-sdk\/|\/work\/shared/;

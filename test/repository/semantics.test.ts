@@ -81,7 +81,7 @@ describe.each(documents)('$path', ({ prefix, rules }) => {
     expect(numbers.filter((number, index) => number <= (numbers[index - 1] ?? 0))).toEqual([]);
   });
 
-  test('every rule is cited by the title of a test, or open', () => {
+  test('every rule is cited in a test title, or is marked as open', () => {
     const unproven = rules.filter(({ id, open }) => !open && proofs.get(id)?.size === 0);
     expect(unproven.map(({ id }) => id)).toEqual([]);
   });

@@ -143,7 +143,7 @@ test('the rules of the compiler and of the linter are not switched off', () => {
   expect(linesWhere((line, { path }) => path !== tidy && directives.test(line))).toEqual([]);
 });
 
-test('tests are neither skipped for good nor run alone', () => {
+test('no test is permanently skipped or marked with .only', () => {
   const focus = /\b(describe|test|it)\.((only|todo)\(|skip\('')/;
   expect(linesWhere((line) => focus.test(codeOf(line)))).toEqual([]);
 });

@@ -119,7 +119,7 @@ const product = sourceFiles().filter(
 );
 
 test.for(RULES)(
-  'nothing avoids the guard when it $does',
+  'product code goes through the volume guard when it $does',
   ({ isBrokenBy, example, except = {} }) => {
     expect(isBrokenBy(example)).toBe(true);
     const found = product.filter(({ text }) => isBrokenBy(text)).map(({ path }) => path);

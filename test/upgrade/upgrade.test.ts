@@ -127,47 +127,53 @@ async function membersOf(client: Client, namespace: string) {
   };
 }
 
-test.each(readdirSync(FOLDER))('the members in %s are kept', async (file) => {
-  const objects = recorded(file).filter(({ kind }) => kind !== 'Deployment');
-  const namespace = namespaceOf(objects[0] ?? { metadata: {} });
-  const server = await new TestServer('--nodes=0', '--controllers=').start();
-  onTestFinished(() => server.dispose());
-  const { kubeconfig } = server.ready;
-  const { client } = openCluster({ kubeconfig });
-  const definitions = installation.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await applyManifests(client, definitions);
-  await client
-    .resource(namespaces)
-    .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-  await load(client, objects);
-  await loadSecrets(client, objects);
-  const before = await membersOf(client, namespace);
-  expect(before.objects.length).toBeGreaterThan(3);
+test.each(readdirSync(FOLDER))(
+  'upgrading the controller leaves the members recorded in %s unchanged',
+  async (file) => {
+    const objects = recorded(file).filter(({ kind }) => kind !== 'Deployment');
+    const namespace = namespaceOf(objects[0] ?? { metadata: {} });
+    const server = await new TestServer('--nodes=0', '--controllers=').start();
+    onTestFinished(() => server.dispose());
+    const { kubeconfig } = server.ready;
+    const { client } = openCluster({ kubeconfig });
+    const definitions = installation.filter(({ kind }) => kind === 'CustomResourceDefinition');
+    await applyManifests(client, definitions);
+    await client
+      .resource(namespaces)
+      .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    await load(client, objects);
+    await loadSecrets(client, objects);
+    const before = await membersOf(client, namespace);
+    expect(before.objects.length).toBeGreaterThan(3);
 
-  const runUntilObserved = async (kinds: readonly string[], ...args: string[]) => {
-    const awaited = objects.filter(({ kind }) => kinds.includes(kind));
-    if (awaited.length === 0) return;
-    const running = follow(
-      [...ordinalWords, 'controller', `--kubeconfig=${kubeconfig}`, ...args],
-      {},
-    );
-    onTestFinished(() => running.stop());
-    for (const object of awaited) {
-      const isObserved = async () => {
-        const api = client.resource(resourceOf(object));
-        const { metadata, status } = (await api.get({ namespace, name: nameOf(object) })) as AnySet;
-        return status?.observedGeneration === metadata.generation;
-      };
-      await expect.poll(isObserved, { timeout: 60_000, message: keyOf(object) }).toBe(true);
-    }
-  };
-  await runUntilObserved(['MongoDB'], '--operator=mongodb');
-  await runUntilObserved(['Cassandra'], '--operator=cassandra');
-  const options = ['--kinds=statefulset,ordinalset', '--guard-image=localhost/ordinal:new'];
-  await runUntilObserved(['StatefulSet', 'OrdinalSet'], ...options);
-  expect(await membersOf(client, namespace)).toEqual(before);
-  await expectAdopted(client, namespace);
-});
+    const runUntilObserved = async (kinds: readonly string[], ...args: string[]) => {
+      const awaited = objects.filter(({ kind }) => kinds.includes(kind));
+      if (awaited.length === 0) return;
+      const running = follow(
+        [...ordinalWords, 'controller', `--kubeconfig=${kubeconfig}`, ...args],
+        {},
+      );
+      onTestFinished(() => running.stop());
+      for (const object of awaited) {
+        const isObserved = async () => {
+          const api = client.resource(resourceOf(object));
+          const { metadata, status } = (await api.get({
+            namespace,
+            name: nameOf(object),
+          })) as AnySet;
+          return status?.observedGeneration === metadata.generation;
+        };
+        await expect.poll(isObserved, { timeout: 60_000, message: keyOf(object) }).toBe(true);
+      }
+    };
+    await runUntilObserved(['MongoDB'], '--operator=mongodb');
+    await runUntilObserved(['Cassandra'], '--operator=cassandra');
+    const options = ['--kinds=statefulset,ordinalset', '--guard-image=localhost/ordinal:new'];
+    await runUntilObserved(['StatefulSet', 'OrdinalSet'], ...options);
+    expect(await membersOf(client, namespace)).toEqual(before);
+    await expectAdopted(client, namespace);
+  },
+);
 
 test("today's manifests keep the names and the immutable selectors of released Deployments", () => {
   const identities = (objects: readonly KubernetesObject[]) =>

@@ -22,7 +22,7 @@ async function start(context: TestContext, options?: ControlPlaneOptions): Promi
   return plane;
 }
 
-await test('the kind has defaults and rules', async () => {
+await test('the custom resource defaults to 3 replicas, and refuses a change of its storage size', async () => {
   assert.equal((await admit(kind, { spec: {} })).spec.replicas, 3);
   await assert.rejects(admit(kind, { spec: { storage: '2Gi' } }, { spec: {} }), /keeps the size/);
 });

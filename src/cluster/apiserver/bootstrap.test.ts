@@ -52,7 +52,7 @@ describe('the endpoints of the API server', () => {
   });
 });
 
-test('the Service and its endpoints come back when they are deleted or changed', async () => {
+test('the kubernetes Service and its endpoints are restored when they are deleted or changed', async () => {
   const endpoint = { host: '10.0.0.7', port: 6443 };
   await start(endpoint);
   const { handler, store, clock } = api;

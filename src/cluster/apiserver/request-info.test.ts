@@ -53,7 +53,7 @@ describe('parseRequestInfo()', () => {
     expect(parse('GET', '/api/v1/nodes/n?watch=true')?.verb).toBe('get');
   });
 
-  it('API-521: the old watch path watches', () => {
+  it('API-521: a legacy /watch/ path has the verb watch', () => {
     const info = parse('GET', '/api/v1/watch/namespaces/a/configmaps');
     expect(info).toMatchObject({ verb: 'watch', namespace: 'a', resource: 'configmaps' });
   });
@@ -72,7 +72,7 @@ describe('parseRequestInfo()', () => {
 });
 
 describe('isResourcePath()', () => {
-  it('leaves discovery and other paths to the edge', () => {
+  it('is false for discovery paths and /version', () => {
     for (const path of [
       '/',
       '/api',
@@ -89,7 +89,7 @@ describe('isResourcePath()', () => {
 });
 
 describe('isTrue()', () => {
-  it('API-501: takes everything but false and 0 for true', () => {
+  it('API-501: is true for every value except false and 0', () => {
     expect(['1', 'true', 'T', '', 'yes'].map(isTrue)).toEqual([true, true, true, true, true]);
     expect(['0', 'false', 'FALSE', null].map(isTrue)).toEqual([false, false, false, false]);
   });

@@ -9,7 +9,7 @@ const checks = {
   },
 };
 
-test('API-220: one check that fails makes it 500, and the text says which, not why', async () => {
+test('API-220: a failed health check gives 500, and the body names the check but withholds the reason', async () => {
   for (const endpoint of ['healthz', 'livez', 'readyz']) {
     expect(await healthReply(`/${endpoint}`, { checks, verbose: false })).toEqual({
       code: 500,

@@ -166,7 +166,7 @@ describe('authentication', () => {
     });
   });
 
-  it('API-1107: lets administrators act as others, with their groups', async () => {
+  it('API-1107: lets administrators impersonate other users and groups', async () => {
     const headers = { 'Impersonate-User': 'system:serviceaccount:ns:robot' };
     await call(CONFIG_MAPS, { headers });
     expect(lastRequest?.user.groups).toEqual([
@@ -186,7 +186,7 @@ describe('authentication', () => {
 });
 
 describe('requests', () => {
-  it('API-103: hands bodies to the core as they came', async () => {
+  it('API-103: passes the body to the handler unchanged, with a normalized content type', async () => {
     const yaml = { 'content-type': 'application/YAML; charset=utf-8' };
     const created = await call(CONFIG_MAPS, { method: 'POST', body: 'a: b', headers: yaml });
     expect(created.code).toBe(201);
@@ -220,13 +220,13 @@ describe('requests', () => {
     expect(json(await call(CONFIG_MAPS, { method: 'OPTIONS' }))['reason']).toBe('MethodNotAllowed');
   });
 
-  it('API-327: turns a panic of the core into 500 InternalError', async () => {
+  it('API-327: turns an unexpected exception of the handler into 500 InternalError', async () => {
     const failed = await call(`${CONFIG_MAPS}/panic`);
     expect(failed.code).toBe(500);
     expect(json(failed)['message']).toBe('Internal error occurred: oh no');
   });
 
-  it('API-310: sends errors of the core as they are', async () => {
+  it('API-310: returns a Status error of the handler unchanged', async () => {
     const missing = await call(`${CONFIG_MAPS}/missing`);
     expect(missing.code).toBe(404);
     expect(json(missing)['details']).toEqual({ name: 'missing', kind: 'configmaps' });
@@ -247,7 +247,7 @@ describe('replies', () => {
     });
   });
 
-  it('API-105: gives metadata only when asked, and refuses the wrong form', async () => {
+  it('API-105: returns PartialObjectMetadata on request, and 406 if it is requested for a list', async () => {
     const partial = { accept: 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io' };
     const object = json(await call(`${CONFIG_MAPS}/cm`, { headers: partial }));
     expect(object['kind']).toBe('PartialObjectMetadata');
@@ -274,7 +274,7 @@ describe('replies', () => {
     expect((await call(`${CONFIG_MAPS}/cm`, { headers: fallback })).code).toBe(200);
   });
 
-  it('API-107: indents when asked, and speaks YAML', async () => {
+  it('API-107: indents JSON for pretty=true, and returns YAML on request', async () => {
     const pretty = await call(`${CONFIG_MAPS}/cm?pretty=true`);
     expect(pretty.text.startsWith('{\n  "apiVersion": "v1"')).toBe(true);
     const yaml = await call(`${CONFIG_MAPS}/cm`, { headers: { accept: 'application/yaml' } });
@@ -306,7 +306,7 @@ describe('replies', () => {
 });
 
 describe('streams', () => {
-  it('API-508: sends the head of a watch at once, then one line an event', async () => {
+  it('API-508: sends the response headers of a watch at once, then one line per event', async () => {
     const { certificates, port } = edge;
     const headers = { authorization: `Bearer ${certificates.adminToken}` };
     const path = `${CONFIG_MAPS}?watch=true`;
@@ -338,7 +338,7 @@ describe('streams', () => {
     expect(events[2]?.object).toEqual(configMap('second'));
   });
 
-  it('API-522: a watch of metadata sends metadata', async () => {
+  it('API-522: a watch for PartialObjectMetadata sends only metadata', async () => {
     const accept = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io';
     const before = sink;
     const finished = call(`${CONFIG_MAPS}?watch=true`, { headers: { accept } });
@@ -371,7 +371,7 @@ describe('HTTP/2', () => {
     });
   }
 
-  it('API-101: serves many requests over one connection, and ends watches in good order', async () => {
+  it('API-101: serves concurrent requests over one connection, and ends watches cleanly on shutdown', async () => {
     const { server, port, certificates } = await startEdgeServer(handler);
     const session = connect(`https://127.0.0.1:${port}`, { ca: certificates.ca });
     const replies = await Promise.all(

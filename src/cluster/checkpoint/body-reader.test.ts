@@ -34,7 +34,7 @@ test('returns the parts, and the CRC also covers what is between and after them'
   });
 });
 
-test('fails for a file that is too short, and for a part that it has passed', async () => {
+test('fails for a truncated file, and for parts that are read out of order', async () => {
   await BodyReader.with(path, content.length + 1, async (body) => {
     await expect(body.crc()).rejects.toThrow('ends too early');
   });

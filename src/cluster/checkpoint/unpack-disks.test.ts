@@ -55,7 +55,7 @@ describe.skipIf(!hasGnuTar)('unpackDisks', () => {
     ['has a path', '--transform=s,^,../,'],
     ['has another owner', '--owner=7'],
     ['has another sparse format', '--sparse-version=0.1'],
-  ])('leaves a disk to tar that %s', async (_, flag) => {
+  ])('does not unpack a disk that %s, and leaves it to tar', async (_, flag) => {
     const { to, path, part } = archiveOf(['a.disk'], flag);
     expect(await unpack(path, part, to)).toEqual(part);
     expect(fs.readdirSync(to)).toEqual([]);

@@ -42,7 +42,7 @@ async function start(more: Partial<EmbeddedOptions> = {}): Promise<void> {
   });
 }
 
-test('the first request finds the CRDs', async () => {
+test('the bundled CRDs exist at the first request after the start', async () => {
   await start();
   const { server, certificates } = embedded;
   const tools = { userAgent: 'test', clock: systemClock, logger: silentLogger };
@@ -79,14 +79,17 @@ test('a DNS query that arrives during the start waits for the Services', async (
   expect(await answer).toEqual(['10.96.0.1']);
 });
 
-test.each([0, 1])('a store with %i keys is complete when the start returns', async (keys) => {
-  const store = createMemoryStore();
-  await store.start();
-  if (keys > 0) await store.put('/other', () => Buffer.from('{}'));
-  await start({ store: Object.assign(store, { start: async () => {} }) });
-  const definition = await embedded.client.resource(customResourceDefinitions).get(DEFINITION);
-  expect(definition.metadata).toMatchObject(DEFINITION);
-});
+test.each([0, 1])(
+  'the bundled CRDs exist when the start returns, with a store that had %i keys',
+  async (keys) => {
+    const store = createMemoryStore();
+    await store.start();
+    if (keys > 0) await store.put('/other', () => Buffer.from('{}'));
+    await start({ store: Object.assign(store, { start: async () => {} }) });
+    const definition = await embedded.client.resource(customResourceDefinitions).get(DEFINITION);
+    expect(definition.metadata).toMatchObject(DEFINITION);
+  },
+);
 
 test('a default object that cannot be created fails the start', async () => {
   const createMoreDefaults = () => Promise.reject(new Error('no space'));

@@ -5,7 +5,7 @@ import { withLabelsAndTaints } from './lay-out-nodes.ts';
 
 const taint = (key: string) => ({ key, effect: 'NoSchedule' });
 
-test('node labels and taints that leave the configuration are removed, and others stay', () => {
+test('node labels and taints that are removed from the configuration are deleted, and others stay', () => {
   const metadata = { labels: { own: '1' } };
   const node: Node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints: [taint('own')] } };
   const first = { labels: { old: '1' }, taints: [taint('old')] };

@@ -9,7 +9,7 @@ import { createClient } from '../../core/client/create-client.ts';
 import { createFakeApi } from '../../core/client/testing/fake-api.ts';
 import { taintAbsentNodes, markAbsentNodesNotReady } from './nodes.ts';
 
-test('absent nodes of ours are not ready and take nothing; third-party nodes are left alone', async () => {
+test('absent Ordinal nodes are marked not ready and tainted, and third-party nodes are left alone', async () => {
   const clock = new ManualClock();
   const api = createFakeApi({ clock, random: seededRandom(1) });
   const client = createClient(api.transport);

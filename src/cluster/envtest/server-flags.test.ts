@@ -25,7 +25,7 @@ async function read(...words: string[]) {
 
 const other = makeAuthority(Date.now(), 'other');
 
-test('flags are read in all forms, and lists add up', async () => {
+test('flags are accepted with "=" or a separate value, and repeated list flags are merged', async () => {
   const { admission, apiServer, warnings } = await read(
     '',
     '--authorization-mode',
@@ -51,7 +51,7 @@ test('flags are read in all forms, and lists add up', async () => {
   expect(warnings).toEqual([]);
 });
 
-test('without flags, every user may do everything, but nobody is anonymous', async () => {
+test('without flags, all requests are authorized and anonymous authentication is disabled', async () => {
   const { apiServer } = await read();
   expect(apiServer).toMatchObject({ authorizationModes: ['AlwaysAllow'], allowsAnonymous: false });
   expect(apiServer.serving.certificate).toBe(readFileSync(join(folder, 'apiserver.crt'), 'utf8'));

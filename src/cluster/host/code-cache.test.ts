@@ -24,7 +24,7 @@ function run(chunks: readonly number[]): number[] {
   return compiled;
 }
 
-test('each chunk is compiled once, and later ones do not enlarge the file of the start', () => {
+test('each chunk is compiled once, and chunks loaded after startup are cached in a separate file', () => {
   expect(run([1, 2])).toEqual([1, 2]);
   expect(readdirSync(join(home, 'ordinal'))).toEqual(['program']);
   expect(run([1, 2, 3])).toEqual([3]);

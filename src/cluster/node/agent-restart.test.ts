@@ -57,7 +57,7 @@ test("an exec during the kubelet's start waits until the running containers are 
   expect(await (await process)?.exitCode).toBe(0);
 });
 
-test('orphans are removed once the pods are known', async () => {
+test('a restarted kubelet removes the sandbox of a pod that was deleted while it was down', async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
   await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
   await harness.stopAgent();

@@ -46,7 +46,7 @@ test("HOSTNAME is the pod's name, unless the image or the container sets it", as
   expect((await configOf(image, { env: value('mine') })).env).toEqual(value('mine'));
 });
 
-test('arguments may name the pod’s host', async () => {
+test("$(HOSTNAME) in args expands to the pod's hostname", async () => {
   expect((await configOf({}, { args: ['--name=$(HOSTNAME)'] })).argv).toEqual([
     '/entry',
     '--name=web-0',

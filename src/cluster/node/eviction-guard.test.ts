@@ -89,7 +89,7 @@ test('if no eviction would relieve the pressure, pods are measured only once a m
   expect(await pass(60)).toEqual(['images']);
 });
 
-test('on a full disk images go before pods', async () => {
+test('under disk pressure, images are removed before pods are evicted', async () => {
   disk = SHORT;
   const reclaim = 'Attempting to reclaim ephemeral-storage';
   expect(await pass(10)).toEqual(['images', reclaim, 'evict a']);

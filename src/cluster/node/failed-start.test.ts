@@ -6,7 +6,7 @@ import { AgentHarness, isTrue, testPod, until } from './testing/agent-harness.ts
 let harness: AgentHarness;
 afterEach(() => harness.close());
 
-test('a program that can’t be started counts as a start that failed', async () => {
+test('a container whose program cannot be executed terminates with StartError', async () => {
   const onStart = () => {
     throw new Error('exec: "run": executable file not found in $PATH');
   };
@@ -30,7 +30,7 @@ test('a program that can’t be started counts as a start that failed', async ()
   expect(lastState?.terminated?.reason).toBe('StartError');
 });
 
-test('SS-949: a pod that is gone does not start, though the node has not heard of it', async () => {
+test("SS-949: a force-deleted pod does not start, even if the kubelet's watch has not shown the deletion", async () => {
   harness = new AgentHarness();
   await harness.startAgent();
   const { api, client, runtime } = harness;
@@ -50,7 +50,7 @@ test('SS-949: a pod that is gone does not start, though the node has not heard o
   await harness.untilPod('web-0', 'ready', (pod) => isTrue(pod, 'Ready'));
 });
 
-test('no container starts before the policies of its pod hold', async () => {
+test('no container starts before the NetworkPolicies of its pod are enforced', async () => {
   const addresses: string[] = [];
   let release = () => {};
   const guardPod = (_pod: unknown, address: string) => {

@@ -3,7 +3,7 @@ import { ManualClock } from '../../core/base/manual-clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { ImageGarbage } from './image-garbage.ts';
 
-test('a full disk: events of the node name the images that went, and those that could not', async () => {
+test('under disk pressure, node events name the images that were removed and those that had to be kept', async () => {
   const told: string[] = [];
   const made = { wantedBytes: 100, freedBytes: 40, names: ['a:1', 'b:1'], kept: ['mine:1'] };
   const garbage = new ImageGarbage({

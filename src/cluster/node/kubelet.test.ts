@@ -144,7 +144,7 @@ describe('pod life', () => {
     await until('runtime empty', () => harness.runtime.listPodSandboxes().length === 0);
   });
 
-  test('a second, shorter delete is honoured', async () => {
+  test('a second delete with a shorter grace period is honoured', async () => {
     await start({ onTerm: () => false });
     await create(testPod('web-0'));
     await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
@@ -254,7 +254,7 @@ describe('pod life', () => {
     expect(started).toEqual(['init-1', 'side', 'init-2', 'main']);
   });
 
-  test('without command: CreateContainerConfigError and an event that says why', async () => {
+  test('a container without a command or an image entry point gets CreateContainerConfigError and an event', async () => {
     await start();
     const containers = [{ name: 'main', image: 'nginx' }];
     await create(testPod('web-0', { containers }));
@@ -328,7 +328,7 @@ describe('probes and hooks', () => {
     );
   });
 
-  test('readiness comes and goes with its probe', async () => {
+  test('the Ready condition follows the readiness probe', async () => {
     let ready = false;
     await start({ onExec: () => ({ exitCode: ready ? 0 : 1 }) });
     const readinessProbe = { exec: { command: ['ok'] }, periodSeconds: 1, failureThreshold: 1 };
@@ -392,7 +392,7 @@ describe('probes and hooks', () => {
 });
 
 describe('volumes', () => {
-  test('a missing config map holds the pod up, with an event, until it is there', async () => {
+  test('a pod with a missing ConfigMap waits, with an event, until the ConfigMap exists', async () => {
     await start();
     const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
     await create(testPod('web-0', { volumes }));
@@ -420,7 +420,7 @@ describe('writing statuses', () => {
   const statusWrites = () =>
     harness.api.requests.filter(({ path }) => path.endsWith('/pods/web-0/status')).length;
 
-  test('a pod that starts and ends quickly is reported once each time', async () => {
+  test('a pod that starts and stops quickly causes one status write for each', async () => {
     await start();
     await create(testPod('web-0'));
     await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
@@ -430,7 +430,7 @@ describe('writing statuses', () => {
     expect(statusWrites()).toBe(2);
   });
 
-  test('the state of a slow start is reported', async () => {
+  test('a pod that starts slowly is reported as ContainerCreating after a delay', async () => {
     await start();
     const volumes = [{ name: 'settings', configMap: { name: 'missing' } }];
     await create(testPod('web-0', { volumes }));

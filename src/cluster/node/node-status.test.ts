@@ -40,7 +40,7 @@ async function startWith(error: Error, seconds: number) {
   return { failure, nodes: api.list(nodes).length };
 }
 
-test('a node that is rejected for a minute fails the start with the reason', async () => {
+test("the kubelet's start fails with the reason if its Node is rejected for a minute", async () => {
   expect((await startWith(DENIED, 61)).failure).toMatchObject({
     code: 'ORD_NODE_REJECTED',
     message: expect.stringContaining('nodes need approval'),
@@ -50,6 +50,6 @@ test('a node that is rejected for a minute fails the start with the reason', asy
 test.each([
   ['rejected while its webhook starts', DENIED, 50],
   ['cut off for a long time', new Error('connection refused'), 120],
-])('a node that is %s registers afterwards', async (_, error, seconds) => {
+])('a node that is %s registers once the error has ended', async (_, error, seconds) => {
   expect(await startWith(error, seconds)).toEqual({ failure: undefined, nodes: 1 });
 });

@@ -150,7 +150,7 @@ test('environment, volumes and exec probe reach a real process', async () => {
   await removePod('web-0', 5);
 });
 
-test('logs follow to the end, tail and previous; exec gives output and exit code', async () => {
+test('logs of a real process support follow, tail and previous, and exec returns output and exit code', async () => {
   await run(
     testPod('web-0', { containers: [shell('echo one; echo two; sleep 1; echo three; exit 3')] }),
   );
@@ -170,7 +170,7 @@ test('logs follow to the end, tail and previous; exec gives output and exit code
   await expect(logOf('web-0', previous)).resolves.toBe('three\n');
 });
 
-test('a new agent adopts the running process: same pid, no restart', async () => {
+test('a restarted kubelet adopts the running process, with the same PID and no restart', async () => {
   const script =
     'echo $$$$ > $ORDINAL_ROOT/scratch/pid; trap "exit 0" TERM; while :; do sleep 0.1; done';
   const volumes = [{ name: 'scratch', emptyDir: {} }];

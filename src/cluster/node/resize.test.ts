@@ -35,7 +35,7 @@ async function start(): Promise<void> {
 
 const hasCpu = (text: string) => (pod: Pod) => status(pod)?.resources?.limits?.['cpu'] === text;
 
-test('API-706: a container gets other resources while it runs', async () => {
+test('API-706: the resources of a running container are resized in place', async () => {
   await start();
   const before = await startPod('web-0');
   expect(status(before)).toMatchObject({ allocatedResources: { cpu: '1' }, resources: cpu('1') });
@@ -47,7 +47,7 @@ test('API-706: a container gets other resources while it runs', async () => {
   await harness.untilPod('web-0', 'done', (one) => !isTrue(one, 'PodResizeInProgress'));
 });
 
-test('API-706: a container is restarted where its resize policy says so', async () => {
+test('API-706: a container is restarted if its resizePolicy requires it', async () => {
   await start();
   const resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }];
   await startPod('web-0', { resizePolicy });
@@ -56,7 +56,7 @@ test('API-706: a container is restarted where its resize policy says so', async 
   expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
 });
 
-test('API-706: what never fits the node is not granted, also by a later agent', async () => {
+test("API-706: a resize beyond the node's capacity is Infeasible, also after a kubelet restart", async () => {
   await start();
   await startPod('web-0');
   await resize('web-0', '5');
@@ -70,7 +70,7 @@ test('API-706: what never fits the node is not granted, also by a later agent', 
   expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 1000 });
 });
 
-test('API-706: what does not fit beside the other pods waits for them', async () => {
+test('API-706: a resize is Deferred until other pods free enough resources', async () => {
   await start();
   await startPod('web-0');
   await startPod('web-1');

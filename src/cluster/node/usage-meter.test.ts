@@ -58,7 +58,7 @@ describe('usage of containers', () => {
     expect(told).toEqual([5, 5, 6].map((seconds) => seconds * SECOND_NS));
   });
 
-  test('are measured once a second at most, and once for all who ask together', async () => {
+  test('is measured at most once a second, and concurrent callers share one measurement', async () => {
     clock.advance(2000);
     const [one, other] = await Promise.all([meter.usage(), meter.usage()]);
     expect(one).toBe(other);
@@ -68,7 +68,7 @@ describe('usage of containers', () => {
     expect(await meter.usage()).not.toBe(one);
   });
 
-  test('never count backwards', async () => {
+  test('the CPU rate is never negative', async () => {
     cpuNanoseconds = SECOND_NS;
     clock.advance(20_000);
     await meter.usage();
@@ -79,7 +79,7 @@ describe('usage of containers', () => {
     expect((await figures())?.cpuNanoCores).toBe(0);
   });
 
-  test('count the time that has passed, not what the clock was set to', async () => {
+  test('the CPU rate is not affected by jumps of the wall clock', async () => {
     await meter.usage();
     for (const jumpMs of [8 * 3600 * 1000, -24 * 3600 * 1000]) {
       clock.advance(20_000);

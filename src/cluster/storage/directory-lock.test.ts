@@ -73,7 +73,7 @@ test('the lock of a process that was killed is free', async () => {
   lockDirectory(directory).release();
 });
 
-test('the lock of an earlier process with a living pid is free', () => {
+test('a stale lock is free even if another running process has reused its PID', () => {
   const lock = lockDirectory(directory);
   const path = join(directory, 'lock.1');
   const owner = JSON.parse(readFileSync(path, 'utf8')) as { pid: number; identity: string };
@@ -92,7 +92,7 @@ test.each(['', 'null', '{"pid":"x"}', '\0\0\0\0'])(
   },
 );
 
-test('claims that a killed process left are removed', () => {
+test('temporary lock.claim files that a killed process left are removed', () => {
   writeFileSync(join(directory, 'lock.claim.999999999.0'), '{}');
   lockDirectory(directory).release();
   expect(readdirSync(directory)).toEqual(['lock.1']);

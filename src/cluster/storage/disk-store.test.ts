@@ -210,7 +210,7 @@ test.each([
   ['an update that is the first to find the disk full is accepted', 'linux', '518621742'],
   ['a frame before an empty segment is flushed at the next start', 'darwin', '518622355'],
   ['a kill while the first frame of a segment is erased does no damage', 'darwin', '3678'],
-])('%s', async (_title, system, seed) => {
+])('simulated disk faults: %s', async (_title, system, seed) => {
   expect(await simulate(seed, '--system', system)).toBe(`1 seeds from ${seed}: 0 failed\n`);
 });
 
@@ -261,7 +261,7 @@ const canMount =
   spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'none', '/tmp']).status === 0;
 
 test.skipIf(!canMount && !process.env['NOTHING_MISSING'])(
-  'a full disk refuses what grows, takes deletions, loses nothing, and has room again later',
+  'a full disk refuses writes that need space, accepts deletions, loses no data, and later recovers',
   async () => {
     const program = await bundleChild('full-disk-writer');
     const mount = 'mount -t tmpfs -o size=24m none "$2" && exec "$0" "$1" "$2"';

@@ -65,7 +65,7 @@ describe('data of format 1', () => {
     await again.stop();
   });
 
-  test('is replaced by a notice after the migration, which old versions refuse to open', async () => {
+  test('is replaced after the migration by a notice file, which older versions refuse to open', async () => {
     await (await started()).stop();
     expect(readFileSync(file, 'utf8')).toMatch(/^The store is in the files log/);
     expect(() => readLegacyStore(file)).toThrow('is not an LMDB file of a supported version');

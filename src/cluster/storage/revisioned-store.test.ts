@@ -43,7 +43,7 @@ async function open(historyLimit = 100) {
 }
 
 describe('settled', () => {
-  test('waits for the pending write of the key, and for no other', async () => {
+  test('settled(key) waits for the pending write of that key, and not for writes of other keys', async () => {
     const { store, nextOrder } = await open();
     const write = store.put('/a', text('a'));
     let isSettled = false;
@@ -57,7 +57,7 @@ describe('settled', () => {
     await store.settled('/a');
   });
 
-  test('ends when the write fails', async () => {
+  test('settled(key) resolves even if the pending write fails', async () => {
     const { store, nextOrder } = await open();
     const write = expect(store.put('/a', text('a'))).rejects.toMatchObject(refused);
     const settled = store.settled('/a');
@@ -68,7 +68,7 @@ describe('settled', () => {
 });
 
 describe('group commit', () => {
-  test('writes of one event loop turn are one commit, and those during it form the next', async () => {
+  test('writes of one event loop turn share a commit, and writes during that commit form the next one', async () => {
     const { store, nextOrder, sizes } = await open();
     const first = [1, 2, 3].map((number) => store.put(`/${number}`, text('a')));
     const order = await nextOrder();
@@ -99,7 +99,7 @@ describe('group commit', () => {
 });
 
 describe('an engine that refuses', () => {
-  test('loses its group and all writes that wait behind it', async () => {
+  test('fails the writes of the refused commit, and all writes that are queued behind it', async () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
@@ -181,7 +181,7 @@ describe('an engine that has no space for history', () => {
     return { engine, kept };
   }
 
-  test('keeps the newest state only; watches still find what they have missed', async () => {
+  test('keeps only the latest state on disk, while watches still get the events that they missed', async () => {
     const { engine, kept } = keepingEngine();
     const store = new RevisionedStore({ engine, historyLimit: 20 });
     await store.start();

@@ -11,7 +11,7 @@ const choice = (store: string) => ({
   http: httpEntriesOf({ store, write: 'PUT /$ID', read: 'GET /' }),
 });
 
-test('a dry run refuses a mistyped store, unless an operator may create it', () => {
+test('a dry run refuses an http.store that names no workload, unless an operator may create that workload', () => {
   expect(dryRunStores([notes], choice('statefulset/notes'), {})).toMatchObject([
     { workload: 'http' },
   ]);

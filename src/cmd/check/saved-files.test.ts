@@ -35,7 +35,7 @@ test.each([
   'upgrade-rejected',
   'eviction-blocked',
   'not-ready',
-])('a recorded history fails with %s, and gets advice', (reason) => {
+])('a recorded history that shows %s fails with that reason and a suggested fix', (reason) => {
   expect(judged(reason).scenarios[0]?.failures[0]).toMatchObject({
     reason,
     fix: expect.stringMatching(/\w/),

@@ -4,11 +4,11 @@ import { duration } from '../options.ts';
 import { backupCommand } from './backup.ts';
 import { restoreCommand } from './restore.ts';
 
-test('the parser that audit shares has exactly the options of the command', () => {
+test('BACKUP_FLAGS, which audit uses to parse backup commands, matches the options of the backup command', () => {
   expect(backupCommand().options.map(({ flags }) => flags)).toEqual(BACKUP_FLAGS);
 });
 
-test('the help of restore hides the earlier spellings', () => {
+test('the help of restore does not list the legacy options', () => {
   expect(restoreCommand().helpInformation()).not.toMatch(
     /--(list|verify|plan|run|keep |extract-to)/,
   );

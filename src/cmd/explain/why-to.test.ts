@@ -7,7 +7,7 @@ test.each([
   ['svc/db', ['Service', 'db', undefined, undefined]],
   ['pod/db-0:53/udp', ['Pod', 'db-0', 53, 'UDP']],
   ['198.51.100.7:443/TCP', ['Address', '198.51.100.7', 443, 'TCP']],
-])('--to %s', (text, parts) => {
+])('--to %s is parsed into kind, name, port and protocol', (text, parts) => {
   const { kind, name, port, protocol } = destinationOf(text);
   expect([kind, name, port, protocol]).toEqual(parts);
 });

@@ -17,7 +17,7 @@ test('on a terminal, an invalid choice is asked again, and the lesson pauses for
   expect(await learner.pause()).toBe('quit');
 });
 
-test('a script has one line for each question, and may end before the lesson does', async () => {
+test('piped input gives one line per question, and may end before the lesson does', async () => {
   const { input, learner } = learnerAt(false);
   input.end('maybe\n3\n');
   expect(await learner.guess(3)).toBeUndefined();

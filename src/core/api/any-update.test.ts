@@ -29,7 +29,7 @@ function decoded(value: Json, model: string): KubernetesObject | undefined {
 
 describe('updates of any object of any kind', () => {
   const kinds = builtinResources.map((resource) => [resource.kind, resource] as const);
-  test.each(kinds)('%s', (_, resource) => {
+  test.each(kinds)('updating a random %s never throws', (_, resource) => {
     const rules = present(rulesFor(resource), resource.kind);
     const context = ruleContext();
     const property = fc.property(

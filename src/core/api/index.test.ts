@@ -11,7 +11,7 @@ const child = (ownerReferences: api.OwnerReference[]) => ({
 });
 
 describe('ordinalset/api', () => {
-  it('has every resource by the plural of its kind', () => {
+  it('exports every resource under the plural of its kind', () => {
     /** These are never stored, or are another version of a listed kind. */
     const others = [bindings, componentStatuses, newEvents, oldAutoscalers] as const;
     const missing = builtinResources
@@ -78,7 +78,7 @@ describe('ordinalset/api', () => {
     expect(ready?.lastTransitionTime).toBe('2026-01-02T03:04:05Z');
   });
 
-  it('knows errors of another copy of itself', () => {
+  it('isNotFound() recognizes a StatusError from another copy of the package', () => {
     class StatusError extends Error {
       override name = 'StatusError';
       status = { reason: 'NotFound' };

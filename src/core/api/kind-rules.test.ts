@@ -11,7 +11,7 @@ describe('the rules of kinds', () => {
     expect(servedKinds.length).toBe(builtinResources.length);
   });
 
-  test('API-301: PUT creates objects of these kinds only', () => {
+  test('API-301: PUT creates a missing object only for the kinds that allow create-on-update', () => {
     const creating = names.filter((name) => rulesOf(name).createOnUpdate);
     expect(creating.sort()).toEqual([
       'clusterrolebindings.rbac.authorization.k8s.io',
@@ -28,7 +28,7 @@ describe('the rules of kinds', () => {
     ]);
   });
 
-  test('API-304: objects of these kinds need a resourceVersion on PUT', () => {
+  test('API-304: PUT requires a resourceVersion only for the kinds that forbid unconditional updates', () => {
     const strict = names.filter((name) => !rulesOf(name).unconditionalUpdate);
     expect(strict.sort()).toEqual([
       'apiservices.apiregistration.k8s.io',

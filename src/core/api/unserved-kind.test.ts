@@ -17,7 +17,7 @@ test.each([
   expect(refusal(apiVersion, kind, served)).toContain(message);
 });
 
-test('a kind is no mistake if its operator may come later, or its CRD is among the manifests', () => {
+test('an unserved kind is not reported if its operator may be installed later, or its CRD is among the manifests', () => {
   expect(refusal('example.com/v1', 'Widget', [])).toBeUndefined();
   expect(refusal('apps.ordinal.dev/v1alpha1', 'OrdinalSet', [])).toBeUndefined();
   const spec = { group: 'example.com', names: { kind: 'Gadget' } };

@@ -38,7 +38,7 @@ const holding = (value: string) => ({
   keys: { [value]: 'a key' },
 });
 
-test('API-105: whatever a text holds, it can be read back', () => {
+test('API-105: any string can be written as YAML and read back unchanged', () => {
   const property = fc.property(text, (value) => {
     expect(parseYaml(encodeYaml(holding(value))).value).toEqual(holding(value));
   });

@@ -18,12 +18,12 @@ function transferOf(mebibytes: number) {
 
 beforeEach(() => Object.assign(v8, { flags: [], heapBytes: 16 * 2 ** 20 }));
 
-it('leaves V8 alone for a short stream', () => {
+it('a short transfer sets no V8 flags', () => {
   transferOf(3).end();
   expect(v8.flags).toEqual([]);
 });
 
-it('lets the heap grow until the last large stream has ended', () => {
+it("V8's heap growth is raised until the last large transfer has ended", () => {
   const [first, second] = [transferOf(8), transferOf(8)];
   first.end();
   first.end();
@@ -32,14 +32,14 @@ it('lets the heap grow until the last large stream has ended', () => {
   expect(v8.flags).toEqual(['--heap-growing-percent=400', '--heap-growing-percent=0']);
 });
 
-it('does not count the streams of another engine', () => {
+it('transfers that use another V8 instance do not delay the reset of the heap growth flag', () => {
   const other = bulkTransfer({ ...v8, setFlagsFromString() {} });
   other.add(new Uint8Array(8 * 2 ** 20));
   transferOf(8).end();
   expect(v8.flags).toEqual(['--heap-growing-percent=400', '--heap-growing-percent=0']);
 });
 
-it('does not slow the growth of a large heap', () => {
+it('a large transfer sets no fixed heap growth if the heap is already large', () => {
   v8.heapBytes = 2 ** 30;
   transferOf(8).end();
   expect(v8.flags).toEqual(['--heap-growing-percent=0']);

@@ -5,7 +5,7 @@ import { ManualClock } from './manual-clock.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-test('a steady clock does not follow the time of day when that is set', () => {
+test('steadyMs() is not affected when the wall clock is set', () => {
   const clock = new ManualClock();
   const [timeMs, startMs] = [clock.now(), steadyMs(clock)];
   clock.advance(1000);

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { connectToPod } from './connect-to-pod.ts';
 
-test('a refusal that arrives together with the upgrade is not lost', async () => {
+test('a port-forward error that arrives together with the WebSocket upgrade is reported', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   server.on('upgrade', (request, socket, head) => {

@@ -27,7 +27,7 @@ const web = {
 const name = { namespace: 'shop', name: 'web' };
 const path = '/apis/apps/v1/namespaces/shop/statefulsets';
 
-test('API-301: paths and bodies of the verbs', async () => {
+test('API-301: each verb sends the expected method, path and body', async () => {
   const { client, requests } = record();
   const sets = client.resource(statefulSets);
   await sets.get(name);
@@ -73,7 +73,7 @@ test('API-601: patches carry their content type', async () => {
   ]);
 });
 
-test('API-901: delete sends DeleteOptions only when they say something', async () => {
+test('API-901: delete sends a DeleteOptions body only if an option is set', async () => {
   const { client, requests } = record();
   const sets = client.resource(statefulSets);
   await sets.delete(name);

@@ -148,7 +148,7 @@ describe('correlation', () => {
 });
 
 describe('faults', () => {
-  test('order is kept over failures; nothing throws', async () => {
+  test('events keep their order after failed writes, and recording never throws', async () => {
     const order: unknown[] = [];
     let failures = 2;
     api.beforeRequest = ({ body }) => {
@@ -192,7 +192,7 @@ describe('faults', () => {
     expect(stored().map(summary)).toEqual(['Created b x1']);
   });
 
-  test('API-909: a refusal is final', async () => {
+  test('API-909: an event that the server forbids is not retried', async () => {
     let tries = 0;
     api.beforeRequest = () => {
       tries++;
@@ -204,7 +204,7 @@ describe('faults', () => {
     expect(clock.nextDueMs()).toBeUndefined();
   });
 
-  test('a name that is taken is replaced', async () => {
+  test('an event whose name already exists is retried under a new name', async () => {
     let taken = true;
     api.beforeRequest = () => {
       if (taken) {

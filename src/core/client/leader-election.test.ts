@@ -112,7 +112,7 @@ test('SS-810: a leader that cannot renew resigns before another takes over', asy
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('a hanging request does not keep a leader in office', async () => {
+test('a leader resigns even if its renewal request hangs', async () => {
   const a = candidate('a');
   await a.start();
   await run(3000);
@@ -121,7 +121,7 @@ test('a hanging request does not keep a leader in office', async () => {
   expect(log).toEqual(['a leads', 'a lost']);
 });
 
-test('SS-810: nothing of the work is written after the renew deadline', async () => {
+test("SS-810: the leader's controllers write nothing after the renew deadline", async () => {
   const fence = createWriteFence(api.transport, clock);
   const writer = createClient(fence.transport).resource(configMaps);
   const write = (name: string) =>
@@ -219,7 +219,7 @@ test("other clients' changes to the labels of the Lease do not matter", async ()
   await a.stop();
 });
 
-test('the lease is kept while the work winds down', async () => {
+test("the Lease is kept until the leader's controllers have stopped", async () => {
   let finish = () => {};
   const a = candidate('a', {
     onStartedLeading: () => new Promise((resolve) => (finish = resolve)),
@@ -240,7 +240,7 @@ test('the lease is kept while the work winds down', async () => {
   await b.stop();
 });
 
-test('work that fails ends the leadership and frees the lease', async () => {
+test('if onStartedLeading fails, the leader resigns and releases the Lease', async () => {
   const a = candidate('a', { onStartedLeading: () => Promise.reject(new Error('broken')) });
   await a.start();
   await run(1000);
@@ -249,7 +249,7 @@ test('work that fails ends the leadership and frees the lease', async () => {
   await a.stop();
 });
 
-test('OS-605: a released lease is left to its holder, a held one belongs to nobody', async () => {
+test("OS-605: a Lease gets its last holder's pod as owner when it is released, and has no owner while held", async () => {
   const pod = (uid: string) => ({ apiVersion: 'v1', kind: 'Pod', name: 'db-0', uid });
   const owners = () => api.get(leases, lock)?.metadata.ownerReferences;
   const [a, b] = [candidate('a', { leaveTo: pod('a') }), candidate('b', { leaveTo: pod('b') })];

@@ -59,7 +59,7 @@ test('starts background, informers, controllers and stops them in reverse', asyn
   expect(log.slice(4)).toEqual(['-b', '-a', '-informers', '-events']);
 });
 
-test('a part that cannot start takes the others down', async () => {
+test('if one component fails to start, the manager stops the others', async () => {
   const { informers } = setUp();
   const broken = { start: () => Promise.reject(new Error('port in use')), stop: async () => {} };
   const manager = createManager({ informers, background: [part('a'), broken], controllers: [] });

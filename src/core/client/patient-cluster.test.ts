@@ -36,7 +36,7 @@ async function connect(serve: Serve, isNew = false) {
   return { clock, interruption, warnings, send };
 }
 
-it('waits for two minutes, and says so once', async () => {
+it('requests outlast a two-minute API server outage, with a single warning', async () => {
   const { send, warnings } = await connect((_, nowMs) => (nowMs < 120_000 ? DOWN : 'ok'));
   expect(await Promise.all([send(), send()])).toEqual(['ok', 'ok']);
   expect(warnings).toEqual(['waiting up to 3m for the API server: refused']);
@@ -51,13 +51,16 @@ it('does not wait for an address that has never answered', async () => {
 it.each([
   ['the limit', undefined],
   ['Ctrl-C', 10_000],
-])('gives up at %s, and the cleanup does not wait again', async (_, abortMs) => {
-  const { send, clock, interruption } = await connect(() => DOWN);
-  if (abortMs) clock.schedule(abortMs, () => interruption.abort(new Error('interrupted')));
-  await expect(send()).rejects.toThrow(abortMs ? 'interrupted' : 'refused');
-  await expect(send('DELETE')).rejects.toThrow(abortMs ? 'interrupted' : 'refused');
-  expect(clock.now()).toBeLessThanOrEqual((abortMs ?? OUTAGE_MS_MAX) + 1000);
-});
+])(
+  'stops waiting for the API server at %s, and later cleanup requests do not wait again',
+  async (_, abortMs) => {
+    const { send, clock, interruption } = await connect(() => DOWN);
+    if (abortMs) clock.schedule(abortMs, () => interruption.abort(new Error('interrupted')));
+    await expect(send()).rejects.toThrow(abortMs ? 'interrupted' : 'refused');
+    await expect(send('DELETE')).rejects.toThrow(abortMs ? 'interrupted' : 'refused');
+    expect(clock.now()).toBeLessThanOrEqual((abortMs ?? OUTAGE_MS_MAX) + 1000);
+  },
+);
 
 it.each(['Forbidden', 'NotFound', 'ServiceUnavailable'] as const)(
   '%s is retried while the server is not ready, and is final once it is',
@@ -71,7 +74,7 @@ it.each(['Forbidden', 'NotFound', 'ServiceUnavailable'] as const)(
   },
 );
 
-it('after a lost answer, accepts its own object and not that of somebody else', async () => {
+it('a create that is retried after a lost response accepts AlreadyExists only for its own object', async () => {
   const objectOf = (owner: string) => ({ metadata: { name: 'a', annotations: { owner } } });
   const create = async (live: Json) => {
     const answers = [DOWN, statusError('AlreadyExists', 'exists')];

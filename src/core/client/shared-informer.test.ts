@@ -107,7 +107,7 @@ describe.each([{ watchList: true }, { watchList: false }])('with %o', (options) 
     expect(gets[0]?.query?.['sendInitialEvents']).toBeUndefined();
   });
 
-  test('API-514: after 410 it lists again and tells deletions it missed', async () => {
+  test('API-514: after 410 Gone it lists again, and reports the deletions that it missed', async () => {
     await create('a');
     await create('b');
     await start();
@@ -151,7 +151,7 @@ test('API-510: prefers initial events on the stream over a list', async () => {
   ]);
 });
 
-test('API-511, API-512: falls back to list and watch, and remembers', async () => {
+test('API-511, API-512: falls back to list and watch if the server does not support streaming lists', async () => {
   setUp({ watchList: false });
   await create('a');
   await start();
@@ -165,7 +165,7 @@ test('API-511, API-512: falls back to list and watch, and remembers', async () =
   expect(seconds).toBeLessThan(600);
 });
 
-test('API-511: a server whose etcd is too old for initial events is listed', async () => {
+test("API-511: falls back to a list if the server's etcd is too old for initial events", async () => {
   await create('a');
   const message = 'the required storage feature RequestWatchProgress is disabled';
   const object = { kind: 'Status', code: 500, reason: 'InternalError', message };
@@ -182,7 +182,7 @@ test('API-511: a server whose etcd is too old for initial events is listed', asy
   expect(cached()).toEqual(['a']);
 });
 
-test('API-511: a server that ignores sendInitialEvents is found out', async () => {
+test('API-511: the informer still syncs if the server ignores sendInitialEvents', async () => {
   await create('a');
   const transport = {
     ...api.transport,
@@ -208,7 +208,7 @@ test('API-511: a server that ignores sendInitialEvents is found out', async () =
   expect(cached()).toEqual(['a']);
 });
 
-test('API-510: changes between the initial events count', async () => {
+test('API-510: changes that arrive among the initial events are applied', async () => {
   await create('a');
   await create('b');
   let handler: WatchHandler | undefined;
@@ -248,7 +248,7 @@ test('API-510: changes between the initial events count', async () => {
 test.each([
   ['a refused resume point', statusError('BadRequest', 'invalid resourceVersion')],
   ['a server that is behind (API-321)', tooLarge()],
-])('%s leads to a fresh start', async (_, error) => {
+])('the informer reloads all objects after %s', async (_, error) => {
   await create('a');
   await start();
   api.endWatches(new Error('reset'));
@@ -296,7 +296,7 @@ test('a silent watch is reopened from the last resourceVersion', async () => {
   expect(api.watchCount).toBe(1);
 });
 
-test('events postpone the limit on silence', async () => {
+test('each event resets the idle timeout of the watch', async () => {
   await start();
   const before = api.requests.length;
   for (let round = 0; round < 5; round++) {
@@ -388,7 +388,7 @@ test('a watch that ends in good order is resumed at once, unless it was very sho
   expect(api.watchCount).toBe(1);
 });
 
-test('a resume point that breaks the stream each time is given up', async () => {
+test('the informer reloads all objects if resuming from a resourceVersion keeps breaking the stream', async () => {
   await start();
   for (let round = 0; round < 3; round++) {
     expect(queries().at(-1)?.['sendInitialEvents']).toBe(round === 0 ? 'true' : undefined);

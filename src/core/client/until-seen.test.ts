@@ -15,7 +15,7 @@ function hastyClock(): Clock {
   };
 }
 
-test('polling ends with the first answer that fits', async () => {
+test('polling ends with the first result that meets the condition', async () => {
   const clock = hastyClock();
   const polling = { clock, timeoutMs: 1000, intervalMs: 100 };
   const result = await poll(
@@ -37,7 +37,7 @@ test('polling looks once more after the deadline, and returns what it saw', asyn
   expect(result).toEqual({ last: 300, timedOut: true });
 });
 
-test('a timeout names what was awaited and what is in the way', async () => {
+test('a timeout error names the awaited state and what blocks it', async () => {
   const waiting = {
     clock: hastyClock(),
     timeoutMs: 5000,

@@ -33,7 +33,7 @@ beforeEach(() => {
   stopped = 0;
 });
 
-test('ends as the server ends it', async () => {
+test('a session ends normally when the server closes the watch, and rejects when the stream fails', async () => {
   const end = run();
   accept(stream);
   handler.end();
@@ -66,7 +66,7 @@ test('a wait that the server asks for does not count as silence', async () => {
   expect(await end).toBe('silent');
 });
 
-test('an opening that takes too long is aborted; what it brings later is stopped', async () => {
+test('a watch that takes too long to open is aborted, and its stream is stopped if it opens later', async () => {
   const end = run();
   clock.advance(1000);
   expect(await end).toBe('silent');
@@ -87,7 +87,7 @@ test('an abort signal stops a session, both before and while it runs', async () 
   expect(clock.nextDueMs()).toBeUndefined();
 });
 
-test('an event that cannot be handled ends the session and is the last', async () => {
+test('if the event handler throws, the session fails and no further event is delivered', async () => {
   let events = 0;
   const end = run(() => {
     events++;

@@ -49,7 +49,7 @@ describe('keys', () => {
     expect(order).toEqual(['hot', 'a', 'b', 'hot', 'hot']);
   });
 
-  test('takers that wait are served in order', async () => {
+  test('waiting take() calls are served in order', async () => {
     const first = queue.take();
     const second = queue.take();
     queue.add('a');
@@ -57,7 +57,7 @@ describe('keys', () => {
     expect(await Promise.all([first, second])).toEqual(['a', 'b']);
   });
 
-  test('a key handed to a waiting taker is in processing at once', async () => {
+  test('a key that is passed to a waiting take() call counts as being processed at once', async () => {
     const taken = queue.take();
     queue.add('a');
     queue.add('a');
@@ -109,7 +109,7 @@ describe('delays', () => {
     expect(clock.nextDueMs()).toBeUndefined();
   });
 
-  test('SS-837: per key 5 ms x 2^n up to 1000 s, over again after forget', () => {
+  test('SS-837: the backoff of a key doubles from 5 ms up to 1000 s, and forget() resets it', () => {
     const delays: number[] = [];
     for (let round = 0; round < 20; round++) {
       const startMs = clock.now();
@@ -127,7 +127,7 @@ describe('delays', () => {
     expect((clock.nextDueMs() ?? 0) - startMs).toBe(5);
   });
 
-  test('SS-837: in total 10 a second with a burst of 100', () => {
+  test('SS-837: retries of all keys together are limited to 10 per second, with a burst of 100', () => {
     for (let i = 0; i < 130; i++) queue.addRateLimited(`key-${i}`);
     clock.advance(5);
     expect(queue.length).toBe(100);
@@ -137,7 +137,7 @@ describe('delays', () => {
     expect(queue.length).toBe(130);
   });
 
-  test('addBackedOff leaves the rate of the others alone', () => {
+  test('addBackedOff() does not use up the rate limit that other keys share', () => {
     for (let i = 0; i < 130; i++) queue.addBackedOff(`key-${i}`);
     clock.advance(5);
     expect(queue.length).toBe(130);
@@ -147,7 +147,7 @@ describe('delays', () => {
   });
 });
 
-test('shutDown forgets keys, timers and takers', async () => {
+test('shutDown() cancels timers, ends waiting take() calls and ignores new keys', async () => {
   const waiting = queue.take();
   queue.addAfter('a', 10);
   queue.addWithin('b', 10);

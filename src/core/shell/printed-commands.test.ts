@@ -75,7 +75,7 @@ describe('printed commands call the program', () => {
   });
 });
 
-test('in messages too, where only real commands are rewritten', () => {
+test('withLocalInvocation() rewrites ordinal commands in messages, and not other uses of the word', () => {
   process.env['PATH'] = '/nowhere';
   delete process.env['npm_execpath'];
   expect(withLocalInvocation('see `ordinal doctor`')).toMatch(/^see `node \S+ordinal\.js doctor`$/);

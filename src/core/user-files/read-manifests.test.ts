@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const manifest = (name: string) => `apiVersion: v1\nkind: Secret\nmetadata: {name: ${name}}\n`;
 
-test('folders give their manifests by name, and with -R those of folders in them', () => {
+test("a directory's manifests are read in name order, and with -R also those in subdirectories", () => {
   mkdirSync(join(folder, 'inner'));
   writeFileSync(
     join(folder, 'b.yaml'),
@@ -46,7 +46,7 @@ test.each([
   expect(() => objectsOf(text, 'x')).toThrow(message);
 });
 
-test('UTF-16 is read if it has a byte order mark, and is named if it has none', () => {
+test('UTF-16 is read if it has a byte order mark, and is reported as an error if it has none', () => {
   const file = join(folder, 'wide.txt');
   writeFileSync(file, Buffer.from(`\ufeff${manifest('a')}---\r\n${manifest('b')}`, 'utf16le'));
   expect(readManifests([file], false).map(({ metadata }) => metadata.name)).toEqual(['a', 'b']);

@@ -42,7 +42,7 @@ test('if its Job may not run as root, a helper runs as the user that the namespa
   expect(spec?.securityContext?.runAsUser).toBe(20_000);
 });
 
-test("a helper with an account of its own asks for Azure's identity", async () => {
+test('a helper pod with its own ServiceAccount gets the Azure Workload Identity label', async () => {
   const { metadata } = await admit({ account: 'ordinal-restic' });
   expect(metadata?.labels?.['azure.workload.identity/use']).toBe('true');
 });

@@ -5,7 +5,7 @@ import { markedCommand, stopScript } from './broken-script.ts';
 const AS_POD = ['--map-root-user', '--pid', '--kill-child', '--mount-proc'];
 
 it.skipIf(spawnSync('unshare', [...AS_POD, 'true']).status !== 0)(
-  'stops all processes of one script, and no others',
+  'stopScript() stops all processes of one script, and no others',
   () => {
     // cat ends only when no process of the script has the pipe open.
     const story = `ORDINAL_SCRIPT=other sleep 99 & other=$!

@@ -61,7 +61,7 @@ describe.skipIf(process.platform !== 'linux').each(['sh', ...(hasBusyBox ? ['bus
       },
     );
 
-    it('noise counts as empty only on a device that was just provisioned', async () => {
+    it('a device with random bytes counts as empty only if it was dynamically provisioned', async () => {
       writeFileSync(
         join(root, 'volume'),
         createHash('shake128', { outputLength: 2 ** 20 }).digest(),

@@ -158,7 +158,7 @@ describe.skipIf(noGnuPrograms)('archives', () => {
     await expect(first).rejects.toThrow('window of more than 8 MiB');
   });
 
-  it('a raw volume is all of its bytes', async () => {
+  it('the archive of a raw block volume is the compressed content of the device', async () => {
     const archive = await read(shell, { kind: 'raw', compression: 'gz' }, 'from/file');
     expect(execFileSync('gzip', ['-d'], { input: archive }).toString()).toBe('content');
   });

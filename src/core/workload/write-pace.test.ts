@@ -11,7 +11,7 @@ test('SS-549, SS-916: the first change is written at once, the next after its pe
   expect(pace.waitMs('large', 1_001)).toBe(0);
 });
 
-test('a clock that was put back holds nothing up', () => {
+test('a clock that is set back does not delay a write', () => {
   const pace = new WriteThrottle(() => 50);
   pace.written('a', 1_000);
   expect(pace.waitMs('a', 500)).toBe(0);

@@ -42,7 +42,7 @@ test('an old snapshot is deleted only when its successor is ready, and a request
   expect(names()).toEqual([newest, 'db-manual']);
 });
 
-test('nothing is taken while the operator has no source, or with a wrong schedule', async () => {
+test('no snapshot is taken while the operator has no source member, or if the schedule is invalid', async () => {
   const { keep, names } = setUp();
   const waiting = { reason: 'Waiting', message: 'no secondary is ready' };
   expect(await keep({ request: 'now', source: async () => waiting })).toBe(waiting);

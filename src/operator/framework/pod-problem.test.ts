@@ -7,11 +7,11 @@ const message = 'starting\nFatal: bad keyfile\n  at error.c:1\nshutting down';
 const lastState = { terminated: { exitCode: 3, message } };
 const crashing = { containerStatuses: [{ state: { waiting: {} }, lastState }] };
 
-test("a crashing pod is described by its program's complaint", () => {
+test('the problem of a crashing pod is its exit code and error message', () => {
   expect(podProblem(podWith(crashing))).toBe('exited with code 3: Fatal: bad keyfile');
 });
 
-test('a pod without a node is described by the scheduler', () => {
+test("the problem of an unscheduled pod is the scheduler's message", () => {
   const conditions = [{ type: 'PodScheduled', status: 'False', message: 'no room' }];
   expect(podProblem(podWith({ conditions }))).toBe("can't start: no room");
 });

@@ -26,6 +26,6 @@ test('an object without our labels, or of another controller, is refused', () =>
   expect(check(controlledBy({ kind: 'Other' }))).toThrow('does not belong to this Database');
 });
 
-test('the object of a deleted owner of the same name is waited for', () => {
+test('an object that still belongs to a deleted owner of the same name makes the reconcile wait', () => {
   expect(check(controlledBy({ uid: 'earlier' }))).toThrow('Waiting until the previous Service db');
 });

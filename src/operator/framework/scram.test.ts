@@ -32,7 +32,7 @@ test('the right password logs in, and another one does not', async () => {
   await expect(logInByScram(login, serverOf('pen'))).rejects.toThrow('wrong proof');
 });
 
-test('a server that does not know the password, or demands endless work, is refused', async () => {
+test('SCRAM login fails if the server does not know the password, or demands too many iterations', async () => {
   await expect(logInByScram(login, serverOf('pen', { isImpostor: true }))).rejects.toThrow(
     'does not know',
   );

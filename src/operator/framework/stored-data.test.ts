@@ -29,7 +29,7 @@ test('a password that was written in the meantime is never overwritten', async (
   await expect(stale.write({ password: 'd' })).rejects.toMatchObject({ status: { code: 409 } });
 });
 
-test('the owner reference follows the retention, and a Secret without our labels is foreign', async () => {
+test("the Secret has an owner reference only if it is not retained, and is foreign without the operator's labels", async () => {
   const { open, stored } = setUp();
   await (await open(true)).write({});
   expect(stored()?.metadata.ownerReferences).toMatchObject([{ uid: 'owner' }]);

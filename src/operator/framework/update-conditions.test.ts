@@ -16,7 +16,7 @@ const after = (minutes: number) => ({
   now: () => Date.parse(SINCE) + minutes * 60_000,
 });
 
-test('a wait stalls at once if it needs an action, and after ten minutes if it may pass', () => {
+test('waitsForUser() is true at once if an action is needed, and after ten minutes for a wait with needsHelp', () => {
   const down = { reason: 'Down', message: '' };
   expect(waitsForUser(object, needsAction('Down', ''), after(0))).toBe(true);
   expect(waitsForUser(object, { ...down, needsHelp: true }, after(9))).toBe(false);

@@ -7,7 +7,7 @@ const set = (name: string) =>
   `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: { name: ${name} }\n`;
 const objects = (text: string): unknown[] => parseAllDocuments(text).map((one) => one.toJS());
 
-test('changes two values and no other byte', () => {
+test("postRender() changes a StatefulSet's apiVersion and kind, and no other byte", () => {
   const rest =
     'metadata: { name: db, name: db }\nmode: 0644\nbig: 9007199254740993\nnote: |\n  kind: StatefulSet\n';
   expect(
@@ -24,15 +24,18 @@ test.each([
   ['VerticalPodAutoscaler', 'targetRef', '{ apiVersion: "apps/v1", kind: StatefulSet, name: db }'],
   ['ScaledObject', 'scaleTargetRef', '{ kind: StatefulSet, name: db }'],
   ['ScaledObject', 'scaleTargetRef', '\n    kind: StatefulSet\n    name: db'],
-])('a %s follows its target', (kind, field, target) => {
-  const scaler = `kind: ${kind}\nspec:\n  ${field}: ${target}\n`;
-  expect(objects(postRender(`${scaler}---\n${set('db')}`, []))).toMatchObject([
-    { kind, spec: { [field]: { ...OURS, name: 'db' } } },
-    OURS,
-  ]);
-});
+])(
+  'the target reference of a %s is converted together with its StatefulSet',
+  (kind, field, target) => {
+    const scaler = `kind: ${kind}\nspec:\n  ${field}: ${target}\n`;
+    expect(objects(postRender(`${scaler}---\n${set('db')}`, []))).toMatchObject([
+      { kind, spec: { [field]: { ...OURS, name: 'db' } } },
+      OURS,
+    ]);
+  },
+);
 
-test('leaves alone what is not named, what targets it, and kinds of the same name', () => {
+test('does not convert unselected StatefulSets, their autoscalers, or StatefulSets of another API group', () => {
   const others = [
     set('cache'),
     'kind: ScaledObject\nspec: { scaleTargetRef: { kind: StatefulSet, name: cache } }\n',
@@ -43,12 +46,12 @@ test('leaves alone what is not named, what targets it, and kinds of the same nam
   expect(objects(converted).at(-1)).toMatchObject(OURS);
 });
 
-test('converts the items of a list', () => {
+test('converts StatefulSets inside a List', () => {
   const list = JSON.stringify({ kind: 'List', items: objects(set('db')) });
   expect(JSON.parse(postRender(list, []))).toMatchObject({ items: [OURS] });
 });
 
-test('refuses a name that the chart lacks, and broken YAML', () => {
+test('refuses a StatefulSet name that is not in the chart, and invalid YAML', () => {
   expect(() => postRender(set('db'), ['bd'])).toThrow('the chart has no StatefulSet bd');
   expect(() => postRender('a: [', [])).toThrow(/not valid YAML.*line 1/);
 });

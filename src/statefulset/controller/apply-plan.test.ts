@@ -66,7 +66,7 @@ it('SS-654: a pod that is gone is not waited for', async () => {
   expect(kit.api.get(statefulSets, { namespace, name: 'web' })).toBeDefined();
 });
 
-it('SS-807: a conflict spares the pod, and the sync is tried again', async () => {
+it('SS-807: a delete that fails with a conflict leaves the pod, and the sync is retried', async () => {
   await kit.create({ replicas: 1 });
   const { writes, error } = await apply(deletionOf('web-0', 'another'));
   expect(isConflict(error)).toBe(true);

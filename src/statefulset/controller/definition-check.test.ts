@@ -48,7 +48,7 @@ const condition = () => findCondition(kit.set().status?.conditions, 'OutdatedCRD
 const running = () => kit.api.list(pods, namespace).filter((pod) => !isTerminating(pod));
 const scaleTo = (replicas: number) => kit.change(({ spec }) => void (spec!.replicas = replicas));
 
-test('a set names the missing fields in a condition and an event, and keeps working', async () => {
+test('with an outdated CRD, a set reports the missing fields in a condition and an event, and keeps working', async () => {
   serveWithout('status.rollout', 'spec.template.spec.containers.resizePolicy');
   await kit.restart();
   await kit.create({ replicas: 2 });

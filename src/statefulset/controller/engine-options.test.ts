@@ -12,7 +12,7 @@ const gates = (set: Record<string, boolean>) => new Map(Object.entries(set));
 describe('options', () => {
   const usual = { recreate: false, waitsForOwnWrites: true, comparesRebuilt: true };
 
-  it('are those of the version by default', () => {
+  it('default to those of the emulated Kubernetes version', () => {
     const [none, version] = [gates({}), '1.36' as const];
     const of = (emulatedVersion: '1.36' | '1.37') =>
       plannerOptions({ featureGates: none, emulatedVersion });
@@ -20,7 +20,7 @@ describe('options', () => {
     expect(of('1.37')).toEqual({ ...usual, maxUnavailable: true, emulatedVersion: '1.37' });
   });
 
-  it('follow the gates that the version has', () => {
+  it('follow the feature gates that exist in the emulated version', () => {
     const all = {
       MaxUnavailableStatefulSet: true,
       StaleControllerConsistencyStatefulSet: false,
@@ -55,7 +55,7 @@ describe('StatefulSetSemanticRevisionComparison', () => {
     return items.length;
   };
 
-  it('SS-522: off, equal templates of other data make a new revision', async () => {
+  it('SS-522: with the gate off, an equivalent template with different revision data creates a new revision', async () => {
     expect(await revisionsAfterOrphan(withGate)).toBe(1);
     expect(await revisionsAfterOrphan(without)).toBe(2);
   });
@@ -77,7 +77,7 @@ describe('StaleControllerConsistencyStatefulSet', () => {
     return kit.writes().filter((text) => text === 'POST pods/web-1').length;
   };
 
-  it('SS-801: off, a sync goes ahead on caches older than own writes', async () => {
+  it("SS-801: with the gate off, a sync runs even if the caches lag behind the controller's own writes", async () => {
     expect(await triesOnOldCaches(withGate)).toBe(1);
     expect(await triesOnOldCaches(without)).toBeGreaterThan(1);
     expect(without.metrics.render()).not.toContain('stale_sync_skips_total{');

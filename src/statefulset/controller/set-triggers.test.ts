@@ -14,7 +14,7 @@ const template = {
 describe('triggers of ours', () => {
   const kit = useController();
 
-  it('SS-576: a new orphan that is not ready is looked at after a moment', async () => {
+  it('SS-576: a new orphan that is not ready is adopted after a short delay', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     kit.writes();
@@ -50,7 +50,7 @@ describe('triggers of ours', () => {
     expect(kit.writes()).toEqual(['DELETE persistentvolumeclaims/data-web-0']);
   });
 
-  it('SS-837: creations refused by a namespace that goes are tried again, with their events', async () => {
+  it('SS-837: a pod creation that fails in a terminating namespace is retried, and records FailedCreate', async () => {
     kit.refuse(/^POST pods\/web-0$/, () =>
       statusError('Forbidden', 'pods "web-0" is forbidden: the namespace is being terminated', {
         details: { causes: [{ reason: 'NamespaceTerminating' }] },

@@ -83,7 +83,7 @@ const claimTemplate = {
 };
 
 describe('StatefulSet controller', () => {
-  it('SS-208, SS-320, SS-524: revision, claim and pod, then the next pod when the first is ready', async () => {
+  it('SS-208, SS-320, SS-524: creates the revision, a PVC and a pod, and the next pod once the first is ready', async () => {
     await createWeb({ volumeClaimTemplates: [claimTemplate] });
     expect(podNames()).toEqual(['web-0']);
     expect(api.list(persistentVolumeClaims, namespace).map(nameOf)).toEqual(['data-web-0']);
@@ -102,7 +102,7 @@ describe('StatefulSet controller', () => {
     });
   });
 
-  it('SS-651: one SuccessfulCreate a pod and one a claim', async () => {
+  it('SS-651: records one SuccessfulCreate event for each pod and each PVC', async () => {
     await createWeb({ replicas: 1, volumeClaimTemplates: [claimTemplate] });
     clock.advance(1000);
     await converge();
@@ -137,7 +137,7 @@ describe('StatefulSet controller', () => {
     expect(status?.updatedReplicas).toBe(3);
   });
 
-  it('SS-801: with a cache older than its own write it does not act', async () => {
+  it('SS-801: does not act while its cache lags behind its own writes', async () => {
     await createWeb();
     api.pauseWatches();
     await client.resource(pods).delete({ namespace, name: 'web-0' });

@@ -21,7 +21,7 @@ test.each([
   ['a pod is missing', [pod('db', 'True')], 'Running'],
   ['a pod is not ready', [pod('db', 'True'), pod('db', 'False')], 'Running'],
   ['a pod belongs to another set', [pod('db', 'True'), pod('other', 'True')], 'Running'],
-])('a status that says complete is checked when %s', async (_, items, phase) => {
+])('a rollout status of Complete is verified against the pods when %s', async (_, items, phase) => {
   const client = { resource: () => ({ list: async () => ({ items }) }) } as unknown as Client;
   const { signal } = new AbortController();
   expect(await verifiedRolloutState({ client, signal }, set)).toMatchObject({ phase });

@@ -70,7 +70,7 @@ test.each([
   ['VolSync', [replication('restic', { lastSyncTime: time })]],
   ['K8up', [k8up('/data/data-db-0')]],
   ['Longhorn', [longhorn(time)]],
-])('it finds a backup by %s', (by, objects) => {
+])('audit finds a backup that was taken by %s', (by, objects) => {
   const { volumes, findings } = audit([...DATABASE, ...objects]);
   expect(volumes[0]!.lastBackup).toEqual({ by, time });
   expect(findings).toEqual([]);
@@ -121,20 +121,23 @@ test('the newest backup counts, and must be within the limit', () => {
 test.each([
   ['plugin', []],
   ['volumeSnapshot', ['no-backup']],
-])("CloudNativePG's method %s, for an instance that is newer than the backup", (method, rules) => {
-  const labels = { 'cnpg.io/cluster': 'pg' };
-  const { findings } = audit([
-    set(),
-    member(0),
-    claim('data-db-0', { labels, creationTimestamp: hoursAgo(1) }),
-    object('postgresql.cnpg.io/v1 Cluster', 'pg'),
-    object('postgresql.cnpg.io/v1 Backup', 'b', {
-      spec: { cluster: { name: 'pg' }, method },
-      status: { phase: 'completed', stoppedAt: time },
-    }),
-  ]);
-  expect(findings.map(({ rule }) => rule)).toEqual(rules);
-});
+])(
+  'whether a CloudNativePG backup with the method %s covers a newer instance depends on that method',
+  (method, rules) => {
+    const labels = { 'cnpg.io/cluster': 'pg' };
+    const { findings } = audit([
+      set(),
+      member(0),
+      claim('data-db-0', { labels, creationTimestamp: hoursAgo(1) }),
+      object('postgresql.cnpg.io/v1 Cluster', 'pg'),
+      object('postgresql.cnpg.io/v1 Backup', 'b', {
+        spec: { cluster: { name: 'pg' }, method },
+        status: { phase: 'completed', stoppedAt: time },
+      }),
+    ]);
+    expect(findings.map(({ rule }) => rule)).toEqual(rules);
+  },
+);
 
 test('a tool that cannot be read makes the backup unknown', () => {
   const { volumes, findings, backupTools } = audit(DATABASE, { unread: ['backups.velero.io'] });
@@ -165,9 +168,12 @@ describe.each([
     ['with those of a controller', controller, 'found'],
     ['with all in that namespace only', grant('tools', [ALL], 'tools'), 'not-found error'],
     ['with those of a monitor', grant('tools', [{ ...ALL, verbs: ['list'] }]), 'not-found error'],
-  ])('are judged in another namespace %s', (_name, roles, expected) => {
-    expect(verdict([...DATABASE, ...elsewhere, ...roles])).toMatch(new RegExp(`^${expected}`));
-  });
+  ])(
+    'count in another namespace only if RBAC shows that their controller runs there: %s',
+    (_name, roles, expected) => {
+      expect(verdict([...DATABASE, ...elsewhere, ...roles])).toMatch(new RegExp(`^${expected}`));
+    },
+  );
 
   test('count only in the usual namespace if roles cannot be read', () => {
     expect(verdict([...DATABASE, ...elsewhere], RBAC)).toMatch(/^unknown warning.* runs there/);
@@ -185,7 +191,7 @@ test.each([
   ['driver.longhorn.io', 'another', 'not-found'],
   ['ebs.csi.aws.com', 'pv-data-db-0', 'not-found'],
 ])(
-  'a Longhorn Volume belongs to the volume of %s with the handle %s: %s',
+  'a Longhorn backup is matched to a PV by CSI driver (%s) and volume handle (%s): %s',
   (driver, volumeHandle, expected) => {
     const volume = persistent('data-db-0', { csi: { driver, volumeHandle } });
     expect(audit([set(), claim('data-db-0'), volume, longhorn(time)]).volumes[0]!.backup).toBe(
@@ -216,24 +222,24 @@ describe('a ReplicationSource whose run took from 3 to 2 hours ago', () => {
       /^unknown warning/,
     ],
     ['it is external', changed(source, { external: {} }), /^unknown warning.*external/],
-  ])('is judged if %s', (_, one, expected) => {
+  ])('gets the expected backup verdict if %s', (_, one, expected) => {
     expect(verdict([...DATABASE, one])).toMatch(expected);
   });
 
-  test('lacks a PVC that was recreated during it', () => {
+  test('does not cover a PVC that was recreated during the run', () => {
     const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
     expect(verdict([set(), recreated, source])).toMatch(/^not-found.*older than this volume/);
   });
 });
 
-test('a backup lacks a PVC that got its volume only afterwards', () => {
+test('a backup does not cover a PVC whose volume is newer than the backup', () => {
   const volume = persistent('data-db-0');
   volume.metadata.creationTimestamp = hoursAgo(1);
   const objects = [set(), claim('data-db-0'), volume, ...calling('backup s3://b ns/shop')];
   expect(verdict(objects)).toMatch(/^not-found.*older than this volume/);
 });
 
-test('a repository of K8up in a folder may be on the same disks', () => {
+test('a K8up repository in a local directory gets a warning, because it may be on the same disks as the data', () => {
   const stored = (repository: string) =>
     verdict([...DATABASE, changed(k8up('/data/data-db-0'), { repository })]);
   expect(stored('/backups')).toMatch(/^unknown warning.*folder/);

@@ -78,14 +78,14 @@ describe("Velero's snapshots", () => {
     ['of another cloud', { driver: 'dobs.csi.digitalocean.com' }, {}, snapshots(1), UNCONFIRMED],
     ['of which one has failed', {}, {}, snapshots(1, 2), UNCONFIRMED],
     ['with a policy', {}, { resourcePolicy: { name: 'p' } }, snapshots(1), UNCONFIRMED],
-  ])('%s', (_, parts, spec, status, expected) => {
+  ])('get the expected backup verdict: %s', (_, parts, spec, status, expected) => {
     const web = server('shop/web', 'web', { driver: EBS, ...parts });
     expect(verdict('data-web-0', [web, veleroBackup(spec, status)])).toMatch(expected);
   });
 
   const web = server('shop/web', 'web', { driver: EBS, replicas: 2 });
 
-  test('that are fewer than the volumes confirm none of them', () => {
+  test('confirm no volume if there are fewer snapshots than volumes', () => {
     expect(verdict('data-web-0', [web, veleroBackup({}, snapshots(1))])).toMatch(UNCONFIRMED);
     const earlier = veleroBackup({}, snapshots(2), 20);
     expect(verdict('data-web-0', [web, veleroBackup({}, snapshots(1)), earlier])).toMatch(FOUND);
@@ -101,15 +101,18 @@ test.each([
   [EBS, true, FOUND],
   [EBS, false, GAP],
   [CEPH, true, GAP],
-])('a VolumeSnapshot of %s that is ready: %s', (driver, readyToUse, expected) => {
-  const snapshot = at('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
-    spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
-    status: { readyToUse, creationTime: hoursAgo(3) },
-  });
-  expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
-    expected,
-  );
-});
+])(
+  'the backup verdict for a VolumeSnapshot depends on its driver (%s) and on readyToUse (%s)',
+  (driver, readyToUse, expected) => {
+    const snapshot = at('shop/s', 'snapshot.storage.k8s.io/v1 VolumeSnapshot', {
+      spec: { source: { persistentVolumeClaimName: 'data-web-0' } },
+      status: { readyToUse, creationTime: hoursAgo(3) },
+    });
+    expect(verdict('data-web-0', [server('shop/web', 'web', { driver }), snapshot])).toMatch(
+      expected,
+    );
+  },
+);
 
 describe('a server that stores backups', () => {
   const paths = [{ backend: { service: { name: 'minio' } } }];
@@ -128,15 +131,18 @@ describe('a server that stores backups', () => {
     'http://minio.s3:9000',
     'http://192.0.2.7',
     'https://s3.home.example',
-  ])('at %s is no backup of its own volume, but counts for other volumes', (url) => {
+  ])('at %s does not count as a backup of its own volume, but counts for other volumes', (url) => {
     const all = [...objects, location('Available', url)];
     expect(verdict('data-minio-0', all)).toMatch(/^not-found error.*this same volume/);
     expect(verdict('data-web-0', all)).toMatch(FOUND);
   });
 
-  test.each(['https://s3.example.com', 'http://minio.other.svc'])('has a backup at %s', (url) => {
-    expect(verdict('data-minio-0', [...objects, location('Available', url)])).toMatch(FOUND);
-  });
+  test.each(['https://s3.example.com', 'http://minio.other.svc'])(
+    'counts as backed up if the backup location is another server: %s',
+    (url) => {
+      expect(verdict('data-minio-0', [...objects, location('Available', url)])).toMatch(FOUND);
+    },
+  );
 
   test('is no backup of its own volume for K8up either', () => {
     const spec = {
@@ -239,7 +245,7 @@ describe('CloudNativePG', () => {
       /^found warning backup-too-old.*WAL archive/,
     ],
     ['that is hibernated', { isHibernated: true }, [], /^not-found error.*hibernated/],
-  ])('%s', (_, parts, objects, expected) => {
+  ])('a Cluster gets the expected backup verdict: %s', (_, parts, objects, expected) => {
     expect(verdict('pg-1', [cloudNativePg('shop/pg', parts), ...objects])).toMatch(expected);
   });
 });
@@ -360,7 +366,7 @@ describe('the backups of other operators', () => {
       UNCONFIRMED,
     ],
     ['ECK', 'db-es-default', [make.elasticsearch('shop/db')], UNCONFIRMED],
-  ])('%s', (_, set, objects, expected) => {
+  ])('get the expected backup verdict: %s', (_, set, objects, expected) => {
     expect(verdict(`data-${set}-0`, objects)).toMatch(expected);
   });
 
@@ -371,7 +377,7 @@ describe('the backups of other operators', () => {
     expect(verdict('data-web-0', objects, options)).toMatch(GAP);
   });
 
-  test('are what the advice recommends for such a database', () => {
+  test('are recommended in the advice for a database that such an operator manages', () => {
     expect(audit(make.xtraDb('shop/db')).findings[0]!.fix).toMatch(/spec\.backup/);
   });
 });
@@ -398,7 +404,7 @@ describe('a CronJob', () => {
     ['that only cleans up', cronJob('shop/j', 'rm -r /data/tmp', { claim: 'data-db-0' }), GAP],
     ['that has never succeeded', cronJob('shop/j', 'pg_dump -h db', { hours: null }), GAP],
     ['that has failed for days', cronJob('shop/j', 'pg_dump -h db', { hours: 100 }), GAP],
-  ])('%s', (_, job, expected) => {
+  ])('gets the expected verdict as a database backup: %s', (_, job, expected) => {
     expect(verdict('data-db-0', [...databases, job])).toMatch(expected);
   });
 
@@ -442,11 +448,11 @@ describe('the permitted age', () => {
     ['@hourly', 2, FOUND],
     ['@hourly', 10, /^found warning backup-too-old/],
     ['@yearly', 900, /^found error backup-too-old/],
-  ])('with %s, after %i hours', (schedule, hours, expected) => {
+  ])('follows the schedule %s for a backup that is %i hours old', (schedule, hours, expected) => {
     expect(aged(schedule, hours)).toMatch(expected);
   });
 
-  test("is the user's, if one is given", () => {
+  test("is the user's maximum age, if one is given, whatever the schedule", () => {
     expect(aged('@weekly', 10, { maxAgeMs: 5 * HOUR_MS })).toMatch(/^found error backup-too-old/);
     expect(aged('@hourly', 10, { maxAgeMs: 12 * HOUR_MS })).toMatch(FOUND);
   });
@@ -471,7 +477,7 @@ describe('caches and metrics', () => {
   const missing = (accepted: { rule: string; reason: string }[] = []) =>
     audit(objects, { accepted }).findings.filter(({ rule }) => rule === 'no-backup');
 
-  test('are one warning, but a broker without replicas is a database', () => {
+  test('without a backup share one warning, but a broker without replicas gets an error like a database', () => {
     expect(missing()).toMatchObject([
       { severity: 'error', namespace: 'c' },
       {
@@ -485,7 +491,7 @@ describe('caches and metrics', () => {
     );
   });
 
-  test('are still accepted one by one', () => {
+  test('can be accepted individually, although they share one warning', () => {
     const entry = { rule: 'no-backup', object: 'sts/redis', reason: 'sessions' };
     const [, warning] = missing([entry]);
     expect([warning?.namespace, warning?.others]).toEqual(['b', undefined]);

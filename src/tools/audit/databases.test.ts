@@ -54,7 +54,7 @@ describe('a hostPath', () => {
     ['DaemonSet', 'postgres:17', PGDATA],
     ['StatefulSet', 'bitnami/mysql:8.4', '/bitnami/mysql'],
     ['StatefulSet', 'minio/minio', '/data'],
-  ])('has a row and no backup in a %s of %s', (kind, image, path) => {
+  ])('is listed with a no-backup error in a %s that runs %s', (kind, image, path) => {
     const report = auditOf(kind, image, path);
     expect(report.findings).toMatchObject([{ rule: 'no-backup', severity: 'error' }]);
     expect(viewOf(report).table[1]!.join('|')).toBe(
@@ -78,27 +78,27 @@ describe('a hostPath', () => {
     ['shop/nightly', 'mysqldump -h db', 3, 'not-found error'],
     ['wiki/nightly', 'pg_dump -h db', 3, 'not-found error'],
   ])(
-    'is judged beside the CronJob %s with `%s`, which succeeded %s hours ago',
+    'gets the expected verdict when the CronJob %s with `%s` succeeded %s hours ago',
     (key, script, hours, result) => {
       const { volumes, findings } = audit([onNode, cronJob(key, script, { hours })]);
       expect(`${volumes[0]?.backup} ${findings[0]?.severity}`).toBe(result);
     },
   );
 
-  test('an entry for the warning does not accept the error once the dump is gone', () => {
+  test('still gets an error once its dump CronJob is gone, even if its warning was accepted', () => {
     const accepted = [{ rule: 'no-backup', severity: 'warning', reason: 'It was restored.' }];
     const dump = cronJob('shop/nightly', 'pg_dump -h db');
     expect(audit([onNode, dump], { accepted }).findings).toEqual([]);
     expect(audit([onNode], { accepted }).findings).toMatchObject([{ severity: 'error' }]);
   });
 
-  test('comes after a database that loses its data with its pod', () => {
+  test('is reported after a database that keeps its data on an emptyDir', () => {
     const spec = { template: { spec: podOf('postgres:17', PGDATA, { emptyDir: {} }) } };
     const { findings } = audit([onNode, object('apps/v1 Deployment', 'wiki', { spec })]);
     expect(findings.map(({ rule }) => rule)).toEqual(['data-not-on-pvc', 'no-backup']);
   });
 
-  test('at another path does not have the data', () => {
+  test('that is mounted outside the data directory does not prevent the data-not-on-pvc error', () => {
     expect(auditOf('Deployment', 'bitnami/mysql:8.4', '/etc/localtime')).toMatchObject({
       findings: [{ rule: 'data-not-on-pvc', severity: 'error' }],
       volumes: [],
@@ -175,11 +175,14 @@ describe('Redis with a PVC', () => {
     [{ image: 'bitnami/redis:7' }, 'save ""', false],
     [{ args: ['--appendonly', 'yes'] }, 'appendonly no\nsave ""', false],
     [{ args: ['/secret/redis.conf', '--save', ''] }, '', false],
-  ])('with %j and the file %j stores nothing: %s', (container, file, expected) => {
-    expect(isReported(container, file)).toBe(expected);
-  });
+  ])(
+    'with the container %j and the config file %j, whether it is reported as not persisting data: %s',
+    (container, file, expected) => {
+      expect(isReported(container, file)).toBe(expected);
+    },
+  );
 
-  test('is a cache without the PVC', () => {
+  test('is not reported for disabled persistence once it has no PVC', () => {
     expect(isReported({ args: OFF }, '', { volumeClaimTemplates: [] })).toBe(false);
   });
 });

@@ -95,7 +95,7 @@ test.each([
   ["pgBackRest's repository", make.crunchy('shop/pg', {}), 'pg-repo1', []],
   ['a repository by its name', volume('shop/restic-repo'), 'restic-repo', ['pvc-unused']],
   ['an unknown operator', volume('shop/root', { metadata: ownedBy(disk) }), 'root', ['pvc-unused']],
-])('no advice deletes the PVC of %s', (_, objects, name, rules) => {
+])('audit never advises deleting the PVC of %s', (_, objects, name, rules) => {
   const own = audit(objects).findings.filter(({ object }) => object.endsWith(`/${name}`));
   expect(own.map(({ rule }) => rule)).toEqual(rules);
   expect(own.map(({ fix }) => fix).join()).not.toContain('delete');

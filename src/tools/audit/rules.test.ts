@@ -135,7 +135,7 @@ test('with too few nodes, the advice leaves no member Pending', () => {
   expect(found([...members, object('v1 Node', 'b')])[0]?.fix).toContain('podAntiAffinity');
 });
 
-test('a deleted PVC that an orphaned pod holds has no workload to scale', () => {
+test('the advice for a terminating PVC that an orphaned pod holds is to delete that pod', () => {
   const orphan = { ...member(0), metadata: { name: 'db-0', namespace: 'shop' } };
   const [finding] = found([
     orphan,
@@ -144,14 +144,14 @@ test('a deleted PVC that an orphaned pod holds has no workload to scale', () => 
   expect(finding?.fix).toContain('kubectl delete pod db-0 -n shop');
 });
 
-test("lint's standing rules apply", () => {
+test('audit also reports lint findings such as eviction-blocked', () => {
   const budget = object('policy/v1 PodDisruptionBudget', 'db', {
     spec: { minAvailable: 1, selector: { matchLabels: { app: 'db' } } },
   });
   expect(found([...DATABASE, budget])).toMatchObject([{ rule: 'eviction-blocked' }]);
 });
 
-test('a finding is accepted for the set, by an annotation or in its namespace', () => {
+test('a finding can be accepted by an entry for the set in its namespace, or by an annotation', () => {
   const open = (entry: object) =>
     audit(DATABASE, { accepted: [{ ...accepted[0]!, ...entry }] }).findings.length;
   expect(open({ object: 'sts/db', namespace: 'shop' })).toBe(0);

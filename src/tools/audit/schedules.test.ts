@@ -103,9 +103,12 @@ test.each([
   ['backup /b sts/db', mounting('data-db-0'), /^not-found error.*this same PVC/],
   ['backup /b sts/db', mounting('gone'), /^not-found.*deleted after/],
   ['backup ./x sts/db', { workingDir: '/b', volume: { nfs: { server: 'nas' } } }, /^found/],
-])("audit reads the schedule's command `%s` with %j", (line, container, expected) => {
-  expect(verdict([...DATABASE, schedule(template(line, container))])).toMatch(expected);
-});
+])(
+  'audit gives the expected backup verdict for a CronJob that runs `%s` with %j',
+  (line, container, expected) => {
+    expect(verdict([...DATABASE, schedule(template(line, container))])).toMatch(expected);
+  },
+);
 
 describe('a schedule that writes to a PVC', () => {
   const nightly = schedule(template('backup /b/x/ sts/db', mounting('backups')));
@@ -125,10 +128,13 @@ describe('a schedule that writes to a PVC', () => {
     ['a hostPath of some node', onNode('a'), hostPath, /^unknown warning.*may be on the same node/],
     ['the same file server', nfs('nas'), nfs('nas'), /^not-found.*file server nas/],
     ['another file server', nfs('nas'), nfs('far'), /^found/],
-  ])('is judged with its backups on %s', (_, data, backups, expected) => {
-    const volumes = [persistent('data-db-0', data), persistent('backups', backups)];
-    expect(verdict([...withoutVolumes, ...volumes])).toMatch(expected);
-  });
+  ])(
+    'gets the expected backup verdict when its backups are on %s',
+    (_, data, backups, expected) => {
+      const volumes = [persistent('data-db-0', data), persistent('backups', backups)];
+      expect(verdict([...withoutVolumes, ...volumes])).toMatch(expected);
+    },
+  );
 
   test('is unknown without PersistentVolumes, unless the PVCs were created for different nodes', () => {
     const on = (name: string, node: string) =>
@@ -192,14 +198,17 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
       [edited(schedule(db), { 'spec.jobTemplate': 9, 'spec.suspend': 1 })],
       /^found/,
     ],
-  ])('is judged if %s', (_, objects, expected) => {
+  ])('gets the expected backup verdict if %s', (_, objects, expected) => {
     expect(verdict([...DATABASE, ...objects])).toMatch(expected);
   });
 
-  test.each([[[]], [[job(db)]]])('lacks a PVC that was recreated during it', (jobs) => {
-    const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
-    expect(verdict([set(), recreated, schedule(db), ...jobs])).toMatch(/older than this volume/);
-  });
+  test.each([[[]], [[job(db)]]])(
+    'does not cover a PVC that was recreated during the run',
+    (jobs) => {
+      const recreated = claim('data-db-0', { creationTimestamp: hoursAgo(2.5) });
+      expect(verdict([set(), recreated, schedule(db), ...jobs])).toMatch(/older than this volume/);
+    },
+  );
 
   const serving = (name: string) => template('serve', mounting(name));
   const revision = (name: string, hours: number) =>
@@ -235,10 +244,13 @@ describe('a schedule whose run took from 3 to 2 hours ago', () => {
     ['is of that release', 'release/r', [ofRelease('shop')], /^found/],
     ['is of a release elsewhere', 'release/r', [ofRelease('other')], /^not-found/],
     ["is of an operator's object", 'wiki/w', [web(ownedBy('Wiki', 'w'))], /^not-found/],
-  ])('is judged for a Deployment that %s', (_, subject, objects, expected) => {
-    const nightly = schedule(template(`backup s3://b ${subject}`));
-    expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
-  });
+  ])(
+    'gets the expected backup verdict for a Deployment that %s',
+    (_, subject, objects, expected) => {
+      const nightly = schedule(template(`backup s3://b ${subject}`));
+      expect(verdict([claim('files'), nightly, ...objects], [], 'files')).toMatch(expected);
+    },
+  );
 });
 
 const advice = (objects: Parameters<typeof audit>[0]) =>
@@ -262,7 +274,7 @@ describe('backups on a PVC beside the data', () => {
     schedule(template('backup /b sts/db', mounting('backups'))),
   ];
 
-  test('count, with a warning that keeps their volume', () => {
+  test('count as backups, with a warning that advises retaining their volume', () => {
     expect(verdict(objects())).toBe('found');
     expect(advice(objects())).toEqual([
       'warning backup-beside-data persistentvolumeclaim/backups; kubectl patch pv/pv-backups -p {"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
@@ -287,7 +299,7 @@ test('a suspended schedule is a warning while its backup is recent, unless anoth
   expect(advice([...objects, another(toBucket)])).toEqual([]);
 });
 
-test('a schedule that has not run is to be run, if it may read the volume', () => {
+test('the advice for a schedule that has never run is to run it, if it may read the volume', () => {
   const unrun = (cronJob: typeof toBucket) => [...DATABASE, { ...cronJob, status: {} }];
   expect(advice(unrun(toBucket)).join()).toMatch(
     /^error no-backup .*create job (nightly-\w+) --from=cronjob\/nightly -n shop; kubectl logs job\/\1 /,
@@ -304,7 +316,7 @@ test.each([
   ['backup verify s3://b sts/db', false],
   ['backup prune s3://b --keep 3', false],
   ['restore s3://b sts/db --verify', false],
-])('`%s` takes a backup: %s', (line, isBackup) => {
+])('audit decides whether the command `%s` takes a backup: %s', (line, isBackup) => {
   expect(verdict([...DATABASE, schedule(template(line))])).toMatch(
     isBackup ? /^found/ : /^not-found/,
   );

@@ -68,7 +68,9 @@ test.each([
   ['in a group of Ordinal', [...split('wal'), schedule(), GROUP_CLASS]],
   ['of stopped members', [...split('wal'), schedule('--without-snapshots')]],
   ['of data and dumps', [...split('dumps'), VELERO]],
-])('copies %s count', (_, objects) => expect(aboutBackups(objects)).toEqual([]));
+])('copies %s count as a consistent backup of the database', (_, objects) =>
+  expect(aboutBackups(objects)).toEqual([]),
+);
 
 test('each database gets one finding, which marks all its rows', () => {
   const objects = [
@@ -116,11 +118,14 @@ test.each([
   ['pg_dump postgres://me:secret@db-two/db', 'error'],
   ['pg_dump -h db', 'warning'],
   ['pg_dump --host=db-rw.shop', 'warning'],
-])('with `%s`, db gets the severity %s, wherever it and db-two are stored', (script, expected) => {
-  for (const db of [onClaim('db'), onHostPath('db')]) {
-    for (const other of [onClaim('db-two'), onHostPath('db-two'), []]) {
-      const findings = aboutBackups([...db, ...other, cronJob('shop/db-backup', script)]);
-      expect(findings.find(({ object }) => !object.includes('two'))?.severity).toBe(expected);
+])(
+  'a CronJob that runs `%s` gives the database db the severity %s, wherever db and db-two are stored',
+  (script, expected) => {
+    for (const db of [onClaim('db'), onHostPath('db')]) {
+      for (const other of [onClaim('db-two'), onHostPath('db-two'), []]) {
+        const findings = aboutBackups([...db, ...other, cronJob('shop/db-backup', script)]);
+        expect(findings.find(({ object }) => !object.includes('two'))?.severity).toBe(expected);
+      }
     }
-  }
-});
+  },
+);

@@ -9,6 +9,6 @@ test.each([
   [3 * 3_600_000 + 5 * 60_000, '3h5m'],
   [50 * 3_600_000, '2d2h'],
   [30 * 86_400_000, '30d'],
-])('%d ms are %s', (ms, text) => {
+])('%d ms is formatted as %s', (ms, text) => {
   expect(durationText(ms)).toBe(text);
 });

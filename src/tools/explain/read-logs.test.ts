@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Client } from '../../core/client/client.ts';
 import { readLog } from './read-logs.ts';
 
-test('a log is quoted without the passwords that it or its pod names', async () => {
+test("a quoted log hides the passwords that appear in it or in its pod's spec", async () => {
   const log = 'cannot reach redis://app:first@db with second';
   const client = { transport: { request: () => Promise.resolve(log) } } as unknown as Client;
   const containers = [{ name: 'app', env: [{ name: 'API_TOKEN', value: 'second' }] }];

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { plainKubectl } from './plan/command.ts';
 import { stepWriter } from './write-step.ts';
 
-it('commands are for the cluster that was asked for, whatever the program and the names', () => {
+it('suggested kubectl and ordinal commands include the given --kubeconfig and --context', () => {
   const write = stepWriter({ kubeconfig: '/my clusters/a', context: 'b' });
   const step = {
     how: 'so:',

@@ -8,13 +8,13 @@ const set = {
   metadata: { name: 'web', namespace: 's' },
 };
 
-it('quotes what a shell would take for something else, and nothing more', () => {
+it('printed commands quote only the arguments that a shell would interpret', () => {
   expect(commandText(patchCommand(set, { spec: { note: "it's" } }))).toBe(
     `kubectl patch statefulset/web -n s --type=merge -p '{"spec":{"note":"it'\\''s"}}'`,
   );
 });
 
-it('writes a loop for a command of several ordinals', () => {
+it('a command for several ordinals is printed as a shell loop', () => {
   const command = plainKubectl('patch', 'pvc', 'data-web-$i', '-p', '{"a":1}');
   expect(commandText({ ...command, ordinals: { first: 1, last: 3 } })).toBe(
     `for i in $(seq 1 3); do kubectl patch pvc "data-web-$i" -p '{"a":1}'; done`,

@@ -12,7 +12,7 @@ test('the lesson has seven steps, which correct four misconceptions and three ha
   expect([STEPS.length, count('belief'), count('habit')]).toEqual([7, 4, 3]);
 });
 
-test('every experiment has its answer among its choices, and at least one checked claim', () => {
+test('every experiment has its answer among its choices, and at least one statement that is checked', () => {
   for (const { choices, answer, claims } of experiments) {
     expect(choices[answer]).toBeDefined();
     expect(Object.keys(claims)).not.toEqual([]);
@@ -41,7 +41,7 @@ const passages = [
 ];
 
 test.each(passages.map(({ explains }) => explains).filter(Boolean))(
-  '"%s" is explained where it first stands',
+  'the term "%s" is explained where it first appears',
   (word) => {
     const first = passages.find(({ text }) => new RegExp(`\\b${word}`, 'i').test(text));
     expect(first?.explains).toBe(word);

@@ -35,7 +35,7 @@ function variantsOf(value: unknown): unknown[] {
     );
 }
 
-test('a null or a wrong type anywhere gives findings or a message', () => {
+test('a null or a wrong type anywhere in a manifest gives findings or an error message, never a crash', () => {
   const previous = [
     set('db', { container: { image: 'postgres:17', ...secretAs('PASSWORD') } }),
     deployment('web'),

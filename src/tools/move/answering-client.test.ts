@@ -11,7 +11,7 @@ const silent = {
     new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new Error('cut')))),
 } as Transport;
 
-test('a request ends with the time-out, and those that clean up end sooner', async () => {
+test('an unanswered request fails with ORD_TIMEOUT, and later requests time out sooner', async () => {
   const [clock, reported] = [new ManualClock(), [] as string[]];
   const onSilence = ({ message }: Error) => void reported.push(message);
   const patience = { name: 'b', clock, timeoutMs: 15_000, onSilence };

@@ -36,7 +36,7 @@ test('a second command is refused while the first renews the Lease', async () =>
   expect(holders()).toEqual([]);
 });
 
-test('the Lease of a killed command is taken over, and that one cannot release it any more', async () => {
+test('the Lease of a killed command is taken over, and the old holder can no longer release it', async () => {
   const { take, pass, holders } = setUp();
   const releaseKilled = await take('killed', new ManualClock());
   const next = take('next');

@@ -67,20 +67,23 @@ async function suspendedMove(
 test.each<[string, Partial<MoveRecord>]>([
   ['with the member at home', {}],
   ['while it ends a reversed move', { isEnding: true }],
-])('a command that is suspended %s deletes no pod of its successor', async (_, state) => {
-  const outcome = await suspendedMove(state, async (site, home) => {
-    const record = JSON.stringify({
-      ...(recordOf(home) as MoveRecord),
-      isEnding: false,
-      atHome: 0,
+])(
+  'a move command that is suspended %s deletes no pod after another command has taken over',
+  async (_, state) => {
+    const outcome = await suspendedMove(state, async (site, home) => {
+      const record = JSON.stringify({
+        ...(recordOf(home) as MoveRecord),
+        isEnding: false,
+        atHome: 0,
+      });
+      await changeSet(site, home, {
+        annotations: { [MOVE]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
+      });
+      await site.client.resource(pods).create(placeholderFor(home, 0));
     });
-    await changeSet(site, home, {
-      annotations: { [MOVE]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
-    });
-    await site.client.resource(pods).create(placeholderFor(home, 0));
-  });
-  expect(outcome).toMatchObject({ error: { code: 'ORD_MOVE_BUSY' }, pods: ['web-0'] });
-});
+    expect(outcome).toMatchObject({ error: { code: 'ORD_MOVE_BUSY' }, pods: ['web-0'] });
+  },
+);
 
 test('a command that is suspended while its move is reversed does not begin again', async () => {
   const { error } = await suspendedMove({}, (site, home) =>

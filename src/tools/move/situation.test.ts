@@ -24,25 +24,25 @@ function homeWith(atHome: number) {
 }
 const away = setWith({}, { uid: 'away' });
 
-test('a move in progress is found from either end', async () => {
+test('a move in progress is detected from either cluster', async () => {
   expect(await between(homeWith(2), away)).toMatchObject({ type: 'under-way', goal: 'away' });
   expect(await between(away, homeWith(2), true)).toMatchObject({ type: 'under-way', goal: 'home' });
 });
 
-test('without its target set a move is given up only if no member has left', async () => {
+test('a move whose target set is missing can be abandoned only if no member has moved', async () => {
   expect(await between(undefined, homeWith(3), true)).toMatchObject({ type: 'deserted' });
   await expect(between(undefined, homeWith(2), true)).rejects.toThrow(
     'does not have the target set',
   );
 });
 
-test('a set that only has the name of the target is not taken for it', async () => {
+test('an unrelated set with the same name is not mistaken for the target of the move', async () => {
   await expect(between(homeWith(2), setWith({}, { uid: 'other' }))).rejects.toThrow(
     'does not have the target set',
   );
 });
 
-test('a damaged record, one cluster twice, and the reversal of no move are refused', async () => {
+test('a damaged move record, the same cluster as source and target, and --back without a move are refused', async () => {
   await expect(between(homeWith(4), away)).rejects.toThrow('is damaged');
   await expect(between(away, away)).rejects.toThrow('the same cluster');
   await expect(between(away, undefined, true)).rejects.toThrow('no move to reverse');

@@ -181,7 +181,7 @@ describe.skipIf(refusal)('real Cassandra', () => {
     await server.dispose();
   });
 
-  test('three racks are founded, with a superuser of their own and TLS', async () => {
+  test('a ring with three racks is created, with its own superuser and TLS', async () => {
     const kind = { apiVersion: 'databases.ordinal.dev/v1alpha1', kind: 'Cassandra' };
     await server.apply({ ...kind, metadata: { name: 'shop' }, spec });
     await expectRing(await untilSays(AT_REST), 3);

@@ -39,7 +39,7 @@ afterAll(async () => {
   }
 });
 
-test('the model answers as the real server does', () => checkAnswers(world));
+test('the simulated MongoDB answers as the real server does', () => checkAnswers(world));
 
 test.each(Object.entries(cases))('%s', async (_, run) => {
   const db = new Database(world, await newNamespace(world));
@@ -47,7 +47,7 @@ test.each(Object.entries(cases))('%s', async (_, run) => {
   await db.client.resource(mongodbs).deleteCollection({ namespace: db.namespace });
 });
 
-test('snapshots follow their schedule, and only old ones of it are removed', async () => {
+test('snapshots follow their schedule, and only old scheduled snapshots are deleted', async () => {
   const [namespace, { client }] = [await newNamespace(world), world.plane];
   const creationTimestamp = new Date().toISOString();
   const owner = mongodbs.object({ namespace, name: 'a', creationTimestamp }, {});
@@ -73,7 +73,7 @@ test('snapshots follow their schedule, and only old ones of it are removed', asy
   expect((await after(0, 'often')).said).toMatchObject({ reason: 'InvalidSpec' });
 });
 
-test('a certificate of an earlier release stays for nine years, and is then always renewed', async () => {
+test('a certificate from an earlier release is kept for nine years, and renewed regularly after that', async () => {
   const [namespace, { client, connection }] = [await newNamespace(world), world.plane];
   const old = peerCertificates({ names: ['a'], nowMs: Date.now() });
   const data = {
@@ -117,7 +117,7 @@ test('a certificate of an earlier release stays for nine years, and is then alwa
 });
 
 // Not among the shared cases: a real member that is frozen still receives writes into its socket.
-test('after a repair, members with lost writes stay outside until their PVCs are deleted', async () => {
+test('after a repair, members with lost writes cannot rejoin until their PVCs are deleted', async () => {
   const db = new Database(world, await newNamespace(world));
   const { primary } = await (await db.create({ members: 3 })).ready();
   const freeze = (pods: string[], isFrozen: boolean) =>
@@ -145,6 +145,6 @@ test.each([
   [{ spec: { members: 3, arbiters: 1 } }, 'requires 2, 4 or 6 members'],
   [{ metadata: { name: 'a.b' } }, 'the name is used in host names'],
   [{ spec: { users: [{ name: 'A b', roles: [] }] } }, 'spec.users[0].name'],
-])('the kind refuses %j', async (object, words) => {
+])('the MongoDB kind rejects the spec %j', async (object, words) => {
   await expect(admit(mongodbs, object)).rejects.toThrow(words);
 });

@@ -187,7 +187,7 @@ describe.runIf(process.env['CASES'] === 'all')('with real members', () => {
   });
 
   test.runIf(PROGRAMS['7.0'] && PROGRAMS['8.0'])(
-    'upgrades and rollbacks lose no write, and a jump is refused',
+    'upgrades and rollbacks lose no write, and skipping a version is refused',
     () => runCase(upgrade),
   );
 });

@@ -123,7 +123,7 @@ test('API-1401: applies, by the generic client that reads plain discovery', asyn
   expect(read).toMatchObject({ kind: 'StatefulSet', spec: { replicas: 1 } });
 });
 
-test('API-1401: an informer sees what is there and what changes', async () => {
+test('API-1401: an informer sees existing objects and later changes', async () => {
   await api.ok('POST /api/v1/namespaces/default/configmaps', { metadata: { name: 'early' } });
   const seen: string[] = [];
   const path = `/api/v1/namespaces/${namespace}/configmaps`;

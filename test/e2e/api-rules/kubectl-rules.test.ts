@@ -26,7 +26,7 @@ describeWithKubectl('kubectl', () => {
       .trim()
       .split('\n');
 
-  test('API-331: messages are shown as they are', async () => {
+  test("API-331: kubectl prints the server's NotFound, Invalid and Forbidden messages unchanged", async () => {
     const missing = await server.run(['get', 'statefulset', 'web']);
     expect(missing).toMatchObject({
       code: 1,

@@ -109,7 +109,7 @@ webhooks:
     );
   });
 
-  test('API-931: a policy refuses what its expression says', async () => {
+  test('API-931: an admission policy rejects objects that fail its expression', async () => {
     await server.apply(POLICY);
     expect(await refused(set(6))).toContain(
       "ValidatingAdmissionPolicy 'small' with binding 'small' denied request: " +
@@ -120,7 +120,7 @@ webhooks:
     expect(scale.stderr).toContain('replicas must be at most 5, not 9');
   });
 
-  test('API-931: quotas are kept by admission and their controller', async () => {
+  test('API-931: ResourceQuotas are enforced by admission and updated by their controller', async () => {
     await server.kubectl('create', 'namespace', 'tight');
     await server.kubectl('create', 'quota', 'q', '--hard=pods=1', '-n', 'tight');
     const used = () =>

@@ -139,7 +139,7 @@ describeWithKubectl('bad input to the API', () => {
     ]);
   });
 
-  test('an unchangeable field of a StatefulSet is 422', async () => {
+  test('changing an immutable field of a StatefulSet is 422', async () => {
     await server.apply(set({}, 'fixed'));
     const change = '{"spec":{"serviceName":"x"}}';
     const command = ['patch', 'statefulset', 'fixed', '--type=merge', '-p', change];
@@ -180,7 +180,7 @@ describeWithKubectl('bad input to the API', () => {
     expect(stderr).toContain('strict decoding error: unknown field "spec.replica"');
   });
 
-  test('API-720: a pod on a node that is not there has no log', async () => {
+  test('API-720: a pod on a node that does not exist has no log', async () => {
     const containers = [{ name: 'c', image: 'app:1' }];
     const pod = { metadata: { name: 'lost' }, spec: { nodeName: 'gone', containers } };
     const pods = '/api/v1/namespaces/default/pods';
@@ -264,7 +264,7 @@ describeWithKubectl('bad input to the command line', () => {
     expect((await ordinal(['--version'])).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
-  test('up refuses other options while a server runs, and a corrupt store, without losing data', async () => {
+  test('up refuses changed options while a server runs, and refuses a corrupt store, without losing data', async () => {
     const server = new TestServer('--nodes', '0');
     await server.start();
     await server.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' } });

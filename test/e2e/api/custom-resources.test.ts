@@ -78,7 +78,7 @@ describeWithKubectl('custom resources', () => {
     await server.dispose();
   });
 
-  test('API-1006: a definition and at once an object of it, in one file', async () => {
+  test('API-1006: a CRD and one of its objects can be applied from the same file', async () => {
     await server.apply(definition);
     await server.apply(crew('one', { size: 2, rank: 'mate' }));
     const established = ['wait', '--for=condition=Established', 'crd/crews.sea.example.com'];
@@ -120,21 +120,21 @@ describeWithKubectl('custom resources', () => {
     expect(await server.kubectl('explain', 'crew.metadata.name')).toContain('<string>');
   });
 
-  test('API-1010: a rule refuses, with its message', async () => {
+  test("API-1010: a validation rule rejects an object with the rule's message", async () => {
     const stdin = JSON.stringify(crew('two', { size: 9 }));
     const result = await server.run(['apply', '-f', '-'], { stdin });
     expect(result.code).toBe(1);
     expect(result.stderr).toContain('spec: Invalid value: too many for the ship');
   });
 
-  test('API-1003, API-921: kubectl refuses members that the schema does not know', async () => {
+  test('API-1003, API-921: kubectl refuses fields that are not in the schema', async () => {
     const stdin = JSON.stringify(crew('two', { sise: 1 }));
     const result = await server.run(['apply', '-f', '-'], { stdin });
     expect(result.code).toBe(1);
     expect(result.stderr).toContain('unknown field "spec.sise"');
   });
 
-  test('API-702, API-1009: scale, patch and apply again', async () => {
+  test('API-702, API-1009: kubectl scale, patch and a second apply work on a custom resource', async () => {
     await server.kubectl('scale', 'crew/one', '--replicas=4');
     expect(await server.field('crew one', '{.spec.size}')).toBe('4');
     await server.kubectl('patch', 'crew', 'one', '--type=merge', '-p', '{"spec":{"max":7}}');
@@ -174,14 +174,14 @@ describeWithKubectl('custom resources', () => {
     await server.kubectl('wait', '--for=delete', 'cm/log', '--timeout=20s');
   });
 
-  test('API-909: a namespace takes its custom resources with it', async () => {
+  test('API-909: deleting a namespace deletes its custom resources', async () => {
     await server.kubectl('create', 'namespace', 'bay');
     await server.apply({ ...crew('three', {}), metadata: { name: 'three', namespace: 'bay' } });
     await server.kubectl('delete', 'namespace', 'bay', '--timeout=20s');
     expect(await server.kubectl('get', 'crews', '-A', '-o', 'name')).toBe('');
   });
 
-  test('API-1007: with the definition its objects go, and kubectl forgets the kind', async () => {
+  test('API-1007: deleting a CRD deletes its objects, and kubectl no longer knows the kind', async () => {
     await server.apply(crew('four', {}));
     await server.kubectl('delete', 'crd', 'crews.sea.example.com', '--timeout=20s');
     const left = await server.kubectl('api-resources', '--api-group=sea.example.com', '-o', 'name');

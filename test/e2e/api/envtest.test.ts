@@ -30,7 +30,7 @@ beforeAll(() => {
 afterAll(() => rmSync(assets, { recursive: true }));
 
 describe('the command', () => {
-  test('prints another folder when a variable changes the server, so that Go tests again', () => {
+  test("prints a different folder when a variable changes the server, which invalidates Go's test cache", () => {
     const XDG_CACHE_HOME = temporaryFolder();
     const [plain, again, other] = ['', '', 'namespace'].map(
       (ORDINAL_CONTROLLERS) => ordinalEnvtest([], { XDG_CACHE_HOME, ORDINAL_CONTROLLERS }).stdout,
@@ -51,7 +51,7 @@ describe('the command', () => {
     expect(readFileSync(join(folder, 'kube-apiserver'), 'utf8')).toBe('the real one');
   });
 
-  test('the programs answer what envtest asks before it starts them', () => {
+  test("provides etcd and kube-apiserver programs that answer envtest's --help and --version calls", () => {
     const output = (name: string, flag: string) =>
       spawnSync(join(assets, name), [flag], { encoding: 'utf8' });
     const [etcd, apiServer] = [output('etcd', '--help'), output('kube-apiserver', '--help')];
@@ -61,7 +61,7 @@ describe('the command', () => {
     expect(output('kube-apiserver', '--version').stdout).toMatch(/^Kubernetes v1\.\d+\.0/);
   });
 
-  test('kubectl runs the first other kubectl on the PATH', () => {
+  test('provides a kubectl that runs the next kubectl on the PATH', () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'kubectl'), '#!/bin/sh\necho "other $1"\n', { mode: 0o755 });
     const env = { PATH: `${assets}:${folder}:${process.env['PATH']}` };
@@ -70,7 +70,7 @@ describe('the command', () => {
   });
 });
 
-test("with envtest's flags, it is an API server without controllers", async () => {
+test("with envtest's flags, kube-apiserver starts an API server without controllers", async () => {
   const { call, addUser, etcd, server, signer, startApiServer } = await startEtcd(assets);
   const apiServer = await startApiServer();
   expect((await call('GET /healthz', undefined, {})).code).toBe(200);
@@ -109,7 +109,7 @@ test("with envtest's flags, it is an API server without controllers", async () =
   expect(apiServer.stderr() + etcd.stderr()).toBe('');
 });
 
-test('it calls webhooks, and honours or names every other flag', async () => {
+test('kube-apiserver calls webhooks, and honours or reports every other flag', async () => {
   const { call, folder, startApiServer } = await startEtcd(assets);
   writeFileSync(join(folder, 'tokens'), 'secret,ann,1,"a,b"\n');
   const policy = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'Metadata' }] };
@@ -155,7 +155,7 @@ test('it calls webhooks, and honours or names every other flag', async () => {
   expect(readFileSync(join(folder, 'audit'), 'utf8')).toContain('"username":"ann"');
 });
 
-test('objects belong to one etcd, and survive a restart of its API server', async () => {
+test('each etcd has its own objects, which survive a restart of its API server', async () => {
   const [one, other] = await Promise.all([startEtcd(assets), startEtcd(assets)]);
   const [first] = await Promise.all([one.startApiServer(), other.startApiServer()]);
   const { body } = await one.call(`POST ${DEFAULT}/configmaps`, named('m'));

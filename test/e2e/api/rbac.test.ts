@@ -91,7 +91,7 @@ describeWithKubectl('kubectl and RBAC', () => {
     await expect(read('/metrics')).rejects.toThrow('cannot get path "/metrics"');
   });
 
-  test('API-318: a token dies with its account', async () => {
+  test('API-318: a token becomes invalid when its ServiceAccount is deleted', async () => {
     await server.kubectl('create', 'serviceaccount', 'brief');
     const token = (await server.kubectl('create', 'token', 'brief')).trim();
     expect((await withToken(token, 'auth', 'whoami')).code).toBe(0);
@@ -109,7 +109,7 @@ describeWithKubectl('kubectl and RBAC', () => {
     expect(await server.kubectl('auth', 'can-i', 'list', 'pods', '--as', account)).toBe('yes\n');
   });
 
-  test('API-1105: create role, clusterrole and their bindings', async () => {
+  test('API-1105: roles and bindings from kubectl create grant the specified access', async () => {
     await server.kubectl('create', 'clusterrole', 'nodes', '--verb=get,list', '--resource=nodes');
     await server.kubectl('create', 'clusterrolebinding', 'n', '--clusterrole=nodes', '--user=ann');
     await server.kubectl('get', 'nodes', '--as', 'ann');
@@ -187,7 +187,7 @@ describeWithPods('permissions within a pod', () => {
     await server.dispose();
   });
 
-  test('API-1108: a client in a pod may do what its account may', async () => {
+  test('API-1108: a client in a pod has the permissions of its ServiceAccount', async () => {
     await server.kubectl('create', 'serviceaccount', 'robot');
     await server.apply(READER);
     const node = '/opt/e2e/node';

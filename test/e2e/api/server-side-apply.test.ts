@@ -75,7 +75,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     expect(await managers('cm two')).toEqual(['second Apply ']);
   });
 
-  test('API-646, API-650: from client-side apply to server-side apply', async () => {
+  test('API-646, API-650: server-side apply takes over the fields of an earlier client-side apply', async () => {
     await server.apply(web(2, 'one'));
     expect(await managers('sts web')).toEqual(['kubectl-client-side-apply Update ']);
     await serverSide(web(2, 'two'));
@@ -90,7 +90,7 @@ describeWithKubectl('kubectl apply --server-side', () => {
     expect(await server.field('cm moved', '{.data}')).toBe('{"a":"1"}');
   });
 
-  test('SS-743: kubectl scale takes the replicas from an applier', async () => {
+  test('SS-743: kubectl scale takes over the ownership of replicas from a server-side apply', async () => {
     const named = (replicas: number | undefined) => ({
       ...web(replicas, 'one'),
       metadata: { name: 'scaled' },

@@ -122,7 +122,7 @@ describe('API-1401: the JavaScript client', () => {
     await expect(missing).rejects.toBeInstanceOf(ApiException);
   });
 
-  test('the client of any kind finds its way by discovery', async () => {
+  test('the generic object client finds any kind through discovery', async () => {
     const objects = KubernetesObjectApi.makeApiClient(config);
     const service = {
       apiVersion: 'v1',
@@ -146,7 +146,7 @@ describe('API-1401: the JavaScript client', () => {
     expect(await objects.delete(service)).toMatchObject({ kind: 'Service' });
   });
 
-  test('a watch starts where a list ended; one from before history is an error 410', async () => {
+  test("a watch resumes from a list's resourceVersion, and an expired one gives error 410", async () => {
     const list = await core.listNamespacedConfigMap({ namespace });
     const seen: string[] = [];
     const path = `/api/v1/namespaces/${namespace}/configmaps`;
@@ -261,7 +261,7 @@ describe('API-1401: the JavaScript client', () => {
     expect(lost?.reason).toMatchObject({ code: 409 });
   });
 
-  test('a set is made, scaled and deleted with what it owns', async () => {
+  test('creates and scales a set, and deletes it with the objects that it owns', async () => {
     const apps = config.makeApiClient(AppsV1Api);
     const labels = { app: 'web' };
     const target = { name: 'web', namespace };

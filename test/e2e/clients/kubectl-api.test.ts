@@ -121,7 +121,7 @@ describeWithKubectl('kubectl against the API', () => {
     await watch.stop();
   });
 
-  test('label and annotate', async () => {
+  test('label and annotate change the metadata of an object', async () => {
     await server.apply(configMap('marked', {}));
     await server.kubectl('label', 'configmap', 'marked', 'tier=db');
     await server.kubectl('annotate', 'configmap', 'marked', 'note=a b');
@@ -134,7 +134,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect(await server.field('cm marked', '{.metadata.labels.tier}')).toBe('');
   });
 
-  test('patch: JSON, merge and strategic', async () => {
+  test('patch works with JSON, merge and strategic merge patches', async () => {
     await server.apply({ ...podManifest, metadata: { name: 'patched' } });
     const patch = async (type: string, body: unknown) =>
       await server.kubectl('patch', 'pod', 'patched', '--type', type, '-p', JSON.stringify(body));
@@ -161,7 +161,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect(await server.field('cm edited', '{.data.k}')).toBe('after');
   });
 
-  test('delete: every cascade mode, by file and by label; wait --for=delete', async () => {
+  test('delete works with every cascade mode, by file and by label, and with wait --for=delete', async () => {
     for (const mode of ['background', 'foreground', 'orphan']) {
       await server.apply(configMap(`gone-${mode}`, {}));
       expect(
@@ -177,7 +177,7 @@ describeWithKubectl('kubectl against the API', () => {
     expect(await server.kubectl('delete', 'cm', 'gone', '--ignore-not-found')).toBe('');
   });
 
-  test('describe, explain and diff', async () => {
+  test('describe, explain and diff print the expected output', async () => {
     await server.apply(configMap('described', { 'key.conf': 'line' }));
     const text = await server.kubectl('describe', 'configmap', 'described');
     expect(text).toMatch(/^Name: +described\nNamespace: +default\nLabels: +suite=api\n/);

@@ -264,7 +264,7 @@ describeWithKubectl('kubectl and objects', () => {
     }
   });
 
-  test('kustomize, and apply and delete -k', async () => {
+  test('kustomize builds a folder, and apply -k and delete -k use it', async () => {
     file('kustomization.yaml', 'resources: [base.yaml]\nnamePrefix: my-\n');
     file('base.yaml', 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: base}\ndata: {k: v}\n');
     expect(await server.kubectl('kustomize', scratch)).toContain('name: my-base\n');
@@ -313,7 +313,7 @@ describeWithKubectl('kubectl and objects', () => {
     expect(stderr).toContain('Warning: v1 Endpoints is deprecated in v1.33+');
   });
 
-  test('API-709: certificate approve and deny', async () => {
+  test('API-709: certificate approve and deny update a CertificateSigningRequest', async () => {
     for (const name of ['granted', 'refused']) {
       await server.apply({
         apiVersion: 'certificates.k8s.io/v1',

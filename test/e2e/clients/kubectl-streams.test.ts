@@ -341,7 +341,7 @@ describeWithPods('kubectl and running containers', () => {
     await server.kubectl('delete', 'pod', '-l', 'restarts', '--now', '--wait=false');
   });
 
-  test('API-721, API-722: logs in all forms', async () => {
+  test('API-721, API-722: logs selects containers and lines, and follows a log until the pod ends', async () => {
     await server.apply(
       pod('talks', [
         shell(`echo a1; echo a2; echo a3; ${WAIT_FOR_TERM}`),
@@ -376,7 +376,7 @@ describeWithPods('kubectl and running containers', () => {
     expect(following.output()).toBe('started\nstopping\n');
   });
 
-  test('API-708: proxy, and HTTP through it to pods and services', async () => {
+  test('API-708: proxy forwards HTTP requests to pods and Services', async () => {
     const proxy = server.following('proxy', '--port=0');
     const address = await until(
       'its port',

@@ -15,7 +15,7 @@ describeWithPods('versions of kubectl', () => {
   });
 
   for (const path of [kubectlPath ?? 'kubectl', ...otherKubectls()]) {
-    test(`${basename(path)}: apply, get, describe, scale, rollout, logs, exec, delete`, async () => {
+    test(`${basename(path)}: apply, get, describe, scale, rollout, logs, exec and delete work`, async () => {
       const namespace = basename(path).replaceAll('.', '-');
       const ok = async (args: string[], stdin = '') => {
         const { code, stdout, stderr } = await server.runWith(path, ['-n', namespace, ...args], {

@@ -87,7 +87,7 @@ describeWithPods('kubectl and workloads', () => {
     await rolledOut();
   });
 
-  test('expose and autoscale', async () => {
+  test('expose creates a Service, and autoscale creates a HorizontalPodAutoscaler', async () => {
     await server.kubectl('expose', 'pod', 'web-0', '--name=first', '--port=80');
     expect(await server.field('svc first', '{.spec.selector.app} {.spec.ports[0].port}')).toBe(
       'web 80',
@@ -100,14 +100,14 @@ describeWithPods('kubectl and workloads', () => {
     await server.kubectl('delete', 'hpa,svc', 'web', 'first', '--ignore-not-found');
   });
 
-  test('events, for all objects and for one pod', async () => {
+  test('events lists the events of all objects, or of one pod', async () => {
     expect(await server.kubectl('events')).toMatch(/^LAST SEEN +TYPE +REASON +OBJECT +MESSAGE\n/);
     const own = await server.kubectl('events', '--for', 'pod/web-0', '--types=Normal');
     expect(own).toMatch(/Normal +Started +Pod\/web-0 +Container started/);
     expect(own).not.toContain('Pod/web-1');
   });
 
-  test('top node and top pod', async () => {
+  test('top node and top pod print resource usage', async () => {
     expect(await server.kubectl('top', 'node')).toMatch(/\nordinal-0 +\d+m +\d+% +\d+Mi +\d+%/);
     await server.apply(pod('busy', shell('while :; do :; done', { resources: {} })));
     await server.kubectl('wait', '--for=condition=Ready', 'pod/busy', '--timeout=20s');
@@ -128,7 +128,7 @@ describeWithPods('kubectl and workloads', () => {
     await server.kubectl('delete', 'pod', 'busy', '--now');
   });
 
-  test('wait: for conditions, fields, creation and deletion', async () => {
+  test('wait works for conditions, fields, creation and deletion', async () => {
     const creation = server.run(['wait', '--for=create', 'pod/awaited', '--timeout=20s']);
     await server.apply(pod('awaited', shell(WAIT_FOR_TERM)));
     expect((await creation).code).toBe(0);
@@ -144,7 +144,7 @@ describeWithPods('kubectl and workloads', () => {
     expect((await deletion).code).toBe(0);
   });
 
-  test('API-905, API-907: delete --now, --force, --wait=false, -l, --all and --raw', async () => {
+  test('API-905, API-907: delete works with --now, --force, --wait=false, -l, --all and --raw', async () => {
     const stubborn = shell(`trap "" TERM; ${IDLE}`);
     const names = ['one', 'two', 'three'];
     for (const name of names) await server.apply(pod(name, stubborn));
@@ -173,7 +173,7 @@ describeWithPods('kubectl and workloads', () => {
     expect(left).not.toMatch(/one|two|three/);
   });
 
-  test('cluster-info and its dump', async () => {
+  test('cluster-info names the control plane, and cluster-info dump writes a directory', async () => {
     expect(await server.kubectl('cluster-info')).toContain('control plane');
     const directory = join(scratch, 'dump');
     await server.kubectl('cluster-info', 'dump', `--output-directory=${directory}`);

@@ -50,7 +50,7 @@ test('`up` without options reuses the previous ones, and refuses different ones 
   expect(await up('--nodes', '0')).toMatchObject({ ...same, nodes: 0, runtime: 'none' });
 });
 
-test('`ls` knows clusters with a folder of their own, until they are wiped', async () => {
+test('`ls` lists clusters with a custom data directory until they are wiped', async () => {
   const place = ['--data-dir', join(home, 'own')];
   await up('--nodes', '0', '--port', '0', ...place);
   const { stdout } = await run('ls', '--output', 'json');

@@ -124,7 +124,7 @@ describeWithPods('a checkpoint of a running cluster', () => {
     expect(await original.kubectl('exec', 'writer', '--', 'cat', '/a/mark')).toBe('later\n');
   });
 
-  test('replaces neither a cluster nor another file unasked', async () => {
+  test('does not overwrite a cluster or another file unless asked to', async () => {
     expect((await original.command('up', '--detach', '--from', file)).stderr).toContain(
       'already a cluster',
     );
@@ -148,7 +148,7 @@ describeUnless(
   noPods ?? (missing.length > 0 ? `these are not installed: ${missing.join(', ')}` : undefined),
   'a checkpoint with images',
   () => {
-    test('runs its pods where the images have never been', async () => {
+    test('saved with --images runs its pods in a cluster that has never had those images', async () => {
       const layouts = join(folder, 'images');
       mkdirSync(layouts);
       const images = new TestImages(layouts);

@@ -69,7 +69,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     );
   });
 
-  test('a node port and an Ingress lead to a mounted folder, and what is saved there answers', async () => {
+  test('a node port and an Ingress serve a mounted folder, including later changes to its files', async () => {
     await untilPrints(nodePort, 'one');
     saveProject('two');
     await untilPrints(nodePort, 'two');
@@ -83,7 +83,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     await untilPrints('curl -sS -m 5 127.0.0.1:5001/v2/_catalog', 'repositories');
   });
 
-  test('images of the engine and of files are loaded', async () => {
+  test('images can be loaded from the container runtime and from files', async () => {
     await engine.sh(`tar -C base -cf tiny.tar etc && podman import --quiet tiny.tar localhost/tiny:1
       podman save --quiet localhost/tiny:1 >saved.tar`);
     expect(await engine.sh('ordinal image load tiny:1')).toMatch(/^loaded tiny:1/);
@@ -91,7 +91,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(await engine.sh('ordinal image ls')).toContain('other:2');
   });
 
-  test('webhooks of an operator on the machine are called, also by the next server', async () => {
+  test('webhooks of an operator on the host are called, also after a server restart', async () => {
     const [library, program] = ['index', 'program'].map((name) => at(`dist/${name}.js`));
     const code = `import { configMaps, defineOperator, webhookFor } from ${JSON.stringify(library)};
       import { runOperator } from ${JSON.stringify(program)};
@@ -116,14 +116,14 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     expect(stderr).toMatch(/with --nodes 1, --mount '.*my project'.*\[ORD_RUNNING\]/);
   });
 
-  test('pods run on when the server in it is killed', async () => {
+  test('pods keep running when the server in the container is killed', async () => {
     await killServer(3);
     const restarts =
       "kubectl get pod web-1 -o 'jsonpath={.status.containerStatuses[0].restartCount}'";
     expect(await engine.sh(restarts)).toBe('0');
   });
 
-  test('it resumes by itself when the engine restarts a killed container', async () => {
+  test('the cluster resumes when the container runtime restarts its killed container', async () => {
     await engine.sh(`podman kill ${container}; podman wait ${container}`);
     expect(await engine.run('ordinal status')).toMatchObject({ code: 3 });
     await untilPrints(`podman start ${container}`, container);
@@ -146,7 +146,7 @@ describeUnless(noEngine, 'a cluster in a container', () => {
     await untilPrints(page, 'web-1');
   });
 
-  test('`down --wipe` leaves the image only; a copy of the data directory can not do it', async () => {
+  test('`down --wipe` removes everything but the image, and is refused for a copy of the data directory', async () => {
     const copy = await engine.run('cp -a data/ordinal copy; ordinal down --wipe --data-dir copy');
     expect(copy.stderr).toContain('is a copy of');
     expect((await engine.run('ordinal down --now --wipe')).stderr).toContain('deleting 3 volumes');

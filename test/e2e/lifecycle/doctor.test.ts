@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { runCommand } from '../support/kubectl.ts';
 import { ordinal } from '../support/server.ts';
 
-test('the script for AppArmor is one that a shell takes, and ends', async () => {
+test('`doctor --apparmor` prints a valid shell script and exits', async () => {
   const script = await ordinal(['doctor', '--apparmor'], { timeoutMs: 20_000 });
   expect(script).toMatchObject({ code: 0, stderr: '' });
   expect(script.stdout).toContain('profile ordinal /usr/local/libexec/ordinal/{unshare,nsenter}');

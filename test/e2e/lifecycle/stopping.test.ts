@@ -71,7 +71,7 @@ describeWithPods('stopping', () => {
     expect(await runCommand(words, { env })).toMatchObject({ code: 0 });
   });
 
-  test('a second Ctrl-C ends at once and says what stays; `down --now` ends that', async () => {
+  test('a second Ctrl-C exits at once and names the pods still running, which `down --now` then stops', async () => {
     const terminal = up();
     await terminal.shows('is ready');
     await runStubborn(600);
@@ -127,13 +127,16 @@ describeWithPods('stopping', () => {
     );
   });
 
-  test.each([[], ['--detach']])('Ctrl-C while it starts leaves nothing: up %j', async (...more) => {
-    const terminal = up(...more);
-    // The cluster's own space is there: from now on there is something to leave behind.
-    await until('it starts', () => leftovers(data).some((line) => line.includes('inner-server')));
-    terminal.type(CTRL_C);
-    expect(await terminal.ended()).toBe(130);
-    await expect.poll(() => leftovers(data)).toEqual([]);
-    expect(await ordinal(['status', '--data-dir', data])).toMatchObject({ code: 3 });
-  });
+  test.each([[], ['--detach']])(
+    'Ctrl-C during startup leaves nothing behind: up %j',
+    async (...more) => {
+      const terminal = up(...more);
+      // The cluster's own space is there: from now on there is something to leave behind.
+      await until('it starts', () => leftovers(data).some((line) => line.includes('inner-server')));
+      terminal.type(CTRL_C);
+      expect(await terminal.ended()).toBe(130);
+      await expect.poll(() => leftovers(data)).toEqual([]);
+      expect(await ordinal(['status', '--data-dir', data])).toMatchObject({ code: 3 });
+    },
+  );
 });

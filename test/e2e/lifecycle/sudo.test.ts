@@ -46,7 +46,7 @@ const refusal = noMounts ?? (kubectlPath ? undefined : 'there is no kubectl');
 
 describeUnless(refusal, 'with sudo', () => {
   test.each(['root', 'ann'])(
-    'HOME of %s: the user has a kubeconfig, sees the cluster and stops it',
+    'with the HOME of %s, the invoking user gets a kubeconfig, sees the cluster and can stop it',
     async (who) => {
       rootsHome = join(folder, who);
       expect(await sudo('up', '--detach', '--nodes', '0', '--port', '0')).toMatchObject({

@@ -61,7 +61,7 @@ describeWithPods('kill -9 of a server in the foreground', () => {
     await server.dispose();
   });
 
-  test('pods run on and are adopted: same pid, container and no restart', async () => {
+  test('pods keep running and are adopted by the next server, with the same pid and no restart', async () => {
     const before = { objects: await identities(server), processes: processesOf(server) };
     expect(before.processes).toHaveLength(2);
     for (const victim of ['server', 'launcher'] as const) {

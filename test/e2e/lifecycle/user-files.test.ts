@@ -51,7 +51,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     for (const name of ['ordinal', 'two']) await run('down', '--wipe', '--name', name);
   });
 
-  test('kubectl works at once; several clusters live side by side; nothing of them stays', async () => {
+  test('`up` adds a working kubeconfig context for each cluster, and `down` removes it', async () => {
     expect(await run('up', '--detach')).toMatchObject({ code: 0 });
     expect(await kubectl('get', 'ns', 'default', '-o', 'name')).toMatchObject({
       stdout: 'namespace/default\n',
@@ -76,7 +76,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     expect(existsSync(join(home, '.kube', 'config'))).toBe(false);
   });
 
-  test('says that it runs, with its kubeconfig; printed commands work when pasted', async () => {
+  test('a second `up` reports the running cluster and its kubeconfig, and printed commands work when pasted', async () => {
     const first = await run('up', '--detach');
     const again = await run('up');
     expect(again).toMatchObject({ code: 0, stderr: '' });
@@ -108,7 +108,7 @@ describeWithKubectl('a plain `ordinal up`', () => {
     await run('down');
   });
 
-  test('the clusters of the user stay, with what kubectl does at the same time', async () => {
+  test("the user's own kubeconfig entries are preserved, even while kubectl writes the file concurrently", async () => {
     const file = join(home, '.kube', 'config');
     mkdirSync(join(home, '.kube'));
     writeFileSync(file, '# mine\nclusters:\n- {name: prod, cluster: {server: "https://prod"}}\n');
@@ -201,7 +201,7 @@ exec setpriv --reuid=61234 --regid=61234 --clear-groups "$@"`;
 
 const canLend = !noMounts && missingTools(['newuidmap', 'newgidmap']).length === 0;
 test.skipIf(!canLend && process.env['NOTHING_MISSING'] !== 'true')(
-  '--wipe removes what pods of an ordinary user wrote with ids that are theirs',
+  '--wipe removes files that rootless pods wrote with subordinate user IDs',
   async () => {
     writeFileSync(join(home, 'passwd'), `lender:x:61234:61234::${home}:/bin/sh\n`);
     for (const name of ['subuid', 'subgid'])

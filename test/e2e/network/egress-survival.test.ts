@@ -74,7 +74,7 @@ describeWithPods('while the server is down', () => {
     expect(networkProcess()).toBe(process);
   });
 
-  test('a killed network process is followed by another, without a restart of pods', async () => {
+  test('a killed network helper process is replaced without restarting pods', async () => {
     const killed = networkProcess();
     process.kill(killed, 'SIGKILL');
     await until('the pod is connected again', async () => {

@@ -28,7 +28,7 @@ describeWithPods('egress', () => {
     beforeAll(() => pods.start(user));
     afterAll(() => pods.stop());
 
-    test('a pod reaches what the machine reaches, and else fails at once', async () => {
+    test('a pod reaches the addresses that the host reaches, and other connections fail immediately', async () => {
       const nobody = [`${WEB} 81`, '10.97.1.1 80', METADATA];
       expect(await pods.connect(`${WEB} 80`, 'web.test 80', ...nobody)).toEqual({
         [`${WEB} 80`]: `x for ${MACHINE_ADDRESS}`,
@@ -138,7 +138,7 @@ describeWithPods('egress', () => {
     beforeAll(() => pods.start());
     afterAll(() => pods.stop());
 
-    test('pods reach neither its loopback nor its addresses', async () => {
+    test("pods reach neither the host's loopback nor its other addresses", async () => {
       const server = await listenOnMachine(pods.machine, 8081, '0.0.0.0');
       const closed = ['host.ordinal.internal 8081', `${MACHINE_ADDRESS} 8081`];
       expect(await pods.connect(...closed, `${WEB} 80`, METADATA)).toEqual({

@@ -93,7 +93,7 @@ describeWithPods('ingress', () => {
         await machine.stop();
       });
 
-      test('the first Ingress opens the ports; its pod answers, whatever policies say', async () => {
+      test('the first Ingress opens the ports, and its pod answers regardless of NetworkPolicies', async () => {
         expect(await ask(`http://web.localhost:${http}`)).toBe('ECONNREFUSED\n');
         await server.apply(WEB);
         await server.untilField('ingress web', PORTS, { is: `${http} ${https}` });
@@ -155,7 +155,7 @@ describeWithPods('ingress', () => {
     },
   );
 
-  test('a port that was asked for is open at once, and is not shared', async () => {
+  test('--http-port opens the port at startup, and a second server cannot use the same port', async () => {
     const server = await new TestServer('--detach', '--http-port=0').start();
     const { httpPort } = server.ready as { httpPort?: number };
     const { status } = await fetch(`http://127.0.0.1:${httpPort}`);

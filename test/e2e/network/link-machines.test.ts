@@ -86,7 +86,7 @@ describeUnless(noPods ?? noMounts, 'a link between two machines', () => {
     await expect.poll(() => askFrom(far, 'web-2', names), WAIT).toEqual(['web-0', 'web-0']);
   });
 
-  test('a policy closes an exported pod to the other cluster, but for what it allows', async () => {
+  test("a NetworkPolicy limits the other cluster's access to an exported pod to the allowed ports", async () => {
     const ingress = [{ from: [{ ipBlock: { cidr: '242.0.0.0/8' } }], ports: [{ port: 80 }] }];
     await near.apply({
       apiVersion: 'networking.k8s.io/v1',

@@ -43,7 +43,7 @@ describeWithPods('a link on one machine', () => {
     expect(status.stdout).toContain('link        ordinal: up\n');
   });
 
-  test('megabytes come back whole after a half-close, and so do datagrams', async () => {
+  test('megabytes of TCP data are echoed intact after a half-close, and so are UDP datagrams', async () => {
     const program = `
       const sent = require('node:crypto').randomBytes(8_000_000);
       const socket = require('node:net').connect(7, 'web-2.nginx').end(sent);
@@ -56,7 +56,7 @@ describeWithPods('a link on one machine', () => {
     expect(await runIn(one, 'web-0', program)).toBe('true\ntrue\n');
   });
 
-  test('only what is exported is reached: by its ClusterSetIP, at the ports of its Service', async () => {
+  test('only exported Services are reachable, at their ClusterSetIP and their own ports', async () => {
     const service = serviceOf('front', { selector: { app: 'front' } });
     await two.apply(listOf(setOf('front', { start: 0, replicas: 1 }), service));
     await two.untilField('-n shop sts/front', '{.status.readyReplicas}', { is: '1', seconds: 90 });
@@ -74,7 +74,7 @@ describeWithPods('a link on one machine', () => {
       .toBe('serviceimport.multicluster.x-k8s.io/nginx\nservice/nginx\n');
   });
 
-  test('it heals when a server comes back and its port is taken; names follow a member', async () => {
+  test('a link recovers when a server restarts on another port, and DNS names follow the members', async () => {
     const [before] = await listed(two);
     await two.down();
     await expect.poll(() => listed(one), WAIT).toMatchObject([{ name: 'two', state: 'down' }]);
@@ -91,7 +91,7 @@ describeWithPods('a link on one machine', () => {
     await expect.poll(members, WAIT).toEqual(['web-1', 'ENOTFOUND']);
   });
 
-  test('with a network of its own, pods of a cluster are reached at the addresses that they have', async () => {
+  test('pods of a cluster with a separate pod network are reachable at their own IP addresses', async () => {
     await two.down();
     await two.start('--pod-network', '10.245.0.0/16');
     // Until then these addresses would lead out of the machine.

@@ -41,18 +41,21 @@ describeWithPods('--pod-network', () => {
     expect(await runIn(server, 'web-0', families)).toBe('IPv4\n');
   });
 
-  test.skipIf(missingTools(['nft']).length > 0)('policies hold, but not for nodes', async () => {
-    await server.apply({
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      metadata: { name: 'closed', namespace: 'shop' },
-      spec: { podSelector: { matchLabels: { app: 'front' } } },
-    });
-    await expect.poll(() => ask('front:80:1'), WAIT).toEqual(['silence']);
-    expect(await askFrom(server, 'agent-0', [await addressOf('front-0')])).toEqual(['front-0']);
-  });
+  test.skipIf(missingTools(['nft']).length > 0)(
+    'NetworkPolicies are enforced, except for traffic from nodes',
+    async () => {
+      await server.apply({
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'closed', namespace: 'shop' },
+        spec: { podSelector: { matchLabels: { app: 'front' } } },
+      });
+      await expect.poll(() => ask('front:80:1'), WAIT).toEqual(['silence']);
+      expect(await askFrom(server, 'agent-0', [await addressOf('front-0')])).toEqual(['front-0']);
+    },
+  );
 
-  test('pods that a killed server has left keep their network, and the next one has it', async () => {
+  test('pods keep their addresses after the server is killed, and the next server must use the same network', async () => {
     const before = await addressOf('web-0');
     await server.kill();
     const other = ['--detach', '--data-dir', server.dataDir, '--pod-network', '10.251.0.0/16'];

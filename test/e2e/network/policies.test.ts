@@ -154,7 +154,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       );
     });
 
-    test('open nothing that `break` has cut, and hold when it is healed', async () => {
+    test('do not reopen traffic that `break` has cut, and are still enforced after healing', async () => {
       const ordinal = (...words: string[]) =>
         pods.machine.run([...ordinalWords, ...words, '--kubeconfig', server.ready.kubeconfig]);
       await ordinal('break', 'node/ordinal-1', '--cut');
@@ -165,7 +165,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       await untilOnly('web', [`${db}:8080`, 'db:5432'], [`${db}:8081`]);
     });
 
-    test('hold a new pod from its first moment, for egress too', async () => {
+    test('apply to a new pod from its first moment, including egress rules', async () => {
       const dns = {
         namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
         podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
@@ -185,7 +185,7 @@ describeUnless(noPods ?? noNft, 'NetworkPolicies', () => {
       expect(await server.kubectl('logs', 'new')).toBe('nas.test:80\n');
     });
 
-    test('outlive the server, and follow its successor', async () => {
+    test('stay enforced while the server is down, and are updated by the next server', async () => {
       // It asks as soon as the server has gone, when nobody could exec.
       const untilAway = `require('node:net').connect(443, '10.96.0.1').on('error', () => {})
         .on('close', () => { ${REACH} }).resume().on('connect', () => console.log('waits'));`;

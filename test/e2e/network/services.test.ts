@@ -98,7 +98,7 @@ describeWithPods('Services', () => {
     });
     afterAll(() => pods.stop());
 
-    test('lead from pods to every pod that is ready', async () => {
+    test('route traffic from pods to every ready pod', async () => {
       await until('both answer', async () => (await fromPod()) === 'web-0,web-1');
       expect(await fromPod('web', '8080', 'udp')).toBe('web-0,web-1');
       expect(await fromPod('web', '82')).toBe('ECONNREFUSED');
@@ -118,7 +118,7 @@ describeWithPods('Services', () => {
       expect(await fromMachine(address, '8080', 'udp')).toBe('web-0,web-1');
     });
 
-    test('are known by name to programs of the machine that are run in the cluster’s network', async () => {
+    test('resolve by name for host programs that run in the cluster’s network', async () => {
       const place = ['--data-dir', pods.server.dataDir];
       const run = (...program: string[]) =>
         pods.machine.run([...user, ...ordinalWords, 'run', ...place, '--', ...program]);
@@ -131,14 +131,14 @@ describeWithPods('Services', () => {
       expect((await run('sh', '-c', 'kill -KILL $$')).code).not.toBe(0);
     });
 
-    test('are known by name to programs that speak SOCKS', async () => {
+    test('resolve by name for programs that use the SOCKS proxy', async () => {
       const curl = ['curl', '--silent', '--http0.9', '--max-time', '5'];
       const proxy = ['--socks5-hostname', '127.0.0.1:1080'];
       const { stdout } = await pods.machine.run([...curl, ...proxy, 'http://web']);
       expect(stdout).toMatch(/^web-[01]$/);
     });
 
-    test('survive a crash of the server, and follow its successor', async () => {
+    test('keep working after a crash of the server, and are updated by the next server', async () => {
       process.kill(pods.server.ready.pid, 'SIGKILL');
       expect(await fromMachine('127.0.0.1', '30080')).toBe('web-0,web-1');
       await pods.server.start();

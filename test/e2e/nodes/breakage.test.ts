@@ -79,7 +79,7 @@ describeWithPods('things broken on purpose', () => {
     await isReady('pod b', 'True');
   });
 
-  test('a frozen pod stands still, and ends all the same when it is deleted', async () => {
+  test('a frozen pod makes no progress, but still terminates when it is deleted', async () => {
     await server.apply(pod('f', shell(COUNT, ready), { volumes: [] }));
     await isReady('pod f', 'True');
     await run('break', 'pod/f', '--freeze');
@@ -96,18 +96,28 @@ describeWithPods('things broken on purpose', () => {
     expect((await run('break')).text).toBe('no faults are injected\n');
   });
 
-  test.skipIf(!volumeSizes)('a full volume has no room, whatever is deleted', async () => {
-    const write = ['exec', 'b', '--', 'sh', '-c', 'rm -f /data/x; head -c 9999 /dev/zero >/data/x'];
-    expect(await server.run(write)).toMatchObject({ code: 0 });
-    await run('break', 'pvc/data', '--full');
-    expect((await server.run(write)).stderr).toMatch(/No space left on device/);
-    await server.kubectl('patch', 'pvc', 'data', '-p', GROWN);
-    await server.kubectl('delete', 'pod', 'b');
-    expect((await run('break')).text).toMatch(/pvc\/data +full /);
-    expect((await run('mend', '--namespace', 'default', 'pvc', 'data')).code).toBe(0);
-    await run('break', 'pvc/data', '--full');
-    await server.kubectl('delete', 'pvc', 'data', '--timeout=30s');
-  });
+  test.skipIf(!volumeSizes)(
+    'a volume broken with --full rejects writes, even after files are deleted',
+    async () => {
+      const write = [
+        'exec',
+        'b',
+        '--',
+        'sh',
+        '-c',
+        'rm -f /data/x; head -c 9999 /dev/zero >/data/x',
+      ];
+      expect(await server.run(write)).toMatchObject({ code: 0 });
+      await run('break', 'pvc/data', '--full');
+      expect((await server.run(write)).stderr).toMatch(/No space left on device/);
+      await server.kubectl('patch', 'pvc', 'data', '-p', GROWN);
+      await server.kubectl('delete', 'pod', 'b');
+      expect((await run('break')).text).toMatch(/pvc\/data +full /);
+      expect((await run('mend', '--namespace', 'default', 'pvc', 'data')).code).toBe(0);
+      await run('break', 'pvc/data', '--full');
+      await server.kubectl('delete', 'pvc', 'data', '--timeout=30s');
+    },
+  );
 
   test('a node that is off stays away when it is deleted, until the cluster starts again', async () => {
     await run('break', 'node/ordinal-1', '--stop');

@@ -4,7 +4,7 @@ import { pod, shell } from '../support/manifests.ts';
 import { describeUnless, noPods, TestServer } from '../support/server.ts';
 
 describeUnless(noPods, 'images in a folder that is closed to others, outside of any home', () => {
-  test('keep no pod of `image: host` from starting, and are not seen by it', async () => {
+  test('do not prevent a pod with `image: host` from starting, and are hidden from that pod', async () => {
     const closed = mkdtempSync('/var/tmp/ordinal-closed-');
     const server = new TestServer();
     server.serverPrefix = ['env', `XDG_DATA_HOME=${closed}`];

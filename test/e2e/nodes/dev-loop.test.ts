@@ -42,7 +42,7 @@ describeUnless(noPods ?? refusal, 'the loop of those who write code', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('what was pushed before a wipe runs on the node that the file describes', async () => {
+  test('an image pushed to the local registry before a wipe still runs on the node from the config file', async () => {
     const image = 'localhost:5001/app:dev';
     const hosting = 'configmap local-registry-hosting --namespace kube-public';
     expect(await server.field(hosting, '{.data}', '--context=k3d-ordinal')).toContain(

@@ -85,14 +85,14 @@ describeUnless(noPods ?? refusal, 'ordinal image', () => {
       return inside(join(store, 'imports', name), true).some((path) => pattern.test(path));
     });
 
-  test('Ctrl-C ends a pull and leaves nothing half', async () => {
+  test('Ctrl-C stops a pull and leaves no partial image', async () => {
     expect(await interrupt('SIGINT', has(/^blobs\/sha256/))).toEqual([130, null]);
     expect(underWay()).toEqual([]);
     expect(await names()).toEqual([]);
   });
 
   test.each([/^blobs\/sha256/, /\/files$/, /\/files\/large$/])(
-    'kill -9 when a pull has %s: there is no half image, and the next pull is whole',
+    'kill -9 when a pull has %s leaves no partial image, and the next pull succeeds',
     async (moment) => {
       await interrupt('SIGKILL', has(moment));
       expect([[], [large]]).toContainEqual(await names());
@@ -104,7 +104,7 @@ describeUnless(noPods ?? refusal, 'ordinal image', () => {
     },
   );
 
-  test('what Podman has built gets the name that was typed, and is not loaded again', async () => {
+  test('an image built by Podman is loaded under the given name, and is not loaded twice', async () => {
     const built = await images.save('base', 'localhost/app:dev');
     const [podman, saved] = [join(registry.folder, 'podman'), join(registry.folder, 'saved')];
     writeFileSync(
@@ -128,7 +128,7 @@ describeUnless(noPods ?? refusal, 'ordinal image', () => {
     await image('prune', '--all');
   });
 
-  test('load takes archives, folders, standard input, and what Docker has', async () => {
+  test('load accepts archives, folders, standard input and images from Docker', async () => {
     const docker = join(registry.folder, 'docker');
     writeFileSync(
       docker,

@@ -177,7 +177,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'statefulset/web', '--wait=false');
   });
 
-  test('a name that ran as an image stays one, whatever the registry says', async () => {
+  test('a name that once ran as an image never falls back to host programs, even after the image is removed', async () => {
     const script = ['sh', '-c', 'echo from the image; sleep 1000'];
     await images.push('tell', registry, 'gone:1');
     await run('first', container('gone:1', { command: script }));
@@ -190,7 +190,7 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'second', '--wait=false');
   });
 
-  test('imagePullSecrets open a registry with a certificate of its own', async () => {
+  test('imagePullSecrets give access to a registry with its own CA certificate', async () => {
     const nowMs = Date.now();
     const authority = makeAuthority(nowMs, 'Test CA');
     const { certificate: cert, key } = issueServer(authority, { names: ['127.0.0.1'], nowMs });
@@ -230,33 +230,38 @@ describeUnless(noPods ?? refusal, 'pods of images', () => {
     await server.kubectl('delete', 'pod', 'away', '--wait=false');
   });
 
-  test.skipIf(isRootless)('servers that start as root and continue as their own user', async () => {
-    const build = async (name: string, image: TestImage) => {
-      await images.build(name, image);
-      return container(await images.push(name, registry, `library/${name}:1`), { name });
-    };
-    const volumes = [{ name: 'data', emptyDir: {} }];
-    const mounted = (mountPath: string) => ({ volumeMounts: [{ name: 'data', mountPath }] });
-    await run('cache', { ...(await build('redis', redis)), ...mounted('/data') }, { volumes });
-    await run('web', await build('nginx', nginx));
-    const env = [{ name: 'POSTGRES_PASSWORD', value: 'geheim' }];
-    const database = { ...(await build('postgres', postgres())), env };
-    await run('db', { ...database, ...mounted('/var/lib/postgresql/data') }, { volumes });
+  test.skipIf(isRootless)(
+    'server images that start as root and switch to their own user run correctly',
+    async () => {
+      const build = async (name: string, image: TestImage) => {
+        await images.build(name, image);
+        return container(await images.push(name, registry, `library/${name}:1`), { name });
+      };
+      const volumes = [{ name: 'data', emptyDir: {} }];
+      const mounted = (mountPath: string) => ({ volumeMounts: [{ name: 'data', mountPath }] });
+      await run('cache', { ...(await build('redis', redis)), ...mounted('/data') }, { volumes });
+      await run('web', await build('nginx', nginx));
+      const env = [{ name: 'POSTGRES_PASSWORD', value: 'geheim' }];
+      const database = { ...(await build('postgres', postgres())), env };
+      await run('db', { ...database, ...mounted('/var/lib/postgresql/data') }, { volumes });
 
-    const exec = async (name: string, script: string) =>
-      (await server.run(['exec', name, '--', 'sh', '-c', script])).stdout.trim();
-    const untilSaid = async (name: string, script: string, text: string) =>
-      await until(`${name} says ${text}`, async () => (await exec(name, script)) === text);
-    await untilSaid('cache', 'redis-cli set a b && redis-cli save', 'OK\nOK');
-    expect(await exec('cache', 'stat -c %U /data/dump.rdb /proc/1')).toBe('redis\nredis');
-    await untilSaid('web', 'wget -qO- http://localhost/', 'welcome');
-    expect(await untilLog('web', /GET/)).toContain('"GET / HTTP/1.1" 200 8');
-    await untilLog('db', /ready to accept connections/);
-    expect(await exec('db', 'stat -c "%U %a" $PGDATA /proc/1')).toBe('postgres 700\npostgres 555');
-    await server.kubectl('delete', 'pod', 'cache', 'web', 'db', '--wait=false');
-  });
+      const exec = async (name: string, script: string) =>
+        (await server.run(['exec', name, '--', 'sh', '-c', script])).stdout.trim();
+      const untilSaid = async (name: string, script: string, text: string) =>
+        await until(`${name} says ${text}`, async () => (await exec(name, script)) === text);
+      await untilSaid('cache', 'redis-cli set a b && redis-cli save', 'OK\nOK');
+      expect(await exec('cache', 'stat -c %U /data/dump.rdb /proc/1')).toBe('redis\nredis');
+      await untilSaid('web', 'wget -qO- http://localhost/', 'welcome');
+      expect(await untilLog('web', /GET/)).toContain('"GET / HTTP/1.1" 200 8');
+      await untilLog('db', /ready to accept connections/);
+      expect(await exec('db', 'stat -c "%U %a" $PGDATA /proc/1')).toBe(
+        'postgres 700\npostgres 555',
+      );
+      await server.kubectl('delete', 'pod', 'cache', 'web', 'db', '--wait=false');
+    },
+  );
 
-  test('the node lists its images, and `image ls` who uses them', async () => {
+  test('the node lists its images, and `image ls` shows the pods that use them', async () => {
     await images.build('listed', { files: { '/listed': 'listed' }, config: [['cmd', 'top']] });
     const name = await images.push('listed', registry, 'listed:1');
     await run('user', container(name, { command: ['sleep', '1000'] }));

@@ -145,7 +145,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
       );
     });
 
-    test('a node that is cut off takes its own network along, and brings it back', async () => {
+    test("a partitioned node's address and kubelet port are unreachable until the node is healed", async () => {
       const reach = (from: string) =>
         pods.exec([process.execPath, '--eval', CONNECT, SECOND], from);
       await ordinal('break', 'node/ordinal-1', '--cut');
@@ -176,7 +176,7 @@ describeUnless(noPods, 'what monitoring looks for', () => {
       expect(await server.kubectl('top', 'pod', 'web')).toMatch(/^web +\d+m/m);
     });
 
-    test('a container that starts again finds the optional Secret that has come since', async () => {
+    test('a restarted container sees an optional Secret that was created in the meantime', async () => {
       const volumes = [{ name: 'key', secret: { secretName: 'late', optional: true } }];
       const volumeMounts = [{ name: 'key', mountPath: '/key' }];
       const script =

@@ -33,7 +33,7 @@ describeWithKubectl('nodes', () => {
   beforeAll(() => server.start());
   afterAll(() => server.dispose());
 
-  test('SS-941: one that falls silent is NotReady and tainted, its pod is not ready', async () => {
+  test('SS-941: a node without heartbeats becomes NotReady and tainted, and its pod becomes unready', async () => {
     await server.apply(POD); // first: the node is soon given up
     await server.apply(NODE);
     await server.kubectl('wait', '--for=condition=PodScheduled', 'pod/p', '--timeout=20s');
@@ -50,7 +50,7 @@ describeWithKubectl('nodes', () => {
     expect(await server.kubectl('events', '--for', 'pod/p')).toMatch(/NodeNotReady/);
   });
 
-  test('SS-941: a cordoned one has a taint, until it is uncordoned', async () => {
+  test('SS-941: a cordoned node has a taint until it is uncordoned', async () => {
     await server.kubectl('cordon', 'mute');
     const keys = '{.spec.taints[*].key}';
     await server.untilField('node mute', keys, { is: /unschedulable/ });

@@ -376,7 +376,7 @@ describeWithPods('pods', () => {
     expect(performance.now() - before).toBeGreaterThan(900);
   });
 
-  test('without a command there is nothing to run, and an event says so', async () => {
+  test('a container without a command does not start, and an event reports why', async () => {
     await server.apply(pod('empty', { name: 'main', image: 'nginx' }));
     await untilEvent('empty', /Warning +\w+ .*command/);
     const waiting = await server.field('pod empty', '{.status.containerStatuses[0].state.waiting}');
@@ -385,7 +385,7 @@ describeWithPods('pods', () => {
     await server.kubectl('delete', 'pod', 'empty', '--timeout=20s');
   });
 
-  test('a program that is not there: the pod says so', async () => {
+  test('a pod reports a command that does not exist', async () => {
     await server.apply(pod('absent', { name: 'main', image: 'x', command: ['/no/such/program'] }));
     await until('it is told', async () => {
       const { stdout } = await server.run(['get', 'pod', 'absent', '-o', 'json']);
@@ -394,7 +394,7 @@ describeWithPods('pods', () => {
     await server.kubectl('delete', 'pod', 'absent', '--wait=false');
   });
 
-  test('a volume that is not there yet keeps the pod waiting, then it starts', async () => {
+  test('a pod waits for a missing volume, and starts once the volume exists', async () => {
     await server.apply(
       pod('late', shell(WAIT_FOR_TERM), {
         volumes: [{ name: 'later', configMap: { name: 'later' } }],
@@ -436,7 +436,7 @@ describeWithPods('pods', () => {
     expect(await inPod('user', 'cat /scratch/copied')).toBe('copy');
   });
 
-  test('pods reach each other and the API server, and nothing of the data directory', async () => {
+  test('pods reach each other and the API server, but cannot access the data directory', async () => {
     const web = await server.field('pod web', '{.status.podIP}');
     const script = `require('http').get('http://${web}:8080/', (r) => console.log(r.statusCode))`;
     expect(await inPod('web', `${nodeMount.mountPath} -e "${script}"`)).toBe('200');

@@ -19,11 +19,11 @@ function run(command: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-test.each(examples)('%s', (path) => {
+test.each(examples)('the example %s passes with node --test', (path) => {
   expect(run([process.execPath, '--test', at(path)])).toMatchObject({ status: 0 });
 });
 
-test('examples/vitest', () => {
+test('the tests in examples/vitest pass', () => {
   const vitest = at('node_modules/vitest/vitest.mjs');
   const result = run([process.execPath, vitest, 'run', '--root', at('examples/vitest')]);
   expect(result).toMatchObject({ status: 0 });
@@ -49,7 +49,7 @@ request(server + '/api/v1/namespaces/default', identity, (reply) => {
 }).end();
 `;
 
-test('examples/any-language.sh', () => {
+test('examples/any-language.sh runs a program against a cluster, returns its exit code and cleans up', () => {
   const leftovers = () => readdirSync(tmpdir()).filter((name) => name.startsWith('tmp.'));
   const before = leftovers();
   const program = [process.execPath, '--input-type=module', '-e', PROGRAM];
@@ -61,7 +61,7 @@ test('examples/any-language.sh', () => {
 const hasPythonClient = run(['/usr/bin/python3', '-c', 'import kubernetes']).status === 0;
 if (!hasPythonClient) process.stderr.write('skipped: Python has no Kubernetes client\n');
 
-test.skipIf(!hasPythonClient)('examples/operator_test.py', () => {
+test.skipIf(!hasPythonClient)('the tests in examples/operator_test.py pass', () => {
   const program = ['/usr/bin/python3', at('examples/operator_test.py')];
   expect(run([at('examples/any-language.sh'), ...program])).toMatchObject({ status: 0 });
 });

@@ -44,7 +44,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('its copy of our package leaves the dependencies to npm, because it does not contain them', () => {
+test("the project's copy of ordinalset declares its dependencies instead of bundling them", () => {
   const copy = readFileSync(join(project, 'node_modules/ordinalset/package.json'), 'utf8');
   expect(JSON.parse(copy)).toMatchObject({ dependencies: manifest.dependencies });
   expect(JSON.parse(copy)).not.toHaveProperty('bundleDependencies');
@@ -82,7 +82,7 @@ describeWithPods('with pods', () => {
     return (await server.run(['create', '--dry-run=server', '-f', '-'], { stdin })).stderr;
   };
 
-  test('it passes its own tests', async () => {
+  test('the generated project passes its own tests', async () => {
     const said = await run(
       process.execPath,
       '--test',
@@ -92,7 +92,7 @@ describeWithPods('with pods', () => {
     expect(said).toContain('# pass 3');
   });
 
-  test('it runs on a laptop, where the cluster calls the URL that it is given', async () => {
+  test('the generated operator runs outside the cluster, and its webhook is called at --webhook-url', async () => {
     // An address of the loopback that nobody else uses.
     const url = `https://127.0.94.43:${20_000 + (process.pid % 10_000)}`;
     const argv = [process.execPath, join(project, 'dist/main.js'), '--webhook-url', url];
@@ -106,7 +106,7 @@ describeWithPods('with pods', () => {
     }
   });
 
-  test('its image runs by its manifests, and renews its certificate', async () => {
+  test("the generated operator's image runs from its manifests, and renews its certificate", async () => {
     await main('image');
     await ordinal(['image', 'load', '--data-dir', server.dataDir, join(project, 'image.tar')]);
     await server.apply(await main('manifests', '--image', IMAGE, '-n', 'ops', '--replicas=1'));

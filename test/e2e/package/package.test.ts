@@ -178,7 +178,7 @@ describeWithPods('the programs of the manual, without our test runner', () => {
   afterAll(() => server.dispose());
 
   test.each(['guides/testing.md', 'guides/break.md', 'guides/backup.md', 'reference/library.md'])(
-    '%s',
+    'the example program in %s runs to completion',
     async (page) => {
       const [program = '!'] = programsIn(page);
       // Each of the two runs restores into a namespace of its own.
@@ -188,7 +188,7 @@ describeWithPods('the programs of the manual, without our test runner', () => {
     },
   );
 
-  test('guides/operator.md', async () => {
+  test('the example operator and its test in guides/operator.md run to completion', async () => {
     const [operator = '!', trial = '!'] = programsIn('guides/operator.md');
     await expectToFinish(operator.replace('await runOperator', 'const operator = ') + trial);
   });
@@ -235,7 +235,7 @@ describeUnless(redis.code === 0 ? noPods : 'there is no redis-server', 'with nod
     expect(result).toMatchObject({ code: 0, stdout: 'stopped\n' });
   });
 
-  test('a control plane ends with the process that has it', async () => {
+  test('a control plane stops when the process that started it exits', async () => {
     const program = `
       import { startControlPlane } from 'ordinalset/testing';
       const plane = await startControlPlane({ nodes: 1, images: 'host' });

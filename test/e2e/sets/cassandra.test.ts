@@ -264,7 +264,7 @@ describeWithPods('a Cassandra, with the permissions that `ordinal install` gives
     await untilSays('Ready Maintained');
   });
 
-  test('`kubectl scale` has a node leave the ring before its pod and its volume go', async () => {
+  test('`kubectl scale` decommissions a Cassandra node before its pod and its volume are deleted', async () => {
     await server.kubectl('scale', 'cassandra/shop', '--replicas=1');
     await untilSays('Ready Maintained');
     expect([...new Set(calls())]).toEqual([

@@ -145,7 +145,7 @@ afterAll(async () => {
 });
 
 describe('ordinal controller', () => {
-  test('without it nothing happens to a set; with it the set gets ready and rolls', async () => {
+  test('is needed for a set to progress: with it, the set becomes ready and rolls out', async () => {
     await client.resource(statefulSets).create(buildSet('alone', 2));
     const instance = startController('--kubeconfig', server.ready.kubeconfig, '--workers', '2');
     await untilReady('alone', 2);
@@ -164,7 +164,7 @@ describe('ordinal controller', () => {
     expect(instance.child.exitCode).toBe(0);
   });
 
-  test('SS-810: of two only the leader acts; after kill -9 the other takes over', async () => {
+  test('SS-810: only the leader of two instances acts, and the other takes over after kill -9', async () => {
     const options = ['--kubeconfig', server.ready.kubeconfig, ...ELECTION];
     const first = startController(...options);
     await until('the first one leads', () => leads(first), { show: first.output });

@@ -87,7 +87,7 @@ describeWithPods('fencing', () => {
     expect(new Set(written('cut'))).toHaveProperty('size', 1);
   });
 
-  test('OS-605: the lease of a member goes with it, when the set is deleted', async () => {
+  test("OS-605: a member's Lease is deleted when the set is deleted", async () => {
     await server.apply(writer('over'));
     await ready('over', '1');
     await server.kubectl('get', 'lease', 'over-0');
@@ -95,7 +95,7 @@ describeWithPods('fencing', () => {
     await server.kubectl('wait', '--for=delete', 'pod/over-0', 'lease/over-0', '--timeout=60s');
   });
 
-  test('OS-604: a member on a node that is cut off comes back on another, and one writes', async () => {
+  test('OS-604: a member on a partitioned node is recreated on another node, with only one writer', async () => {
     await server.apply(writer('lost'));
     await ready('lost', '1');
     const node = await server.field('pod lost-0', '{.spec.nodeName}');

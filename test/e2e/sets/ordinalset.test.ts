@@ -64,7 +64,7 @@ describeWithPods('OrdinalSet', () => {
     expect(await inPods('.status.containerStatuses[0].restartCount')).toBe('0 0');
   });
 
-  test('OS-404: the data of a member go with it to another storage class', async () => {
+  test("OS-404: a member's data is migrated to another StorageClass", async () => {
     const setOf = (storageClassName: string) => ({
       apiVersion: 'apps.ordinal.dev/v1alpha1',
       kind: 'OrdinalSet',

@@ -32,7 +32,7 @@ describeUnless(noPods ?? (missing && `there is no ${missing}`), 'PostgreSQL', ()
   const acknowledged = async () =>
     (await server.kubectl('logs', 'writer')).split('\n').filter((line) => /^\d+$/.test(line));
 
-  test('OS-306, OS-309: hands over before its primary is updated, and loses no write', async () => {
+  test('OS-306, OS-309: PostgreSQL switches over before its primary is updated, and loses no write', async () => {
     await server.apply(manifest);
     await server.untilField('oset postgresql', '{.status.readyReplicas}', { is: '3', seconds: 90 });
     const secretKeyRef = { name: 'postgresql', key: 'superuser' };

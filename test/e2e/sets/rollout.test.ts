@@ -54,7 +54,7 @@ describeWithKubectl('SS-745: kubectl rollout status', () => {
     expect(await rolloutStatus('web')).toBe('Waiting for 2 pods to be ready...');
   });
 
-  test('with a block the partition says how many must be updated', async () => {
+  test('with a rollingUpdate block, waits for as many updated pods as the partition allows', async () => {
     await create('parted', { type: 'RollingUpdate', rollingUpdate: { partition: 1 } });
     await setStatus('parted', { readyReplicas: 3, updatedReplicas: 1 });
     expect(await rolloutStatus('parted')).toBe(
@@ -66,7 +66,7 @@ describeWithKubectl('SS-745: kubectl rollout status', () => {
     );
   });
 
-  test('without a block both revisions must be the same', async () => {
+  test('without a rollingUpdate block, waits until the current and update revisions are equal', async () => {
     await create('bare', { type: 'RollingUpdate' });
     const counts = { readyReplicas: 3, currentReplicas: 3, updatedReplicas: 3 };
     const revisions = (currentRevision: string) => ({ currentRevision, updateRevision: 'bare-2' });
@@ -76,7 +76,7 @@ describeWithKubectl('SS-745: kubectl rollout status', () => {
     expect(await rolloutStatus('bare')).toMatch(/^statefulset rolling update complete 3 pods/);
   });
 
-  test('has no answer for OnDelete', async () => {
+  test('is not supported for OnDelete', async () => {
     await create('manual', { type: 'OnDelete' });
     expect(await rolloutStatus('manual')).toBe(
       'error: rollout status is only available for RollingUpdate strategy type',

@@ -68,7 +68,7 @@ describeWithPods('a set over two clusters', () => {
     });
   });
 
-  test('OS-704, OS-706: the home is lost, fenced as `why` says, and comes back as a copy', async () => {
+  test('OS-704, OS-706: a lost home cluster is fenced with the command from `why`, and rejoins as a copy', async () => {
     await one.down();
     await two.untilField(SET, '{.status.conditions[1].reason}', { is: 'HomeLost', seconds: 60 });
     expect(await podsIn(two)).toBe('web-2');

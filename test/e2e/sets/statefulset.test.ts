@@ -100,7 +100,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     );
   });
 
-  test('a deleted pod comes back: same name, same volume and data, its name follows', async () => {
+  test('a deleted pod is recreated with the same name and data, and its DNS name gets the new address', async () => {
     const uid = await server.field('pod web-1', '{.metadata.uid}');
     await inPod('web-1', `echo kept >${PAGE}/index.html`);
     expect(await server.kubectl('delete', 'pod', 'web-1')).toMatch(
@@ -144,7 +144,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     expect(await inPod('web-2', `cat ${PAGE}/index.html`)).toBe('two');
   });
 
-  test('SS-746: rollout restart, history, undo', async () => {
+  test('SS-746: kubectl rollout restart, history and undo work for the set', async () => {
     const oldUid = await server.field('pod web-0', '{.metadata.uid}');
     await server.kubectl('rollout', 'restart', 'statefulset/web');
     await rolledOut();
@@ -188,7 +188,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     expect(await server.kubectl('describe', 'pvc', 'www-web-0')).toMatch(/Used By: +web-0/);
   });
 
-  test('exec: output, exit code, standard input', async () => {
+  test('kubectl exec forwards output, the exit code and standard input', async () => {
     const code = await server.run([
       'exec',
       'web-0',
@@ -231,7 +231,7 @@ describeWithPods('the StatefulSet of the documentation', () => {
     expect(await uids()).toBe(before);
   });
 
-  test('SS-601, SS-613: delete --cascade=background: the pods go after their set', async () => {
+  test('SS-601, SS-613: delete --cascade=background deletes the set first, and then its pods', async () => {
     await server.kubectl('delete', 'sts', 'web');
     await until('the pods are gone', async () => {
       return (await server.kubectl('get', 'pods', '-o', 'name')) === '';

@@ -91,7 +91,7 @@ test.each([
   await expect(mapOf('first')).rejects.toThrow('not found');
 });
 
-test('a refusal that no dry run shows names the objects that were applied', async () => {
+test('if the server rejects an object after the dry run, the error lists the objects already applied', async () => {
   const immutable = `${map('twice', '{a: x}')}immutable: true\n`;
   const { code, stderr } = await apply(
     [immutable, map('twice', '{a: z}'), map('last')].join('---\n'),

@@ -78,7 +78,7 @@ async function requestsOfAudit() {
   return sent.sort();
 }
 
-test('it sends only reads, none for Secrets, and no more for more volumes', async () => {
+test('audit sends only GET requests, none for Secrets, and their number does not grow with the volumes', async () => {
   const sent = await requestsOfAudit();
   expect(sent).toContain('GET /apis/velero.io/v1/backups');
   expect(sent.filter((line) => !line.startsWith('GET ') || line.includes('secrets'))).toEqual([]);
@@ -86,7 +86,7 @@ test('it sends only reads, none for Secrets, and no more for more volumes', asyn
   expect(await requestsOfAudit()).toEqual(sent);
 });
 
-test('with the view role in one namespace, it names what it may not read', async () => {
+test('with the view role in one namespace, audit lists the resources that it may not read', async () => {
   await api.kubectl(['create', 'serviceaccount', 'reader']);
   await api.kubectl([
     'create',
@@ -126,7 +126,7 @@ test('with the view role in one namespace, it names what it may not read', async
   expect(await run()).toMatchObject({ code: 2, stderr: expect.stringContaining('-n NAMESPACE') });
 });
 
-test('a schedule in another namespace counts once its account may read the volumes', async () => {
+test('a backup CronJob in another namespace counts as a backup once its account may read the volumes', async () => {
   const inOps = (line: string) => api.kubectl(['-n', 'ops', ...line.split(' ')]);
   await inOps('create namespace ops');
   await inOps('create cronjob all --image=ordinal --schedule=@yearly -- ordinal backup s3://b');
@@ -142,7 +142,7 @@ test('a schedule in another namespace counts once its account may read the volum
   expect(await requestsOfAudit()).toEqual(sent);
 });
 
-test('the findings about a new copy in a scratch namespace are accepted', async () => {
+test('findings about a new copy in a scratch namespace are accepted automatically', async () => {
   const inCopy = (line: string) => api.kubectl(['-n', 'copy', ...line.split(' ')]);
   await inCopy('create namespace copy');
   await inCopy('label namespace/copy ordinal.dev/scratch=true');

@@ -198,7 +198,7 @@ describeWithPods('backups', () => {
     });
   });
 
-  test('one member gets its data back in place, also at the second try; others run on', async () => {
+  test('one member is restored in place, also on a second attempt, while the others keep running', async () => {
     const uidOf = async (pod: string) =>
       await server.kubectl('get', 'pod', pod, '-o', 'jsonpath={.metadata.uid}');
     const before = [await uidOf('web-0'), await uidOf('web-1')];
@@ -339,7 +339,7 @@ describeWithPods('backups', () => {
     expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('the whole backup') });
   });
 
-  test('the CronJob of the examples backs it up and verifies the backup', async () => {
+  test('the example CronJob backs up the set and verifies the backup', async () => {
     const manifest = readFileSync(
       new URL('../../../examples/backup.yaml', import.meta.url),
       'utf8',

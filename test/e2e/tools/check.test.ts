@@ -53,7 +53,7 @@ test.each([
 });
 
 describeWithPods('ordinal check', () => {
-  test('reports what is wrong and passes the rest, with options from a file', async () => {
+  test('reports the failing scenarios and passes the others, with options from a file', async () => {
     const faulty = project('faulty', 'date >/data/rows');
     const options = '\uFEFFfilename: .\r\nonly: [restart, crash]\r\njunit: out.xml\r\n';
     // Plain processes have no files of their own to list.
@@ -79,7 +79,7 @@ describeWithPods('ordinal check', () => {
     expect(code).toBe(1);
   });
 
-  test('says that the programs of this machine ran, and that they stored nothing', async () => {
+  test('reports that host programs ran instead of the images, and that no data could be verified', async () => {
     const named = project('named', 'trap exit TERM');
     const file = join(named.cwd, 'db.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace('"host"', '"db:1"'));
@@ -210,7 +210,7 @@ describeUnless(noPods ?? (hasHelm ? undefined : 'helm is not installed'), 'a hoo
 const noRedis = existsSync('/usr/bin/redis-server') ? undefined : 'redis-server is not installed';
 
 describeUnless(noPods ?? noRedis, 'ordinal check, with Redis', () => {
-  test('a given password that is rejected is no pass', async () => {
+  test('the check does not pass if the database rejects the given password', async () => {
     const script = 'touch /tmp/up; exec redis-server --dir /data --requirepass right-one';
     const words = ['check', '-f', '.', '--only', 'crash', '--password', 'wrong-one'];
     const { code, stderr } = await ordinal(words, project('password', script));

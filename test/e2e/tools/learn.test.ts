@@ -69,7 +69,7 @@ for (const { runtime, refusal, stdin } of RUNS) {
   });
 }
 
-test('it begins at any step, and Ctrl-C throws its cluster away', async () => {
+test('the lesson can start at any step, and Ctrl-C deletes its cluster', async () => {
   const learning = follow([...ordinalWords, 'learn', '--terminal', '--step', '6'], {});
   onTestFinished(() => learning.stop());
   learning.child.stdin.end();

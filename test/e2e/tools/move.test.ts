@@ -77,7 +77,7 @@ describeWithPods('ordinal move', () => {
   });
   afterAll(() => Promise.all([old.dispose(), next.dispose()]));
 
-  test('--plan tells steps, sizes and times, and changes nothing', async () => {
+  test('--plan prints the steps, sizes and times, and changes nothing', async () => {
     const { stdout, stderr } = await move('--plan');
     expect(stderr).toBe('');
     expect(stdout).toMatch(

@@ -45,7 +45,7 @@ function reassign(from: string, to: string, killedAfter?: string) {
   return reassignVolume({ namespace, from, to, release: 'db' }, options);
 }
 
-test('it resumes after a kill at each step, and the volume is retained until it is bound', async () => {
+test('reassign resumes after a kill at each step, and the volume is retained until it is bound', async () => {
   await createBound('old');
   const oldUid = (await claimNamed('old')).metadata.uid;
   for (const step of ['retain', 'delete', 'reserve', 'create']) {
@@ -66,7 +66,7 @@ test('it resumes after a kill at each step, and the volume is retained until it 
   expect(dataOriginOf(await claimNamed('new')).claims).toContain(oldUid);
 });
 
-test('it changes nothing while something is in the way', async () => {
+test('reassign changes nothing if the new name is taken or invalid, or the PVC is missing or in use', async () => {
   await Promise.all(['used', 'taken'].map(createBound));
   await expect(reassign('used', 'taken')).rejects.toThrow('PVC taken already exists');
   await expect(reassign('used', 'bad-')).rejects.toThrow('is invalid');

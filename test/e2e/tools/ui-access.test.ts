@@ -104,7 +104,7 @@ describe('the server', () => {
       socket.on('open', () => (resolve(true), socket.close()));
     });
 
-  test('the token opens once, and becomes a strict cookie', async () => {
+  test('the login token works only once, and is exchanged for a strict cookie', async () => {
     expect(ui.link).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/\w+\/\?token=\w{32}$/);
     expect(await codeOf(page)).toBe(401);
     expect(await codeOf(`${page}?token=wrong`)).toBe(401);
@@ -155,7 +155,7 @@ describe('the server', () => {
     ]);
   });
 
-  test('Ctrl-C ends it', async () => {
+  test('Ctrl-C stops the dashboard server', async () => {
     expect(await ui.stop()).toBe(0);
   });
 });
@@ -177,7 +177,7 @@ test('a user who may not list pods gets a message', async () => {
   expect([code, stderr]).toEqual([1, expect.stringMatching(/pods is forbidden.*ORD_UI_RIGHTS/)]);
 });
 
-test('all that the first page can load is less than 250 kB, compressed', () => {
+test('everything that the first page can load is less than 250 kB, compressed', () => {
   const built = new URL('../../../dist/ui/', import.meta.url);
   const first = readdirSync(built).filter((name) => !/^(editor|shell|figures)/.test(name));
   const sizes = first.map((name) => readFileSync(new URL(name, built)).length);
@@ -268,7 +268,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     }
   });
 
-  test('a lost connection shows and heals, to the cluster and to the process', async () => {
+  test('a lost connection to the cluster or to Ordinal shows an alert, which clears on reconnection', async () => {
     const toCluster = await startRelay(plane.server);
     const ui = await started(
       changedKubeconfig('far', { cluster: { server: toCluster.url.origin } }),
@@ -289,7 +289,7 @@ describeUnless(noBrowser ?? noKubectl, 'the page', () => {
     }
   });
 
-  test('of a long list only the rows in the window are drawn, and all are reached', async () => {
+  test('a long list renders only the visible rows, and all rows can be reached', async () => {
     await Promise.all(Array.from({ length: 200 }, (_, n) => createSet(`z-${100 + n}`)));
     const at = await TestPage.open(browser, (await started(kubeconfig)).link);
     await at.sees(/20\d workloads/);

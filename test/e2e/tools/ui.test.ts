@@ -161,7 +161,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.sees('This workload does not exist');
   });
 
-  test('replica cards describe their members; the logs of all are one stream, and stay text', async () => {
+  test('replica cards describe their members, and their logs are merged into one stream of plain text', async () => {
     await at.go('StatefulSet/default/db/logs');
     const facts =
       /^1 ready db-1 role copy revision #1 node \S+ address 10\.\S+ data-db-1 .* of 64 Mi/;
@@ -356,7 +356,7 @@ describeUnless(noPods ?? noBrowser, 'ordinal ui with real pods', () => {
     await at.isAccessible();
   });
 
-  test("Services say who is behind them; a forwarded port doesn't get the page's cookie", async () => {
+  test("Services list their pods, and a forwarded port does not receive the dashboard's cookie", async () => {
     await at.go('services');
     await at.sees(/astray .*selector app=nobody matches no pod.* api .*80 → 8080 api-\w+-\w+/);
     await at.isAccessible();

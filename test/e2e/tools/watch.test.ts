@@ -120,7 +120,7 @@ test('watch of one object reports only it and its pods, also as JSON', async () 
   expect(following.output()).not.toContain('other');
 }, 120_000);
 
-test('what was wrong before is reported, too', async () => {
+test('watch also reports problems that existed before it started', async () => {
   await plane.client.resource(services).create({
     apiVersion: 'v1',
     kind: 'Service',

@@ -71,7 +71,7 @@ test('the command names each member, what it waits for and since when', async ()
   ]);
 });
 
-test.skipIf(kubectlPath === undefined)('kubectl has it as a plugin', async () => {
+test.skipIf(kubectlPath === undefined)('why also works as a kubectl plugin', async () => {
   const plugins = join(folder, 'bin');
   mkdirSync(plugins);
   const program = fileURLToPath(new URL('../../../bin/ordinal.js', import.meta.url));
@@ -129,7 +129,7 @@ test.each([
   expect(stdout).toContain(said);
 });
 
-test('without an object it says what is wrong in the namespace', async () => {
+test('why without an object reports the problems in the namespace', async () => {
   await plane.client.resource(services).create({
     apiVersion: 'v1',
     kind: 'Service',
@@ -143,7 +143,7 @@ test('without an object it says what is wrong in the namespace', async () => {
   ]);
 });
 
-test('the library explains with any client', async () => {
+test("the library's why() works with any client", async () => {
   const options = { clock: systemClock, namespace: 'default' };
   expect(await why(plane.client, options)).toMatchObject([{ object: 'StatefulSet/web' }]);
   const object = { kind: 'StatefulSet', name: 'db' } as const;

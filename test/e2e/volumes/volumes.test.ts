@@ -51,26 +51,29 @@ describeWithPods('volumes', () => {
     expect((await server.kubectl('get', 'pvc', 'sized')).split('\n')[1]).toContain(' 40Mi ');
   });
 
-  test.runIf(volumeSizes)('SS-874: it grows, and a killed server takes nothing away', async () => {
-    const grown = JSON.stringify(claim('sized', '80Mi'));
-    await server.kubectl('patch', 'pvc', 'sized', '-p', grown);
-    const path = '{.status.capacity.storage} {.status.conditions[*].type}';
-    const seen = await server.untilField('pvc sized', path, {
-      is: /^80Mi $|FileSystemResizePending$/,
-    });
-    await server.kill();
-    await server.start();
-    expect(await inPod('writer', 'cat /data/file')).toBe('kept');
-    if (seen !== '80Mi ') {
-      // This kernel does not let us grow it under the pod.
-      await server.kubectl('delete', 'pod', 'writer');
-      await start('writer', 'sized');
-      await server.untilField('pvc sized', path, { is: '80Mi ' });
-    }
-    expect(await eventsOf('sized')).toContain('FileSystemResizeSuccessful');
-    expect(await sizeIn('writer')).toBe('80M');
-    expect(await inPod('writer', 'cat /data/file')).toBe('kept');
-  });
+  test.runIf(volumeSizes)(
+    'SS-874: a volume is expanded and keeps its data, even if the server is killed meanwhile',
+    async () => {
+      const grown = JSON.stringify(claim('sized', '80Mi'));
+      await server.kubectl('patch', 'pvc', 'sized', '-p', grown);
+      const path = '{.status.capacity.storage} {.status.conditions[*].type}';
+      const seen = await server.untilField('pvc sized', path, {
+        is: /^80Mi $|FileSystemResizePending$/,
+      });
+      await server.kill();
+      await server.start();
+      expect(await inPod('writer', 'cat /data/file')).toBe('kept');
+      if (seen !== '80Mi ') {
+        // This kernel does not let us grow it under the pod.
+        await server.kubectl('delete', 'pod', 'writer');
+        await start('writer', 'sized');
+        await server.untilField('pvc sized', path, { is: '80Mi ' });
+      }
+      expect(await eventsOf('sized')).toContain('FileSystemResizeSuccessful');
+      expect(await sizeIn('writer')).toBe('80M');
+      expect(await inPod('writer', 'cat /data/file')).toBe('kept');
+    },
+  );
 
   test.runIf(volumeSizes)('OS-408: a volume of an OrdinalSet grows before it is full', async () => {
     const volumeMounts = [{ name: 'data', mountPath: '/data' }];
@@ -99,11 +102,14 @@ describeWithPods('volumes', () => {
     await server.kubectl('delete', 'pvc/data-filled-0');
   });
 
-  test.runIf(!volumeSizes)('where the size is not enforced, the claim says so', async () => {
-    await server.apply(claim('sized', '40Mi'));
-    await start('writer', 'sized');
-    expect(await eventsOf('sized')).toContain('SizeNotEnforced');
-  });
+  test.runIf(!volumeSizes)(
+    'a PVC reports if its size is not enforced on this machine',
+    async () => {
+      await server.apply(claim('sized', '40Mi'));
+      await start('writer', 'sized');
+      expect(await eventsOf('sized')).toContain('SizeNotEnforced');
+    },
+  );
 
   test.runIf(volumeSizes)(
     'a raw block volume is a device that grows and keeps its data',
@@ -153,14 +159,17 @@ describeWithPods('volumes', () => {
     },
   );
 
-  test.runIf(!volumeSizes)('where there are no raw block volumes, the claim says so', async () => {
-    await server.apply(claim('raw', '16Mi', { volumeMode: 'Block' }));
-    await server.apply(user('raw', 'raw'));
-    await until('the event', async () => /ProvisioningFailed.* root/.test(await eventsOf('raw')));
-    await server.kubectl('delete', 'pod/raw', 'pvc/raw');
-  });
+  test.runIf(!volumeSizes)(
+    'a PVC reports if this machine does not support raw block volumes',
+    async () => {
+      await server.apply(claim('raw', '16Mi', { volumeMode: 'Block' }));
+      await server.apply(user('raw', 'raw'));
+      await until('the event', async () => /ProvisioningFailed.* root/.test(await eventsOf('raw')));
+      await server.kubectl('delete', 'pod/raw', 'pvc/raw');
+    },
+  );
 
-  test('a snapshot is of one moment, outlives a crash, and can be restored and cloned', async () => {
+  test('a snapshot is point-in-time consistent, survives a crash, and can be restored and cloned', async () => {
     // Two files that are never more than a line apart.
     const script = 'while :; do echo x >>/data/first; echo x >>/data/second; done';
     await server.kubectl('exec', 'writer', '--', 'sh', '-c', `(${script}) >/dev/null 2>&1 &`);
@@ -194,14 +203,14 @@ describeWithPods('volumes', () => {
     });
   });
 
-  test('the data of a snapshot go with it, and copies do not need them', async () => {
+  test('deleting a snapshot deletes its data, and volumes restored from it keep theirs', async () => {
     await server.kubectl('delete', 'volumesnapshot', 'moment');
     expect(await server.kubectl('get', 'volumesnapshotcontents', '--output', 'name')).toBe('');
     expect(readdirSync(join(server.dataDir, 'volumes/snapshots'))).toEqual([]);
     expect(Number(await inPod('reader', 'wc -l </data/first'))).toBeGreaterThan(0);
   });
 
-  test('a group of snapshots is one moment of all its volumes', async () => {
+  test('a group snapshot captures all its volumes at the same point in time', async () => {
     const names = ['first', 'second'];
     const labels = { group: 'pair' };
     for (const name of names) {

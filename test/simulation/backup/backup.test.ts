@@ -30,7 +30,7 @@ describe.skipIf(!hasGnuTar)('random stories', () => {
   test.each([1, 2, 3])('seed %i: the data comes back beside a GitOps tool', (seed) =>
     passes(runOwned(seed)),
   );
-  test('a verification tells the truth, and a restore can be taken back', () =>
+  test('a verification reports the true result, and a restore can be undone', () =>
     passes(runCrashing(1)));
 });
 
@@ -106,7 +106,7 @@ describe.skipIf(!hasGnuTar)('scripted stories', () => {
   ])('%s', ([, story]) => passes(runCrashing(1, story)));
 
   test.for([undefined, killed(/^after .*"schedulingGates":\[\]/).interruption])(
-    'a backup that may not list volumes has none reclaimed (%#)',
+    'no volume is reclaimed if the backup was not allowed to list PersistentVolumes (%#)',
     (interruption) => passes(runBlindBackup(interruption), /only when PersistentVolume media has/),
   );
 

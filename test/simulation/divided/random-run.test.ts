@@ -3,7 +3,7 @@ import { runDivided } from './random-run.ts';
 
 // `npm run sim -- --clusters --seeds 100` runs more.
 test.each([13])(
-  'OS-701, OS-709: a divided set keeps all invariants and converges with seed %i',
+  'OS-701, OS-709: a multi-cluster set keeps all invariants and converges with seed %i',
   async (seed) => {
     const { world } = await runDivided(seed);
     expect(world.violation, world.violation && world.trace.slice(-60).join('\n')).toBeUndefined();

@@ -70,7 +70,7 @@ function heal(): void {
   for (const site of sites.all) site.cuts.clear();
 }
 
-test('OS-708: one rollout, with hooks and larger claims in the cluster of each member', async () => {
+test("OS-708: one rollout spans all clusters, with hooks and PVC expansion in each member's cluster", async () => {
   await startSet({ hooks: { join: { command: ['join'] }, leave: { command: ['leave'] } } });
   expect(sites.running).toEqual(AS_ASKED);
   const order: string[] = [];
@@ -101,7 +101,7 @@ test('OS-708: one rollout, with hooks and larger claims in the cluster of each m
   ]);
 });
 
-test('OS-705: of two clusters with the same manifest the first decides; a copy is kept as it is', async () => {
+test('OS-705: if both clusters get the same manifest, the first is the home, and edits to the copy are reverted', async () => {
   await start();
   cut();
   await sites.apply('b', SPEC);
@@ -115,7 +115,7 @@ test('OS-705: of two clusters with the same manifest the first decides; a copy i
   await until(() => sites.at('b').set?.spec?.replicas, 3);
 });
 
-test('OS-700: a context without a link, and another set of the name, are refused', async () => {
+test('OS-700: a context without a link, and an unrelated set with the same name, are refused', async () => {
   await start();
   await sites.apply('a', { ...SPEC, clusters: [...CLUSTERS, { context: 'd' }] });
   const message = () => sites.at('a').set?.status?.conditions?.[0]?.message;
@@ -129,7 +129,7 @@ test('OS-700: a context without a link, and another set of the name, are refused
   await untilRunning(['b/db-0']);
 });
 
-test('OS-703, OS-711: a lost cluster is seen, keeps its members and holds the rollout', async () => {
+test('OS-703, OS-711: a lost cluster is reported, keeps its members and blocks the rollout', async () => {
   await startSet();
   const before = uids();
   cut();
@@ -190,7 +190,7 @@ test('OS-708: the leader hands over in its own cluster, and is updated last', as
   expect(images).toEqual(['app:2', 'app:2', 'app:1']);
 });
 
-test('OS-704, OS-707: a hook fences; the cluster comes back without members until a user allows them', async () => {
+test('OS-704, OS-707: a cluster fenced by a hook runs no members after its return until a user allows it', async () => {
   await startSet({ hooks: { fence: { command: ['fence'], afterSeconds: 5 } } });
   cut();
   await untilRunning(['a/db-0', 'a/db-1', 'a/db-2']);
@@ -204,7 +204,7 @@ test('OS-704, OS-707: a hook fences; the cluster comes back without members unti
   await untilRunning(AS_ASKED);
 });
 
-test('the simulation sees a fence that does nothing', async () => {
+test('the simulation detects a fence that has no effect', async () => {
   await startSet(
     { hooks: { fence: { command: ['fence'], afterSeconds: 5 } } },
     { fenceLies: true },
@@ -215,7 +215,7 @@ test('the simulation sees a fence that does nothing', async () => {
   sites.world.violation = undefined;
 });
 
-test('OS-706: a copy takes over from a fenced home, which starts nothing when it is back', async () => {
+test('OS-706: a copy takes over from a fenced home cluster, which starts no pods when it returns', async () => {
   await startSet();
   sites.switchOff('a');
   await sites.say('b', 'a', true);
@@ -233,7 +233,7 @@ test('OS-706: a copy takes over from a fenced home, which starts nothing when it
   expect(sites.claims).toContain('a/data-db-0');
 });
 
-test('OS-701: a pod that is made long after the request for it never starts', async () => {
+test('OS-701: a pod whose create request arrives long after it was sent never starts', async () => {
   let holds = false;
   const onSend: SitesOptions['onSend'] = (request) => {
     if (holds && request.method === 'POST' && request.path.endsWith('/pods')) {
@@ -259,7 +259,7 @@ test('OS-701: a pod that is made long after the request for it never starts', as
   await until(() => sites.at('b').pods, []);
 });
 
-test('OS-702, OS-710: a set of one cluster is divided and united; no claim is deleted for it', async () => {
+test('OS-702, OS-710: a set is spread over two clusters and moved back to one without deleting a PVC', async () => {
   await start();
   const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Delete' };
   const { clusters, ...alone } = SPEC;
@@ -287,7 +287,7 @@ test('OS-702, OS-710: a set of one cluster is divided and united; no claim is de
   expect(uids()).toContain(first && uidOf(first));
 });
 
-test('OS-710: pods that a deleted set leaves stay in all clusters, and go with the next', async () => {
+test('OS-710: orphaned pods keep running in all clusters, and a new set adopts and later deletes them', async () => {
   const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
   await startSet(policy);
   const before = uids();
@@ -305,7 +305,7 @@ test('OS-710: pods that a deleted set leaves stay in all clusters, and go with t
   await until(() => [...sites.running, ...sites.claims], []);
 });
 
-test('OS-709: a drain gets its turn in each cluster, and never both at once', async () => {
+test('OS-709: a node drain can proceed in each cluster, but never in both at once', async () => {
   await startSet();
   const granted = new Set<string>();
   for (let round = 0; round < 12 && granted.size < 2; round++) {
@@ -369,7 +369,7 @@ test('OS-704: a fence by annotation survives an apply, and why names the old vol
   );
 });
 
-test('OS-713: a change in a copy fails its rollout, until the home has a change too', async () => {
+test('OS-713: a change made in a copy is not rolled out until it is also made in the home cluster', async () => {
   await startSet();
   const phases = new Set<string>();
   await sites.edit('b', () => ({ template: templateOf('app:2') }));
@@ -439,7 +439,7 @@ test('OS-714: the names of remote members follow their pods, outlast a silence a
   await until(() => namesIn('a'), []);
 });
 
-test('OS-338: a set with a lasting leader in each cluster is not ready in either', async () => {
+test('OS-338: a set that keeps a leader in each cluster is reported as SeveralLeaders in both', async () => {
   const labels = { role: 'primary' };
   await startSet({ leader: { selector: { matchLabels: labels } } });
   const label = (site: string, name: string, role: string) =>
@@ -458,7 +458,7 @@ test('OS-338: a set with a lasting leader in each cluster is not ready in either
   await untilSaid('b', 'Ready', 'Ready');
 });
 
-test('OS-109: a stalled set replaces a remote member as it was, and obeys a fence', async () => {
+test('OS-109: a stalled set recreates a remote member from its old template, and still obeys a fence', async () => {
   await startSet();
   const containers = [{ name: 'main', image: 'app:2', env: [{ name: 'A', valueFrom: {} }] }];
   await sites.edit('a', () => ({ template: { ...templateOf(''), spec: { containers } } }));

@@ -16,7 +16,7 @@ function pathsIn({ properties = {} }: JSONSchemaProps): string[][] {
   });
 }
 
-test('the simulations draw every field of an OrdinalSet', () => {
+test('the random simulations cover every field of an OrdinalSet', () => {
   const [version] = ordinalSetDefinition().spec.versions;
   const paths = pathsIn(version?.schema?.openAPIV3Schema?.properties?.['spec'] ?? {});
   const random = seededRandom(1);

@@ -15,7 +15,7 @@ const body = {
   spec: { hostPID: true, containers: [{ name: 'c', image: 'app:1' }] },
 };
 
-it('plugins are switched on and off', async () => {
+it('admission plugins can be enabled and disabled', async () => {
   const api = await apiWith({
     plugins: { AlwaysPullImages: true, DefaultTolerationSeconds: false },
   });
@@ -62,7 +62,7 @@ it('OwnerReferencesPermissionEnforcement requires permissions for owner referenc
   expect(await send('PUT', '/m', blocking)).toBe('allowed');
 });
 
-it('defaults of pod security hold where a namespace has no label and is not exempt', async () => {
+it('the Pod Security defaults apply to namespaces that have no label and are not exempt', async () => {
   const enforce = 'pod-security.kubernetes.io/enforce';
   const api = await apiWith({
     podSecurity: { defaults: { [enforce]: 'baseline' }, exemptNamespaces: ['kube-system'] },

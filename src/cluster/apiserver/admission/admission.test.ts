@@ -136,7 +136,7 @@ describe('pods', () => {
 describe('secrets of service accounts', () => {
   const secretVolume = { name: 'v', secret: { secretName: 'other' } };
 
-  it('API-1108: an account that says so lets its pods have its own secrets only', async () => {
+  it('API-1108: enforce-mountable-secrets limits pods to the Secrets that their ServiceAccount lists', async () => {
     await api.ok('POST /api/v1/namespaces/default/serviceaccounts', {
       metadata: {
         name: 'strict',
@@ -178,7 +178,7 @@ describe('secrets of service accounts', () => {
 describe('storage', () => {
   const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
 
-  it('SS-866: a claim without class gets the newest default one', async () => {
+  it('SS-866: a PVC without a class gets the newest default StorageClass', async () => {
     await storageClass('a', { metadata: { name: 'a', annotations } });
     api.clock.advance(1_000);
     await storageClass('b', { metadata: { name: 'b', annotations } });
@@ -187,7 +187,7 @@ describe('storage', () => {
     expect((await claim('y', { storageClassName: '' })).spec?.storageClassName).toBe('');
   });
 
-  it('SS-866: of default classes of the same age the first by name', async () => {
+  it('SS-866: among default StorageClasses of the same age, a PVC gets the first by name', async () => {
     await storageClass('b', { metadata: { name: 'b', annotations } });
     await storageClass('a', { metadata: { name: 'a', annotations } });
     expect((await claim('x')).spec?.storageClassName).toBe('a');
@@ -225,7 +225,7 @@ describe('storage', () => {
 });
 
 describe('ingress classes', () => {
-  it('API-931: an ingress without class gets the default one, of several the first', async () => {
+  it('API-931: an Ingress without a class gets the default IngressClass, the first by name if there are several', async () => {
     const group = '/apis/networking.k8s.io/v1';
     const annotations = { 'ingressclass.kubernetes.io/is-default-class': 'true' };
     const named = ['usual', 'zebra'].map((name) => ({ name, annotations }));

@@ -28,7 +28,7 @@ describe('selectors of devices', () => {
     'device.driver == "x.com" && device.attributes["x.com"].flag',
     'device.capacity["x.com"].memory.compareTo(quantity("1Gi")) >= 0',
     'cel.bind(own, device.attributes["x.com"], own.a == own.b)',
-  ])('API-1010: %s', async (expression) => {
+  ])('API-1010: %s is accepted', async (expression) => {
     await api.ok(dryRun, write(expression));
   });
 

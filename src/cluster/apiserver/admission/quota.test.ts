@@ -160,7 +160,7 @@ describe('limit ranges', () => {
       { requests: { cpu: '200m' }, limits: { cpu: '2' } },
       'cpu max limit to request ratio per Container is 4, but provided ratio is 10.000000',
     ],
-  ])('API-931: %j is out of bounds', async (resources, text) => {
+  ])('API-931: refuse a container with the resources %j', async (resources, text) => {
     await range({
       type: 'Container',
       min: { cpu: '200m' },

@@ -174,7 +174,7 @@ describe('bindings', () => {
   });
 });
 
-it('API-301: a PUT that creates needs the right to create', async () => {
+it('API-301: a PUT that creates an object needs the create permission', async () => {
   await give({ apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['update'] });
   const path = '/apis/coordination.k8s.io/v1/namespaces/default/leases/l';
   const reply = await asJane(`PUT ${path}`, { metadata: { name: 'l' }, spec: {} });

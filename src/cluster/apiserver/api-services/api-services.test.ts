@@ -36,7 +36,7 @@ beforeEach(async () => {
 });
 
 describe('APIServices of built-in groups', () => {
-  test('each served version has one, which is always available', async () => {
+  test('each served version has an APIService, which is always available', async () => {
     await start();
     const versions = new Set(builtinResources.map(({ group, version }) => `${version}.${group}`));
     versions.delete('v1.apiregistration.k8s.io');
@@ -48,7 +48,7 @@ describe('APIServices of built-in groups', () => {
     });
   });
 
-  test('a start repairs its own APIServices, removes stale ones, and leaves third-party ones', async () => {
+  test('a server start repairs managed APIServices, removes stale ones, and leaves unmanaged ones alone', async () => {
     await start();
     const change = { spec: { versionPriority: 7 } };
     await api.ok(`PATCH ${SERVICES}/v1.apps`, change);
@@ -65,7 +65,7 @@ describe('APIServices of built-in groups', () => {
     expect(await names()).not.toContain('v1.other.example.com');
   });
 
-  test('one that was given to another server is available again after a start', async () => {
+  test('an APIService that was pointed at another server is local again after a restart', async () => {
     await start();
     const service = { namespace: 'default', name: 'other' };
     await api.ok(`PATCH ${SERVICES}/v1.apps`, { spec: { service } });
@@ -90,13 +90,13 @@ describe('APIServices of CRDs', () => {
 });
 
 describe('APIServices of other servers', () => {
-  test('a new one has the default port 443 and an empty status', async () => {
+  test('a new APIService has the default port 443 and an empty status', async () => {
     const { spec, status } = await api.ok<APIService>(`POST ${SERVICES}`, remote());
     expect(spec?.service?.port).toBe(443);
     expect(status).toEqual({});
   });
 
-  test('one whose service is removed becomes local and available', async () => {
+  test('an APIService whose spec.service is removed becomes local and available', async () => {
     await api.ok(`POST ${SERVICES}`, remote());
     const { status } = await api.ok<APIService>(`PATCH ${SERVICES}/v1.other.example.com`, {
       spec: { service: null },
@@ -104,7 +104,7 @@ describe('APIServices of other servers', () => {
     expect(status?.conditions).toMatchObject([{ status: 'True', reason: 'Local' }]);
   });
 
-  test('an invalid one is refused with the causes that Kubernetes gives', async () => {
+  test('an invalid APIService is refused with the causes that Kubernetes gives', async () => {
     const body = remote({ groupPriorityMinimum: 0, version: 'V', service: { port: 70_000 } });
     const { details } = await api.fails(`POST ${SERVICES}`, body);
     expect((details?.causes ?? []).map(({ field }) => field)).toEqual([

@@ -45,7 +45,7 @@ describe('an audit policy', () => {
     [{ nonResourceURLs: ['/met*'] }, metrics, true],
     [{ nonResourceURLs: ['/healthz'] }, metrics, false],
     [{ nonResourceURLs: ['*'] }, on('pods'), false],
-  ])('API-117: rule %j fits %j: %s', (rule, attributes, fits) => {
+  ])('API-117: the rule %j matches the request %j: %s', (rule, attributes, fits) => {
     expect(levelBy(rule, attributes as Attributes)).toBe(fits ? 'Request' : 'None');
   });
 

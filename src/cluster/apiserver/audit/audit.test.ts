@@ -31,7 +31,7 @@ async function auditOf(path: string, headers: Record<string, string>): Promise<o
   return events[0] ?? {};
 }
 
-it('API-117: an event says who did what as whom, and how it ended', async () => {
+it('API-117: an audit event has the user, the impersonated user, the request and the response status', async () => {
   const path = '/api/v1/namespaces/default/pods/web-0/status?pretty=true';
   const event = await auditOf(path, {
     authorization: `Bearer ${edge.certificates.adminToken}`,
@@ -69,13 +69,13 @@ it('API-117: an event says who did what as whom, and how it ended', async () => 
   });
 });
 
-it('API-117: a bad token is logged without a user, and never itself', async () => {
+it('API-117: a request with an invalid token is logged without a user, and without the token', async () => {
   const event = await auditOf('/healthz', { authorization: 'Bearer secret-token' });
   expect(event).toMatchObject({ user: {}, responseStatus: { code: 401 } });
   expect(JSON.stringify(event)).not.toContain('secret-token');
 });
 
-it('API-117: a path that is no resource has no object', async () => {
+it('API-117: the audit event of a non-resource path has no objectRef', async () => {
   const event = await auditOf('/readyz', {});
   expect(event).toMatchObject({
     verb: 'get',
@@ -85,7 +85,7 @@ it('API-117: a path that is no resource has no object', async () => {
   expect(event).not.toHaveProperty('objectRef');
 });
 
-it('API-117: callers over HTTP/2 have an address, too', async () => {
+it('API-117: audit events of HTTP/2 requests have the source IP', async () => {
   events.length = 0;
   const { port, certificates } = edge;
   const session = connect(`https://127.0.0.1:${port}`, { ca: certificates.ca });

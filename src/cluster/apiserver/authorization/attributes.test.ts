@@ -21,7 +21,7 @@ it('API-1105: a request for a Namespace is authorized in that namespace, except 
   expect(attributesOf('POST /api/v1/namespaces')).toMatchObject({ namespace: '', name: '' });
 });
 
-it('API-1105: a list narrowed to one name asks for that name, a deletion does not', () => {
+it('API-1105: a field selector for one name sets the authorized name for list and watch, but not for delete', () => {
   const pods = '/api/v1/namespaces/x/pods';
   const named = (line: string) => attributesOf(line).name;
   expect(named(`GET ${pods}?fieldSelector=metadata.name%3Da`)).toBe('a');
@@ -32,11 +32,11 @@ it('API-1105: a list narrowed to one name asks for that name, a deletion does no
   expect(named(`GET ${pods}?fieldSelector=nonsense`)).toBe('');
 });
 
-it('API-1105: what follows a subresource does not change what is asked for', () => {
+it('API-1105: path segments after a subresource do not change the authorized subresource', () => {
   expect(attributesOf('GET /api/v1/nodes/n/proxy/logs/a').subresource).toBe('proxy');
 });
 
-it('API-317: refusals name user, verb, resource, group and place, and the reason', () => {
+it('API-317: a Forbidden message names the user, verb, resource, API group, scope and reason', () => {
   const scale = attributesOf('PUT /apis/apps/v1/namespaces/x/statefulsets/web/scale');
   const { status } = forbiddenError(user, scale, 'RBAC: why');
   expect(status.message).toBe(

@@ -63,7 +63,7 @@ describe('decisions', () => {
     expect(allowed(userOf('joe'), action('get', 'pods'))).toBe(false);
   });
 
-  it('API-1105: bindings are followed from the moment they change', async () => {
+  it('API-1105: creating, changing or deleting a RoleBinding takes effect at once', async () => {
     await role('reader', readPods);
     expect(allowed(userOf('jane'), action('get', 'pods'))).toBe(false);
     await bind('r', ['Role', 'reader'], jane);
@@ -113,7 +113,7 @@ describe('decisions', () => {
     expect(allowed(other, action('get', 'pods'))).toBe(false);
   });
 
-  it('API-1105: a cluster role bound to a group allows paths, with a star at the end', async () => {
+  it('API-1105: nonResourceURLs match a path exactly, or by prefix if they end in *', async () => {
     await clusterRole('paths', { nonResourceURLs: ['/logs/*', '/metrics'], verbs: ['get'] });
     await bindEverywhere('paths', 'paths', { kind: 'Group', name: 'ops' });
     const ops = userOf('o', 'ops');
@@ -169,7 +169,7 @@ describe('the default policy', () => {
     expect(allowed(stranger, action('create', 'selfsubjectaccessreviews', reviews))).toBe(false);
   });
 
-  it('API-1105: a second start writes nothing', async () => {
+  it('API-1105: a second server start does not rewrite the default roles and bindings', async () => {
     await bootstrap();
     const { revision } = api.store;
     await bootstrap();

@@ -62,7 +62,7 @@ it('API-1105: unknown groups, resources and subresources are as closed as known 
   }
 });
 
-it('API-1105: connecting to a container by GET also needs the right to create', async () => {
+it('API-1105: connecting to a container by GET also needs the create permission', async () => {
   const rule = (verbs: string[]) => ({ apiGroups: [''], resources: ['pods/exec'], verbs });
   const rbac = '/apis/rbac.authorization.k8s.io/v1';
   const metadata = { name: 'exec' };

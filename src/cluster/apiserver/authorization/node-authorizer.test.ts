@@ -258,7 +258,7 @@ describe('a kubelet', () => {
     ['csidrivers (via CSI volumes)', { csi: { driver: 'd' } }],
     ['persistentvolumeclaims', { persistentVolumeClaim: { claimName: 'c' } }],
     ['secrets', { secret: { secretName: 's' } }],
-  ])('API-1105: makes no mirror pods that name %s', async (what, volume) => {
+  ])('API-1105: cannot create mirror pods that reference %s', async (what, volume) => {
     const { uid } = (await api.ok(`GET ${NODES}/a`)).metadata;
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: 'a', uid, controller: true }];
     const annotations = { 'kubernetes.io/config.mirror': 'x' };
@@ -273,7 +273,7 @@ describe('a kubelet', () => {
     ]);
   });
 
-  it('API-1105: has no other permissions, and the name alone grants none', async () => {
+  it('API-1105: cannot create ConfigMaps, and has no node permissions without the group system:nodes', async () => {
     expect((await asAgent(`GET ${DEFAULT}/services`))[0]).toBe(200);
     expect((await asAgent(`POST ${DEFAULT}/configmaps`, { metadata: { name: 'x' } }))[0]).toBe(403);
     const user = { ...nodeUser('a'), groups: ['system:authenticated'] };

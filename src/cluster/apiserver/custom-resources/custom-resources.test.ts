@@ -21,7 +21,7 @@ const messages = async (line: string, body: object) => {
 };
 
 describe('CRDs', () => {
-  test('API-1006: with the reply a definition is established and its objects can be made', async () => {
+  test('API-1006: a CRD is established when its creation returns, and its objects can be created at once', async () => {
     await define(api, { size: { type: 'integer' } });
     const { status, spec } = await definition();
     expect(status?.conditions?.map(({ type, status: is }) => [type, is])).toEqual([
@@ -49,7 +49,7 @@ describe('CRDs', () => {
   });
   const WODGETS_LIST = 'GET /apis/example.com/v1/wodgets';
 
-  test('API-1006: groups of Kubernetes need to be approved', async () => {
+  test('API-1006: a CRD in a k8s.io group needs the api-approved annotation', async () => {
     const own = widgets([version({ type: 'object' })], { group: 'x.k8s.io' });
     const metadata = { name: 'widgets.x.k8s.io' };
     const [cause] = await messages(`POST ${DEFINITIONS}`, { ...own, metadata });
@@ -104,7 +104,7 @@ describe('CRDs', () => {
       .toBe(404);
   });
 
-  test('API-1006: a version that objects were stored in stays in storedVersions', async () => {
+  test('API-1006: storedVersions keeps the old storage version after it is changed', async () => {
     const both = [
       version({ type: 'object' }, { storage: false }),
       version({ type: 'object', properties: {} }, { name: 'v2' }),
@@ -140,7 +140,7 @@ describe('custom objects', () => {
     expect(items[0]?.spec).toEqual({ level: 3 });
   });
 
-  test('API-1005: what does not fit the schema is refused with causes', async () => {
+  test('API-1005: an object that violates the schema is refused with causes', async () => {
     await define(api, {
       size: { type: 'integer', minimum: 1 },
       names: { type: 'array', items: { type: 'string' }, 'x-kubernetes-list-type': 'set' },
@@ -190,7 +190,7 @@ describe('custom objects', () => {
     expect(changed.body).toMatchObject({ metadata: { generation: 2 }, status: { phase: 'y' } });
   });
 
-  test('API-702: scale reads and writes the paths of the definition', async () => {
+  test('API-702: the scale subresource reads and writes the paths that the CRD specifies', async () => {
     const scale = {
       specReplicasPath: '.spec.size',
       statusReplicasPath: '.status.ready',
@@ -281,7 +281,7 @@ describe('versions', () => {
 describe('watches of custom objects', () => {
   const DEFINITION = `${DEFINITIONS}/widgets.example.com`;
 
-  test('API-1006: end when the definition changes, and not for its status', async () => {
+  test('API-1006: end when the schema of the CRD changes, but not when its labels change', async () => {
     await define(api, { a: { type: 'string' } });
     const watch = await api.watch(`${WIDGETS}?watch=true`);
     await api.ok(`PATCH ${DEFINITION}`, { metadata: { labels: { x: 'y' } } });

@@ -101,7 +101,7 @@ test('API-1005: validation rules see every digit of a 64-bit integer', async () 
   );
 });
 
-test('SS-614: a pod may take the longest grace period there is', async () => {
+test('SS-614: a pod accepts the largest 64-bit terminationGracePeriodSeconds', async () => {
   const spec = {
     nodeName: 'n',
     terminationGracePeriodSeconds: MAX,

@@ -72,7 +72,7 @@ test('API-211: a CRD appears in every form of discovery when established, and in
 describe('API-1001: definitions', () => {
   const spec = { type: 'object' };
 
-  test('have names, a scope and versions, one of which is stored', async () => {
+  test('a CRD with several versions gets default names, and records its one storage version', async () => {
     const two = [
       version(spec, { name: 'v1beta1', storage: false }),
       version(spec, { name: 'v1' }),
@@ -147,7 +147,7 @@ describe('API-1001: mistakes of definitions', () => {
       {},
       [`Invalid value: "": OpenAPIV3Schema 'schema' is not supported`],
     ],
-  ])('%s', async (_, ofVersion, more, messages) => {
+  ])('are refused with the expected causes: %s', async (_, ofVersion, more, messages) => {
     const body = widgets([version(spec, ofVersion)], more);
     const { details } = await api.fails(`POST ${DEFINITIONS}`, body);
     expect(details?.causes?.map(({ message }) => message)).toEqual(messages);

@@ -110,7 +110,7 @@ describe('addresses of Services', () => {
     expect(message).toContain('provided IP is already allocated');
   });
 
-  it('a start repairs what a crash has left', async () => {
+  it('a server start recreates missing IPAddress objects and deletes orphaned ones', async () => {
     const spec = { clusterIP: '10.96.0.7', ports: [{ port: 80 }] };
     await api.ok(`POST ${SERVICES}`, { metadata: { name: 'a' }, spec });
     const key = (name: string) => objectKey(ipAddresses, { namespace: '', name });

@@ -129,7 +129,7 @@ describe('plain discovery', () => {
     });
   });
 
-  test('API-206: drain finds the eviction of pods', () => {
+  test('API-206: lists the subresource pods/eviction, which kubectl drain looks for', () => {
     expect(entries('/api/v1')).toContainEqual({
       name: 'pods/eviction',
       singularName: '',

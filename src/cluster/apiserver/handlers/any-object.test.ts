@@ -17,7 +17,7 @@ describe('any object of any kind', () => {
 
   const creatable = builtinResources.filter(({ verbs }) => verbs.includes('create'));
   test.each(creatable.map((resource) => [resource.kind, resource] as const))(
-    '%s',
+    'never causes an unexpected server error on create: %s',
     async (_, resource) => {
       const path = resourcePath(resource, { namespace: 'default' });
       const property = fc.asyncProperty(objectOf(resource.model), async (value) => {

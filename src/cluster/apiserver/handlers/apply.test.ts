@@ -63,7 +63,7 @@ const data = (...names: string[]) => ({
 });
 
 describe('apply', () => {
-  test('API-640: creates what is missing, from JSON and from YAML', async () => {
+  test('API-640: creates a missing object, from JSON and from YAML', async () => {
     const created = await apply<ConfigMap>(`${MAPS}/cm`, configMap({ a: '1' }));
     expect(created.code).toBe(201);
     expect(owners(created.body)).toEqual([{ by: 'Apply m1', fieldsV1: data('a') }]);
@@ -74,7 +74,7 @@ describe('apply', () => {
     });
   });
 
-  test('API-652: the same apply again writes nothing, whatever the clock says', async () => {
+  test('API-652: repeating the same apply later leaves the object unchanged', async () => {
     const first = await apply<StatefulSet>(`${SETS}/web`, statefulSet());
     api.clock.advance(5_000);
     const again = await apply<StatefulSet>(`${SETS}/web`, statefulSet());
@@ -126,7 +126,7 @@ describe('apply', () => {
     ]);
   });
 
-  test('API-644: a removed default comes back as the default', async () => {
+  test('API-644: a field that is omitted from a later apply returns to its default', async () => {
     await apply(`${SETS}/web`, statefulSet({ replicas: 3 }));
     const { body } = await apply<StatefulSet>(`${SETS}/web`, statefulSet());
     expect(body.spec?.replicas).toBe(1);
@@ -185,7 +185,7 @@ describe('apply', () => {
     expect((await apply(`${MAPS}/cm`, configMap({ a: '3' }, { resourceVersion }))).code).toBe(409);
   });
 
-  test('API-653: a dry run shows the owners and writes nothing', async () => {
+  test('API-653: a dry run returns the managedFields and stores nothing', async () => {
     const query = 'fieldManager=m1&dryRun=All';
     const { body } = await apply<ConfigMap>(`${MAPS}/cm`, configMap({ a: '1' }), query);
     expect(owners(body)).toEqual([{ by: 'Apply m1', fieldsV1: data('a') }]);
@@ -204,7 +204,7 @@ describe('apply', () => {
 });
 
 describe('field ownership', () => {
-  test('API-641: the manager is the client program unless it is named', async () => {
+  test('API-641: the field manager comes from User-Agent unless fieldManager is given', async () => {
     const byAgent = await api.ok<ConfigMap>(`POST ${MAPS}`, configMap({ a: '1' }));
     expect(owners(byAgent)).toEqual([{ by: 'Update test', fieldsV1: data('.', 'a') }]);
     const named = await api.ok<ConfigMap>(`PUT ${MAPS}/cm?fieldManager=n`, configMap({ b: '1' }));

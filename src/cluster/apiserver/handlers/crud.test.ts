@@ -50,7 +50,7 @@ describe('POST', () => {
     expect(made).not.toHaveProperty('managedFields');
   });
 
-  it('API-401: a resourceVersion is refused after all else, and not in a dry run', async () => {
+  it('API-401: a body with a resourceVersion is refused after validation, but accepted in a dry run', async () => {
     const metadata = { name: 'cm', resourceVersion: '7' };
     const path = `POST ${CMS}`;
     expect(await api.fails(path, { metadata })).toMatchObject({
@@ -82,14 +82,14 @@ describe('POST', () => {
     });
   });
 
-  it('API-303: a namespace that is not the path’s is 400', async () => {
+  it('API-303: a body whose namespace differs from the path is 400', async () => {
     const status = await api.fails(`POST ${CMS}`, { metadata: { name: 'cm', namespace: 'other' } });
     expect(status.message).toBe(
       'the namespace of the provided object does not match the namespace sent on the request',
     );
   });
 
-  it('API-303: a group version has one slash at the most', async () => {
+  it('API-303: an apiVersion with more than one slash is 400', async () => {
     const { code, message } = await api.fails(`POST ${CMS}`, { apiVersion: 'a/b/c' });
     expect([code, message]).toEqual([
       400,
@@ -153,7 +153,7 @@ describe('paths and users', () => {
     expect(await api.fails('DELETE /api/v1/namespaces')).toMatchObject({ code: 405 });
   });
 
-  it('API-116: unknown resources are 404, unknown groups plain text', async () => {
+  it('API-116: an unknown resource is 404 with a Status, and an unknown group is 404 in plain text', async () => {
     for (const path of ['/api/v1/gadgets', '/api/v1/namespaces/default/nodes', `${CMS}/cm/scale`]) {
       expect(await api.fails(`GET ${path}`)).toMatchObject({
         code: 404,
@@ -242,7 +242,7 @@ describe('PUT', () => {
     });
   });
 
-  it('API-301: PUT creates a Lease, and no ConfigMap', async () => {
+  it('API-301: can create a missing Lease, but not a missing ConfigMap', async () => {
     const path = '/apis/coordination.k8s.io/v1/namespaces/default/leases/lease';
     const metadata = { name: 'lease', resourceVersion: '5' };
     expect(await api.call(`PUT ${path}`, { body: { metadata } })).toMatchObject({ code: 201 });
@@ -258,7 +258,7 @@ describe('PUT', () => {
     expect(api.store.revision).toBe(revision);
   });
 
-  it('API-306: another uid is a failed precondition', async () => {
+  it('API-306: a body with a different uid fails the precondition', async () => {
     const object = await create('cm');
     const wrong = { ...object, metadata: { ...object.metadata, uid: '1111' } };
     expect((await api.fails(`PUT ${CMS}/cm`, wrong)).message).toBe(
@@ -269,7 +269,7 @@ describe('PUT', () => {
     );
   });
 
-  it('API-303: name and namespace must be the path’s', async () => {
+  it('API-303: a name or namespace that differs from the path is refused', async () => {
     const object = await create('cm');
     const named = (name: string) => ({ ...object, metadata: { ...object.metadata, name } });
     expect((await api.fails(`PUT ${CMS}/cm`, named('other'))).message).toBe(
@@ -280,7 +280,7 @@ describe('PUT', () => {
     );
   });
 
-  it('API-920: a dry run shows the change and keeps the old', async () => {
+  it('API-920: a dry run returns the changed object and does not store it', async () => {
     const object = await create('cm');
     const shown = await api.ok<ConfigMap>(`PUT ${CMS}/cm?dryRun=All`, {
       ...object,
@@ -292,7 +292,7 @@ describe('PUT', () => {
 });
 
 describe('PATCH', () => {
-  it('API-603: a merge patch; API-305: one that changes nothing keeps the version', async () => {
+  it('API-603: a merge patch is applied; API-305: an empty patch keeps the resourceVersion', async () => {
     const object = await create('cm');
     const patched = await api.ok<ConfigMap>(`PATCH ${CMS}/cm`, { data: { a: null, b: '2' } });
     expect(patched.data).toEqual({ b: '2' });
@@ -300,7 +300,7 @@ describe('PATCH', () => {
     expect(await api.ok(`PATCH ${CMS}/cm`, {})).toEqual(patched);
   });
 
-  it('API-604: a resourceVersion in the patch is a lock', async () => {
+  it('API-604: a patch with a stale resourceVersion is a conflict', async () => {
     const { metadata } = await create('cm');
     const lock = { metadata: { resourceVersion: metadata.resourceVersion }, data: { a: 'x' } };
     await api.ok(`PATCH ${CMS}/cm`, lock);

@@ -46,7 +46,7 @@ function set(name: string, finalizers: string[] = []): Promise<StatefulSet> {
 }
 
 describe('replies', () => {
-  it('API-905: most kinds answer with a Status that has the uid', async () => {
+  it('API-905: deleting a StatefulSet returns a Status with its uid', async () => {
     const { metadata } = await set('web');
     expect(await api.ok(`DELETE ${SETS}/web`)).toEqual({
       kind: 'Status',
@@ -58,7 +58,7 @@ describe('replies', () => {
     expect(await api.fails(`GET ${SETS}/web`)).toMatchObject({ code: 404 });
   });
 
-  it('API-905: services answer with the object', async () => {
+  it('API-905: deleting a Service returns the object', async () => {
     const path = '/api/v1/namespaces/default/services';
     await api.ok(`POST ${path}`, { metadata: { name: 'svc' }, spec: { ports: [{ port: 80 }] } });
     expect(await api.ok(`DELETE ${path}/svc`)).toMatchObject({
@@ -193,7 +193,7 @@ describe('the grace period of pods', () => {
     expect(grace(await api.ok<Pod>(`DELETE ${PODS}/d`, { gracePeriodSeconds: -3 }))).toBe(1);
   });
 
-  it('API-907: a second delete can only shorten', async () => {
+  it('API-907: can be shortened by a second delete, but not extended', async () => {
     await pod('p');
     await api.ok(`DELETE ${PODS}/p`);
     const shorter = await api.ok<Pod>(`DELETE ${PODS}/p`, { gracePeriodSeconds: 5 });
@@ -206,14 +206,17 @@ describe('the grace period of pods', () => {
   it.each([
     ['unscheduled', {}, {}],
     ['forced', { nodeName: 'n1' }, { gracePeriodSeconds: 0 }],
-  ])('SS-614: a pod that is %s is MODIFIED, then DELETED', async (_, spec, options) => {
-    await pod('p', spec);
-    const watch = await api.watch(`${PODS}?watch=true&resourceVersion=${api.store.revision}`);
-    const reply = await api.ok<Pod>(`DELETE ${PODS}/p`, options);
-    expect(grace(reply)).toBe(0);
-    expect(watch.events.map(({ type }) => type)).toEqual(['MODIFIED', 'DELETED']);
-    expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
-  });
+  ])(
+    'SS-614: is 0 if the delete is of the kind "%s", and watchers see MODIFIED, then DELETED',
+    async (_, spec, options) => {
+      await pod('p', spec);
+      const watch = await api.watch(`${PODS}?watch=true&resourceVersion=${api.store.revision}`);
+      const reply = await api.ok<Pod>(`DELETE ${PODS}/p`, options);
+      expect(grace(reply)).toBe(0);
+      expect(watch.events.map(({ type }) => type)).toEqual(['MODIFIED', 'DELETED']);
+      expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
+    },
+  );
 
   it('API-907: the removal can be delayed, so that controllers see the marked pod', async () => {
     await api.store.stop();
@@ -226,7 +229,7 @@ describe('the grace period of pods', () => {
     expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
   });
 
-  it('API-907: a repeated delete is answered when the first one is durable', async () => {
+  it('API-907: a repeated delete is answered only after the first delete is stored', async () => {
     await pod('p');
     const first = api.ok<Pod>(`DELETE ${PODS}/p`);
     const second = api.ok<Pod>(`DELETE ${PODS}/p`).then(({ metadata }) => ({
@@ -249,7 +252,7 @@ describe('the grace period of pods', () => {
     expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
   });
 
-  it('API-908: a finalizer holds a pod whose grace is over', async () => {
+  it('API-908: a finalizer keeps a pod after its grace period has ended', async () => {
     await pod('p', {});
     await api.ok(`PATCH ${PODS}/p`, { metadata: { finalizers: ['example.com/x'] } });
     await api.ok(`DELETE ${PODS}/p`);
@@ -275,7 +278,7 @@ describe('finalizers and propagation', () => {
     expect(watch.events[1]?.object.metadata.finalizers).toEqual(['example.com/x']);
   });
 
-  it('API-408: no finalizer can be added to what is being deleted', async () => {
+  it('API-408: no finalizer can be added to an object that is being deleted', async () => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'cm', finalizers: ['example.com/x'] } });
     await api.ok(`DELETE ${CMS}/cm`);
     const more = { metadata: { finalizers: ['example.com/x', 'example.com/y'] } };
@@ -297,7 +300,7 @@ describe('finalizers and propagation', () => {
     expect(status).toMatchObject({ kind: 'Status', details: { uid: marked.metadata.uid } });
   });
 
-  it('SS-604: orphan marks with its finalizer', async () => {
+  it('SS-604: the propagation policy Orphan adds the finalizer orphan', async () => {
     await set('web');
     const options = { propagationPolicy: 'Orphan' };
     expect(finalizersOf(await api.ok<StatefulSet>(`DELETE ${SETS}/web`, options))).toEqual([
@@ -351,7 +354,7 @@ describe('collections', () => {
 });
 
 describe('invalid options', () => {
-  it('API-901: a dry run that is no text is refused', async () => {
+  it('API-901: a dryRun value that is not a string is 400', async () => {
     await api.ok(`POST ${CMS}`, { metadata: { name: 'a' } });
     const status = await api.fails(`DELETE ${CMS}/a`, { dryRun: [{ toString: 'x' }] });
     expect(status).toMatchObject({ code: 400, reason: 'BadRequest' });

@@ -32,7 +32,7 @@ async function three(): Promise<ConfigMap[]> {
 }
 
 describe('list', () => {
-  it('API-516: is in key order; API-403: carries a version not below its objects’', async () => {
+  it("API-516: items are sorted by key; API-403: the list has the store's current resourceVersion", async () => {
     await create('b');
     await create('a');
     const { names, metadata } = await list();
@@ -51,7 +51,7 @@ describe('list', () => {
     );
   });
 
-  it('API-515: pages show the state of the first one', async () => {
+  it('API-515: later pages show the objects as they were at the first page', async () => {
     await three();
     const first = await list('?limit=2');
     expect(first.names).toEqual(['a', 'b']);
@@ -140,7 +140,7 @@ describe('list', () => {
     expect((await next()).body).toMatchObject({ code: 410, reason: 'Expired' });
   });
 
-  it('API-502: Exact shows the past, or is 410', async () => {
+  it('API-502: resourceVersionMatch=Exact returns the past state, or 410 after compaction', async () => {
     const [, , c] = await three();
     await api.ok(`DELETE ${CMS}/a`);
     const version = c?.metadata.resourceVersion;
@@ -154,7 +154,7 @@ describe('list', () => {
     });
   });
 
-  it('API-503: a version of the future is 504, no number 400', async () => {
+  it('API-503: a future resourceVersion is 504, and a non-numeric one is 400', async () => {
     expect(await api.fails(`GET ${CMS}?resourceVersion=99999999`)).toMatchObject({
       code: 504,
       details: { causes: [{ reason: 'ResourceVersionTooLarge' }], retryAfterSeconds: 1 },
@@ -198,7 +198,7 @@ describe('list', () => {
 });
 
 describe('watch', () => {
-  it('API-506: sends what comes after its version, in order', async () => {
+  it('API-506: sends the events after its resourceVersion, in order', async () => {
     const [, b] = await three();
     const watch = await api.watch(
       `${CMS}?watch=true&resourceVersion=${b?.metadata.resourceVersion}`,
@@ -230,7 +230,7 @@ describe('watch', () => {
     ]);
   });
 
-  it('API-507: entering and leaving the selection are ADDED and DELETED', async () => {
+  it('API-507: an object that starts or stops matching the selector is ADDED or DELETED', async () => {
     await create('a');
     const watch = await api.watch(
       `${CMS}?watch=true&labelSelector=on%3Dyes&resourceVersion=${api.store.revision}`,
@@ -248,7 +248,7 @@ describe('watch', () => {
     expect(last?.resourceVersion).toBe(left.metadata.resourceVersion);
   });
 
-  it('API-510: a watch list ends its first part with a bookmark', async () => {
+  it('API-510: sendInitialEvents sends the existing objects, then an initial-events-end bookmark', async () => {
     await three();
     const watch = await api.watch(
       `${CMS}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true` +
@@ -265,7 +265,7 @@ describe('watch', () => {
     });
   });
 
-  it('API-510: a watch from any version is a watch list, too', async () => {
+  it('API-510: a watch with no resourceVersion, or with 0, also ends its initial events with a bookmark', async () => {
     await three();
     const types = async (query: string) => {
       const watch = await api.watch(`${CMS}?watch=true&allowWatchBookmarks=true${query}`);
@@ -292,7 +292,7 @@ describe('watch', () => {
     },
   );
 
-  it('API-503: a watch from a near future sends what comes after it', async () => {
+  it('API-503: a watch from a slightly future resourceVersion sends only the events after it', async () => {
     const future = api.store.revision + 1;
     const watch = await api.watch(`${CMS}?watch=true&resourceVersion=${future}`);
     for (const name of ['early', 'later']) {
@@ -316,13 +316,13 @@ describe('watch', () => {
   it.each([
     ['sendInitialEvents=true', 'requires setting resourceVersionMatch to NotOlderThan'],
     ['resourceVersionMatch=NotOlderThan', 'forbidden for watch unless sendInitialEvents'],
-  ])('API-504: %s alone is 422', async (query, text) => {
+  ])('API-504: %s without its companion parameter is 422', async (query, text) => {
     const status = await api.fails(`GET ${CMS}?watch=true&${query}`);
     expect(status.code).toBe(422);
     expect(status.message).toContain(text);
   });
 
-  it('API-509, API-513: bookmarks every minute and before the end, which is clean', async () => {
+  it('API-509, API-513: sends a bookmark every minute and shortly before the timeout, then ends cleanly', async () => {
     const watch = await api.watch(
       `${CMS}?watch=true&allowWatchBookmarks=true&timeoutSeconds=90` +
         `&resourceVersion=${api.store.revision}`,
@@ -345,7 +345,7 @@ describe('watch', () => {
     expect(watch.ended).toBe(false);
   });
 
-  it('API-514: a forgotten version gives one ERROR event and the end', async () => {
+  it('API-514: a compacted resourceVersion gives one 410 ERROR event and ends the watch', async () => {
     await three();
     await api.store.compact(api.store.revision);
     const watch = await api.watch(`${CMS}?watch=true&resourceVersion=1`);
@@ -357,7 +357,7 @@ describe('watch', () => {
     expect(watch.ended).toBe(true);
   });
 
-  it('API-503: a version that is no number is 500', async () => {
+  it('API-503: a non-numeric resourceVersion is 500', async () => {
     expect(await api.fails(`GET ${CMS}?watch=true&resourceVersion=abc`)).toMatchObject({
       code: 500,
       message:

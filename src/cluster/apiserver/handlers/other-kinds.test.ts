@@ -35,7 +35,7 @@ async function causes(line: string, body: object): Promise<string[]> {
 describe('jobs and cron jobs', () => {
   const jobs = 'POST /apis/batch/v1/namespaces/default/jobs';
 
-  it('API-923: a job gets a selector and labels of its own', async () => {
+  it('API-923: a Job gets defaults, a generated selector and matching labels', async () => {
     const body = { metadata: { name: 'j' }, spec: { template: { spec: podSpec } } };
     const job = await api.ok<Job>(jobs, body);
     const uid = job.metadata.uid ?? '';
@@ -234,7 +234,7 @@ describe('priorities', () => {
     await api.ok(`DELETE ${classes}/usual`);
   });
 
-  it('API-314: system priorities are there from the start and reserved', async () => {
+  it('API-314: system PriorityClasses exist at startup, and their names and values are reserved', async () => {
     const system = await api.ok<PriorityClass>(`GET ${classes}/system-node-critical`);
     expect(system.value).toBe(2_000_001_000);
     expect(await causes(`POST ${classes}`, { metadata: { name: 'system-x' }, value: 1 })).toEqual([
@@ -352,7 +352,7 @@ describe('bindings and proxies', () => {
     expect((await bound.fails(`GET ${NS}/bindings`)).code).toBe(405);
   });
 
-  it('API-207: requests go through to the pod', async () => {
+  it('API-207: a proxy request is forwarded to the pod', async () => {
     const request = {
       method: 'GET',
       path: `${NS}/pods/http:p:8080/proxy/a/proxy/b`,

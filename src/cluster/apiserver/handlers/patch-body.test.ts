@@ -12,25 +12,28 @@ test.each([
   ['PATCH', 'apply-patch+yaml'],
   ['PUT', 'json'],
   ['POST', 'json'],
-])('API-603: %s with %s treats undefined as over the network', async (method, type) => {
-  const name = method === 'POST' ? 'new' : 'old';
-  const metadata = { name, annotations: undefined, labels: { added: 'yes' } };
-  const body = { ...TYPE, metadata, data: { a: undefined, b: '2' } };
-  const resultOf = async (sent: object) => {
-    const api = await createTestApi();
-    const old = { metadata: { name: 'old', annotations: { kept: 'yes' } }, data: { a: '1' } };
-    await api.ok(`POST ${MAPS}`, old);
-    await api.handler({
-      method,
-      path: method === 'POST' ? MAPS : `${MAPS}/old`,
-      query: new URLSearchParams({ fieldManager: 'test' }),
-      user: { name: 'admin', uid: '', groups: [MASTERS_GROUP] },
-      body: sent,
-      contentType: `application/${type}`,
-      userAgent: 'test',
-      signal: () => new AbortController().signal,
-    });
-    return await api.ok(`GET ${MAPS}/${name}`);
-  };
-  expect(await resultOf(body)).toEqual(await resultOf(Buffer.from(JSON.stringify(body))));
-});
+])(
+  'API-603: an in-process %s with %s ignores undefined fields, as a request over the network does',
+  async (method, type) => {
+    const name = method === 'POST' ? 'new' : 'old';
+    const metadata = { name, annotations: undefined, labels: { added: 'yes' } };
+    const body = { ...TYPE, metadata, data: { a: undefined, b: '2' } };
+    const resultOf = async (sent: object) => {
+      const api = await createTestApi();
+      const old = { metadata: { name: 'old', annotations: { kept: 'yes' } }, data: { a: '1' } };
+      await api.ok(`POST ${MAPS}`, old);
+      await api.handler({
+        method,
+        path: method === 'POST' ? MAPS : `${MAPS}/old`,
+        query: new URLSearchParams({ fieldManager: 'test' }),
+        user: { name: 'admin', uid: '', groups: [MASTERS_GROUP] },
+        body: sent,
+        contentType: `application/${type}`,
+        userAgent: 'test',
+        signal: () => new AbortController().signal,
+      });
+      return await api.ok(`GET ${MAPS}/${name}`);
+    };
+    expect(await resultOf(body)).toEqual(await resultOf(Buffer.from(JSON.stringify(body))));
+  },
+);

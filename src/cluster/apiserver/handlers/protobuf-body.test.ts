@@ -85,7 +85,7 @@ describe('protobuf bodies', () => {
     expect((await send(`PATCH ${NS}/configmaps/cm`, body)).code).toBe(415);
   });
 
-  it('whatever comes, the answer is an object or a Status', async () => {
+  it('any corrupted body is answered with an object or a 4xx Status', async () => {
     const original = envelope('v1', 'ConfigMap', configMap('f', '1'));
     const change = fc.tuple(fc.nat(original.length - 1), fc.nat(255));
     const property = fc.asyncProperty(

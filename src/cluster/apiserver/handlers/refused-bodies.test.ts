@@ -28,7 +28,7 @@ test('API-607: a Status that is posted as a ConfigMap is refused as an unknown c
   );
 });
 
-test('API-1008: rules of the schema are checked on an object of another kind, too', async () => {
+test('API-1008: a custom object with the wrong kind also gets the errors of the validation rules', async () => {
   const rule = { rule: 'self > 3' };
   await define(api, { size: { type: 'integer', 'x-kubernetes-validations': [rule] } });
   const body = { apiVersion: 'example.com/v1', kind: 'Wodget', metadata: { name: 'a' } };
@@ -39,7 +39,7 @@ test('API-1008: rules of the schema are checked on an object of another kind, to
   ]);
 });
 
-test('API-1006: of two versions with one name the second is not stored', async () => {
+test('API-1006: a CRD with two versions of the same name is refused with a storedVersions error', async () => {
   const twice = widgets([version({ type: 'object' }), version({ type: 'object' })]);
   const stored = messages(await api.fails(`POST ${DEFINITIONS}`, twice)).at(-1);
   expect(stored).toBe(
@@ -65,7 +65,7 @@ test('API-314: a validation error shows an empty map as {} and an absent one as 
   expect(await shown(undefined)).toBe(`spec.template.metadata.labels: Invalid value: null: ${why}`);
 });
 
-test('API-401: a limit range needs no name', async () => {
+test('API-401: a LimitRange without a name gets a UUID as its name', async () => {
   const path = '/api/v1/namespaces/default/limitranges';
   const { metadata } = await api.ok<LimitRange>(`POST ${path}`, { spec: { limits: [] } });
   expect(metadata?.name).toMatch(/^[0-9a-f-]{36}$/);

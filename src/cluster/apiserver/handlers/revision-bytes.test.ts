@@ -16,16 +16,19 @@ test.each([
   ['{"a":"x&y"}', [422, 422, 422]],
   ['{"a": 1}', [422, 422, 422]],
   ['{"b":1,"a":2}', [422, 200, 200]],
-])('API-927: patches of a revision with the data %s', async (data, expected) => {
-  const api = await createTestApi();
-  await api.call(`POST ${REVISIONS}`, { body: revision(data) });
-  const codes: number[] = [];
-  for (const [type, body] of Object.entries(PATCHES)) {
-    const contentType = `application/${type}-patch+json`;
-    codes.push((await api.call(`PATCH ${REVISIONS}/r`, { body, contentType })).code);
-  }
-  expect(codes).toEqual(expected);
-});
+])(
+  'API-927: patching a ControllerRevision with the data %s succeeds only if its bytes stay the same',
+  async (data, expected) => {
+    const api = await createTestApi();
+    await api.call(`POST ${REVISIONS}`, { body: revision(data) });
+    const codes: number[] = [];
+    for (const [type, body] of Object.entries(PATCHES)) {
+      const contentType = `application/${type}-patch+json`;
+      codes.push((await api.call(`PATCH ${REVISIONS}/r`, { body, contentType })).code);
+    }
+    expect(codes).toEqual(expected);
+  },
+);
 
 test('API-927: an update must send the data in the encoding that it was created with', async () => {
   const api = await createTestApi();
@@ -37,7 +40,7 @@ test('API-927: an update must send the data in the encoding that it was created 
   });
 });
 
-test("API-927: a copy in Go's encoding can be patched, whatever annotations it copies", async () => {
+test("API-927: a ControllerRevision in Go's JSON encoding can be patched, even with copied annotations", async () => {
   const api = await createTestApi();
   const { body } = await api.call(`POST ${REVISIONS}`, { body: revision('{"a":"&"}') });
   const metadata = JSON.stringify({ name: 'copy', annotations: body.metadata.annotations });

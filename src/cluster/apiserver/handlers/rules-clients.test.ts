@@ -94,7 +94,7 @@ describe('protobuf', () => {
     },
   );
 
-  test('API-1209: every message that a served kind can reach has its fields in the table', () => {
+  test('API-1209: every message that a served kind references has protobuf field definitions', () => {
     const reached = new Set<string>();
     const visit = (name: string) => {
       const type = builtinTypes.type(name);
@@ -148,7 +148,7 @@ describe('client-go', () => {
     expect((await send(`PUT ${LEASES}/lock`, lease('two'))).code).toBe(422);
   });
 
-  test('API-1403: an informer starts with the objects, then the end of them, then changes', async () => {
+  test("API-1403: an informer's watch gets existing objects, the initial-events-end bookmark, then changes", async () => {
     await api.ok(`POST ${NS}/configmaps`, { metadata: { name: 'a' } });
     const watch = await api.watch(
       `${NS}/configmaps?allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan` +
@@ -228,7 +228,7 @@ test('API-1405: Helm can store releases in labelled Secrets, and send three-way 
   expect(patched.body.data).toEqual({ b: '2', mine: 'x' });
 });
 
-test('API-1406: k9s asks what it may do', async () => {
+test('API-1406: the SelfSubjectAccessReviews that k9s sends are answered', async () => {
   await bootstrapPolicy({ store: api.store, clock: api.clock, random: seededRandom(1) });
   const review = (verb: string) => ({
     spec: { resourceAttributes: { verb, resource: 'pods', namespace: 'default' } },
@@ -240,7 +240,7 @@ test('API-1406: k9s asks what it may do', async () => {
   expect(refused.body).toMatchObject({ status: { allowed: false } });
 });
 
-test('API-1407: a wait of a newer kubectl is a watch list of one object', async () => {
+test('API-1407: the watch list of kubectl wait gets the events of only the named object', async () => {
   for (const name of ['a', 'b']) await api.ok(`POST ${NS}/configmaps`, { metadata: { name } });
   const one = `fieldSelector=${encodeURIComponent('metadata.name=a')}`;
   const watch = await api.watch(

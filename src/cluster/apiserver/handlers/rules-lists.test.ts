@@ -27,7 +27,7 @@ describe('lists', () => {
 });
 
 describe('watches', () => {
-  test('API-513: without a time of its own a watch ends cleanly after 30 to 60 minutes', async () => {
+  test('API-513: a watch without timeoutSeconds ends cleanly after 30 to 60 minutes', async () => {
     const watch = await api.watch(`${MAPS}?watch=true`);
     const minutes = (count: number) => api.clock.advance(count * 60_000);
     minutes(29);
@@ -38,7 +38,7 @@ describe('watches', () => {
     expect(api.clock.nextDueMs()).toBeUndefined();
   });
 
-  test('API-521: the old paths watch, all of a kind or one object', async () => {
+  test('API-521: the legacy /watch/ paths watch a collection or a single object', async () => {
     for (const [path, names] of [
       ['/api/v1/watch/namespaces/default/configmaps', ['a', 'b', 'c']],
       ['/api/v1/watch/namespaces/default/configmaps/b', ['b']],

@@ -50,7 +50,7 @@ describe('warnings', () => {
     expect(patched).toMatchObject({ code: 400, warnings: ['unknown field "a"'] });
   });
 
-  test('API-314: owner references that stand there twice are dropped, with a warning', async () => {
+  test('API-314: duplicate owner references are dropped, with a warning', async () => {
     const owner = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: 'u' };
     const body = { metadata: { name: 'cm', ownerReferences: [owner, { ...owner }] } };
     for (const request of [`POST ${MAPS}`, `PUT ${MAPS}/cm`]) {
@@ -86,7 +86,7 @@ describe('warnings', () => {
     });
   });
 
-  test('API-923: a job shares the labels that its template is given', async () => {
+  test('API-923: a Job without labels gets the labels of its pod template', async () => {
     const spec = { restartPolicy: 'Never', containers: [container] };
     const job = await api.ok<Job>(`POST ${JOBS}`, {
       metadata: { name: 'j' },
@@ -130,7 +130,7 @@ describe('names', () => {
     });
   });
 
-  test('API-311, API-405: a generated name that clashes again and again says when to retry', async () => {
+  test('API-311, API-405: repeated collisions of generateName give 409 with retryAfterSeconds', async () => {
     const same = { ...seededRandom(1), integer: () => 3 };
     const clashing = await createTestApi({ random: same });
     const body = { metadata: { generateName: `${'x'.repeat(60)}-` } };
@@ -146,7 +146,7 @@ describe('names', () => {
 });
 
 describe('metadata', () => {
-  test('API-403: every write gets a greater version, which no object had before', async () => {
+  test('API-403: every write gets a new, higher resourceVersion', async () => {
     const seen: bigint[] = [];
     for (const name of ['a', 'b', 'c']) {
       const { metadata } = await api.ok<ConfigMap>(`POST ${MAPS}`, { metadata: { name } });
@@ -161,7 +161,7 @@ describe('metadata', () => {
     expect(BigInt(list.metadata.resourceVersion ?? '')).toBeGreaterThanOrEqual(seen[5]!);
   });
 
-  test('API-406: owners of fields are kept on every write and shown on every read', async () => {
+  test('API-406: managedFields record the manager of each write, and are returned by a get', async () => {
     await api.ok(`POST ${MAPS}?fieldManager=one`, { metadata: { name: 'cm' }, data: { a: '1' } });
     await api.ok(`PATCH ${MAPS}/cm?fieldManager=two`, { data: { b: '1' } });
     const { metadata } = await api.ok<ConfigMap>(`GET ${MAPS}/cm`);
@@ -261,7 +261,7 @@ describe('owners', () => {
     ]);
   });
 
-  test('API-646: owners can be moved from one manager to another by JSON patch', async () => {
+  test('API-646: a JSON patch of managedFields can move fields to another manager', async () => {
     const body = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -337,7 +337,7 @@ describe('deletion', () => {
     expect(metadata.finalizers).toEqual(['orphan']);
   });
 
-  test('API-902: what kubectl sends to delete: a policy, --now, --force, a dry run', async () => {
+  test('API-902: the options of kubectl delete are honoured: propagation, --now, --force and dry run', async () => {
     const pod = () =>
       api.ok<Pod>(`POST ${PODS}`, {
         metadata: { name: 'p' },
@@ -386,7 +386,7 @@ test("API-924: only seven fields of a StatefulSet's spec may be changed", async 
 });
 
 describe('API-930: the order of a write', () => {
-  test('decoding errors come before a missing namespace, and that before validation errors', async () => {
+  test('decoding errors are reported first, then a missing namespace, then validation errors', async () => {
     const wrong = { metadata: { name: 'Bad_Name' }, spec: { containers: [] } };
     const there = await api.fails(`POST ${PODS}`, wrong);
     expect(there).toMatchObject({ code: 422 });
@@ -409,7 +409,7 @@ describe('API-930: the order of a write', () => {
     expect(pod.spec?.tolerations).toHaveLength(2);
   });
 
-  test('an update is decided again on fresh state until it is stored', async () => {
+  test('concurrent patches are retried on the latest object, so that none is lost', async () => {
     await api.ok(`POST ${MAPS}`, { metadata: { name: 'cm' } });
     const members = Array.from({ length: 20 }, (_, index) => `m${index}`);
     await Promise.all(

@@ -36,7 +36,7 @@ const manifest = (spec: object = {}) => ({
 const create = (spec?: object) => api.ok<StatefulSet>(`POST ${SETS}`, manifest(spec));
 
 describe('updates', () => {
-  it('SS-706: keep the status that is stored; the generation counts changes of meaning', async () => {
+  it('SS-706: do not change the status, and raise the generation only if the spec changes', async () => {
     await create();
     const status = { replicas: 2, observedGeneration: 1 };
     await api.ok(`PATCH ${SETS}/web/status`, { status });
@@ -51,12 +51,12 @@ describe('updates', () => {
     expect(scaled.status).toMatchObject(status);
   });
 
-  it('SS-732, SS-741: the same manifest without version is accepted and changes nothing', async () => {
+  it('SS-732, SS-741: a PUT of the same manifest without a resourceVersion changes nothing', async () => {
     const created = await create();
     expect(await api.ok(`PUT ${SETS}/web`, manifest())).toEqual(created);
   });
 
-  it('SS-741: a PUT without version overwrites, one with an old version does not', async () => {
+  it('SS-741: a PUT without a resourceVersion overwrites, and a PUT with a stale one is 409', async () => {
     const created = await create();
     await api.ok(`PUT ${SETS}/web`, manifest({ replicas: 5 }));
     const last = await api.ok<StatefulSet>(`PUT ${SETS}/web`, manifest({ replicas: 6 }));
@@ -67,7 +67,7 @@ describe('updates', () => {
     });
   });
 
-  it('SS-741: a PUT creates nothing', async () => {
+  it('SS-741: a PUT of a missing StatefulSet is 404 and does not create it', async () => {
     expect(await api.fails(`PUT ${SETS}/web`, manifest())).toMatchObject({
       code: 404,
       reason: 'NotFound',
@@ -128,7 +128,7 @@ describe('the scale', () => {
       contentType: 'application/apply-patch+yaml',
     });
 
-  it('SS-743: is the same field with the same owners as spec.replicas of the set', async () => {
+  it("SS-743: shares the field managers of the StatefulSet's spec.replicas", async () => {
     expect(ownersOf((await apply(3)).body)).toEqual(['deployer apps/v1']);
     const scale = await api.ok<Scale>(`GET ${SETS}/web/scale`);
     const wanted = { ...scale, spec: { replicas: 5 } };
@@ -146,6 +146,6 @@ describe('the scale', () => {
   });
 });
 
-it('SS-744: kubectl finds the kind as sts and among all', () => {
+it('SS-744: StatefulSets have the short name sts and the category all', () => {
   expect(statefulSets).toMatchObject({ shortNames: ['sts'], categories: ['all'] });
 });

@@ -34,7 +34,7 @@ const as = (headers: IncomingHttpHeaders, socket?: Credentials['socket']) =>
   authenticate({ headers, socket });
 
 describe('requests', () => {
-  it('API-1102: a certificate gives user, groups and the credential’s id', async () => {
+  it('API-1102: a client certificate gives the user, the groups and the credential ID', async () => {
     expect(await as({}, socketOf({ CN: 'jane', O: ['a', 'b'] }))).toEqual({
       name: 'jane',
       uid: '',
@@ -66,7 +66,7 @@ describe('requests', () => {
     await expect(as({ authorization: 'Bearer unknown' })).rejects.toMatchObject({ code: 401 });
   });
 
-  it('API-1102: without credentials, or with those of another kind, one is anonymous', async () => {
+  it('API-1102: a request without credentials, or with Basic authentication, is anonymous', async () => {
     expect(await as({})).toBe(ANONYMOUS);
     expect(await as({ authorization: 'Basic YTpi' })).toBe(ANONYMOUS);
   });
@@ -114,13 +114,13 @@ describe('a proxy in front of the server', () => {
 });
 
 describe('token reviews', () => {
-  it('API-1106: fixed tokens are for the API server only', () => {
+  it("API-1106: static tokens are valid only for the API server's audience", () => {
     expect(reviewToken('fixed')).toMatchObject({ audiences: ['api'] });
     expect(reviewToken('fixed', ['api', 'x'])).toMatchObject({ audiences: ['api'] });
     expect(reviewToken('fixed', ['x'])).toEqual({ error: 'invalid bearer token' });
   });
 
-  it('API-1106: say what is wrong with a token', () => {
+  it('API-1106: return the reason why a token is invalid', () => {
     expect(reviewToken('unknown')).toEqual({ error: 'invalid bearer token' });
     expect(reviewToken('old')).toEqual({ error: '[invalid bearer token, expired]' });
   });

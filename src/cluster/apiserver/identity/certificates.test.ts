@@ -29,7 +29,7 @@ function oldAuthority(nowMs: number) {
 }
 
 describe('certificates', () => {
-  it('API-1101: are made once, with every name of the server', async () => {
+  it('API-1101: are created once, and the serving certificate has all names of the server', async () => {
     const files = memoryFiles();
     const clock = new ManualClock();
     const made = await ensureCertificates({ files, clock, names: ['myhost', '192.0.2.7'] });
@@ -45,7 +45,7 @@ describe('certificates', () => {
     expect(await ensureCertificates({ files, clock, names: ['myhost'] })).toEqual(made);
   });
 
-  it('are renewed for new names and near their end, under the same CA', async () => {
+  it('are renewed under the same CA for a new name, and with a new CA shortly before it expires', async () => {
     const files = memoryFiles();
     const clock = new ManualClock();
     const first = await ensureCertificates({ files, clock, names: [] });
@@ -94,7 +94,7 @@ describe('certificates', () => {
     );
   });
 
-  it('survive damaged files', async () => {
+  it('are recreated if a certificate or key file is damaged', async () => {
     const files = memoryFiles();
     const clock = new ManualClock();
     await ensureCertificates({ files, clock, names: [] });
@@ -150,7 +150,7 @@ describe('service account tokens', async () => {
     pod: { name: 'web-0', uid: 'p1' },
   };
 
-  it('API-1102: carry the account and its pod', () => {
+  it('API-1102: have the claims of the ServiceAccount and the bound pod', () => {
     const { token, expiresMs } = issuer.issue(request);
     expect(expiresMs).toBe(clock.now() + 600_000);
     const verified = issuer.verify(token);
@@ -176,7 +176,7 @@ describe('service account tokens', async () => {
     });
   });
 
-  it('API-1108: tokens projected into pods live on for clients that read them only once', () => {
+  it('API-1108: a token that is requested for 3607 s is valid for a year, with a warnafter claim', () => {
     const { token, expiresMs } = issuer.issue({ ...request, expirationSeconds: 3607 });
     expect(expiresMs).toBe(clock.now() + 3_607_000);
     const payload = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
@@ -188,7 +188,7 @@ describe('service account tokens', async () => {
     expect(payload['kubernetes.io'].warnafter - payload.iat).toBe(3607);
   });
 
-  it('API-1102: are refused when late, changed, or meant for others', () => {
+  it('API-1102: are refused if they are expired, modified or for another audience', () => {
     const { token } = issuer.issue(request);
     const [head, body, signature] = token.split('.') as [string, string, string];
     const claims = JSON.parse(Buffer.from(body, 'base64url').toString()) as object;

@@ -101,7 +101,7 @@ describe('the permission to impersonate', () => {
     ]);
   });
 
-  it('API-1107: headers without a name are a bad request', () => {
+  it('API-1107: Impersonate-Group without Impersonate-User is 400', () => {
     expect(refusedAs(root, { 'impersonate-group': 'g' })).toEqual([
       400,
       'requested &user.DefaultInfo{Name:"", UID:"", Groups:[]string{"g"}, ' +
@@ -116,7 +116,7 @@ describe('the permission to impersonate', () => {
     expect(refusedAs(jane, { 'impersonate-user': 'system:serviceaccount:ns:r' })[0]).toBe(403);
   });
 
-  it('API-1107: extras are a subresource of their own', async () => {
+  it('API-1107: each extra needs a permission on userextras/<key> for its value', async () => {
     const impersonate = ['impersonate'];
     await give(
       { apiGroups: [''], resources: ['users'], verbs: impersonate },
@@ -146,7 +146,7 @@ describe('the permission to impersonate', () => {
     );
   });
 
-  it('API-1107: a service account may be let act as the node it runs on', async () => {
+  it('API-1107: impersonate:associated-node allows a caller to impersonate only its own node', async () => {
     await give(
       {
         apiGroups: ['authentication.k8s.io'],

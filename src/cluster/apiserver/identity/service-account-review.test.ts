@@ -62,7 +62,7 @@ it('API-1102: a token is valid for as long as its ServiceAccount and its pod exi
   });
 });
 
-it('API-1102: a token outlives the deletion of its secret for a minute only', async () => {
+it('API-1102: a token that is bound to a Secret is valid for only a minute after its deletion', async () => {
   const { api, review, issue } = await setUp();
   const secrets = '/api/v1/namespaces/default/secrets';
   const metadata = { name: 's', finalizers: ['example.com/keep'] };
@@ -91,7 +91,7 @@ it('API-1102: a node-bound token expires with its node, and a pod-bound token do
   });
 });
 
-it('API-1102: a token in a Secret is good as long as the Secret holds it', async () => {
+it('API-1102: a legacy token is valid only while its Secret contains it', async () => {
   const { api, review, issueLasting } = await setUp();
   const secrets = '/api/v1/namespaces/default/secrets';
   const token = issueLasting('s');

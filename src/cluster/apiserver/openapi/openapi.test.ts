@@ -116,7 +116,7 @@ describe('OpenAPI v3', () => {
     expect(at(deployment, 'strategy')['x-kubernetes-patch-strategy']).toBe('retainKeys');
   });
 
-  it('API-235: schemas have texts, kinds and no reference that leads nowhere', async () => {
+  it('API-235: schemas have descriptions and group-version-kinds, and no dangling references', async () => {
     for (const path of [
       'api/v1',
       'apis/apps/v1',
@@ -138,7 +138,7 @@ describe('OpenAPI v3', () => {
     expect(set['description']).toMatch(/^StatefulSet represents a set of pods/);
   });
 
-  it('API-235: fields that hold objects have texts and defaults of their own', async () => {
+  it('API-235: object-valued fields have their own descriptions and defaults', async () => {
     const schemas = schemasIn((await document('/openapi/v3/apis/apps/v1')).value);
     const deployment = at(schemas, 'io.k8s.api.apps.v1.DeploymentSpec', 'properties');
     // A pointer in Go, so it has no default.
@@ -187,7 +187,7 @@ describe('OpenAPI v3', () => {
     });
   });
 
-  it('API-235: quantities are a type of their own', async () => {
+  it('API-235: quantity fields refer to the Quantity schema', async () => {
     const schemas = schemasIn((await document('/openapi/v3/api/v1')).value);
     const limits = at(schemas, 'io.k8s.api.core.v1.ResourceRequirements', 'properties', 'limits');
     const name = 'io.k8s.apimachinery.pkg.api.resource.Quantity';
@@ -195,7 +195,7 @@ describe('OpenAPI v3', () => {
     expect(schemas[name]).toMatchObject({ oneOf: [{ type: 'string' }, { type: 'number' }] });
   });
 
-  it('API-235: every field with an enum exists and is text', () => {
+  it('API-235: every field with enum values exists and is a string', () => {
     for (const field of enumValues.keys()) {
       const [owner = '', name = ''] = field.split('.');
       const type = builtinTypes.type(owner)?.fields.get(name)?.type;
@@ -203,11 +203,11 @@ describe('OpenAPI v3', () => {
     }
   });
 
-  it('API-230: there is no document of an unknown version', async () => {
+  it('API-230: no document is served for an unknown group version', async () => {
     expect(await openApi('/openapi/v3/apis/none/v1', { hash: null })).toBeUndefined();
   });
 
-  it('API-237: types have the names of the reference, each its own', () => {
+  it('API-237: types have unique schema names, the same as in Kubernetes', () => {
     expect(schemaName('EventsV1Event')).toBe('io.k8s.api.events.v1.Event');
     expect(schemaName('TopologySelectorTerm')).toBe('io.k8s.api.core.v1.TopologySelectorTerm');
     expect(schemaName('Scale')).toBe('io.k8s.api.autoscaling.v1.Scale');
@@ -233,7 +233,7 @@ describe('OpenAPI v2', () => {
     return reply;
   }
 
-  it('API-236: one JSON document of everything served', async () => {
+  it('API-236: one JSON document describes all served resources', async () => {
     const { body, headers } = await whole();
     expect(headers['content-type']).toBe('application/json');
     const value = JSON.parse(body.toString()) as Tree;
@@ -279,7 +279,7 @@ describe('OpenAPI v2', () => {
     ]);
   });
 
-  it('API-324: other forms are not offered', async () => {
+  it('API-324: an unsupported media type is 406', async () => {
     await expect(whole('text/html')).rejects.toMatchObject({ code: 406 });
   });
 });

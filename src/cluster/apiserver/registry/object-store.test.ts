@@ -63,7 +63,7 @@ const refuse = (value: string) =>
     },
   });
 
-test('API-304: a refusal because of a write under way comes when that is durable', async () => {
+test('API-304: a Conflict with a write in progress is returned only after that write is stored', async () => {
   await createObject(store, target, { object: object('old'), dryRun: false });
   holds = true;
   const decide = () => ({ action: 'put' as const, object: object('new') });
@@ -77,7 +77,7 @@ test('API-304: a refusal because of a write under way comes when that is durable
   await write;
 });
 
-test('API-304: a rejection that depends on a failed write is decided again', async () => {
+test('API-304: a rejection that was based on a write that failed is evaluated again', async () => {
   await createObject(store, target, { object: object('old'), dryRun: false });
   holds = true;
   const decide = () => ({ action: 'put' as const, object: object('new') });
@@ -88,7 +88,7 @@ test('API-304: a rejection that depends on a failed write is decided again', asy
   await write;
 });
 
-test('API-311: AlreadyExists waits for the object, and NotFound for the deletion', async () => {
+test('API-311: AlreadyExists and NotFound are returned only after the create or delete is stored', async () => {
   holds = true;
   const first = createObject(store, target, { object: object('old'), dryRun: false });
   const second = watched(createObject(store, target, { object: object('old'), dryRun: false }));

@@ -47,7 +47,7 @@ describe('cluster IPs', () => {
     expect(list.mock.calls.map(([prefix]) => prefix)).not.toContain('/registry/core/services/');
   });
 
-  it('may be asked for, or refused', async () => {
+  it('can be requested explicitly, unless they are already allocated or out of range', async () => {
     const { spec } = await service('dns', { clusterIP: '10.96.0.10' });
     expect(spec).toMatchObject({
       clusterIP: '10.96.0.10',
@@ -115,7 +115,7 @@ describe('node ports', () => {
     await service('other', { type: 'NodePort', ports });
   });
 
-  it('are shared by protocols of one port, when asked for', async () => {
+  it('can be shared by the TCP and UDP ports of a Service', async () => {
     const shared = { port: 80, nodePort: 30_123 };
     const ports = [
       { name: 't', protocol: 'TCP', ...shared },
@@ -125,7 +125,7 @@ describe('node ports', () => {
     expect(spec?.ports?.map(({ nodePort }) => nodePort)).toEqual([30_123, 30_123]);
   });
 
-  it('are shared by protocols of one port also when a service gets them later', async () => {
+  it('can be shared by TCP and UDP ports when a Service changes to NodePort', async () => {
     const ports = [
       { name: 't', protocol: 'TCP', port: 53 },
       { name: 'u', protocol: 'UDP', port: 53 },
@@ -137,7 +137,7 @@ describe('node ports', () => {
     expect(changed.spec?.ports?.map(({ nodePort }) => nodePort)).toEqual([30_053, 30_053]);
   });
 
-  it('are never those that the service has for another port', async () => {
+  it("for a new port differ from those of the Service's existing ports", async () => {
     const ports = [{ name: 'a', port: 80, nodePort: 30_000 }];
     api = await createTestApi({ random: { ...seededRandom(1), integer: () => 0 } });
     await service('np', { type: 'NodePort', ports, clusterIP: '10.96.0.5' });

@@ -6,7 +6,7 @@ import { spdyClient } from './testing/spdy-client.ts';
 import { openSpdyConnection, type SpdyStream } from './spdy-connection.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
 
-it('API-751: a stream whose reader is slow gathers no listeners', async () => {
+it('API-751: a stream with a slow reader does not leak event listeners', async () => {
   const [near, far] = duplexPair();
   const client = spdyClient(near);
   const reader = new Writable({ highWaterMark: 1, write: (_a, _b, done) => setImmediate(done) });
@@ -23,7 +23,7 @@ it('API-751: a stream whose reader is slow gathers no listeners', async () => {
   client.close();
 });
 
-it('API-736: a connection that closes has ended, also when nobody reads its streams', async () => {
+it('API-736: a closed connection ends and destroys its streams, even if they have unread data', async () => {
   const [near, far] = duplexPair();
   const client = spdyClient(near);
   let stream: SpdyStream | undefined;
@@ -36,7 +36,7 @@ it('API-736: a connection that closes has ended, also when nobody reads its stre
   expect(stream?.destroyed).toBe(true);
 });
 
-it('API-736: bytes after the end of a stream hold up nothing', async () => {
+it('API-736: data after the end of a stream does not keep the connection from ending', async () => {
   const [near, far] = duplexPair();
   const client = spdyClient(near);
   const { ended } = openSpdyConnection(far, () => {});
@@ -56,7 +56,7 @@ describe('API-752: nothing is left of a forwarded connection that is over', () =
     ['when the client ends it', async () => new PassThrough()],
     ['when the pod ends it', async () => new PassThrough().destroy()],
     ['when the pod refuses it', refused],
-  ])('%s', async (_when, dial) => {
+  ])('its stream IDs are released %s', async (_when, dial) => {
     const [near, far] = duplexPair();
     const client = spdyClient(near);
     const served = serveSpdyPortForward(far, dial);

@@ -105,7 +105,7 @@ describe('logs over WebSocket', () => {
   it.each([
     ['binary.k8s.io', 'one'],
     ['base64.binary.k8s.io', 'b25l'],
-  ])('API-720: sends them as they come, by %s', async (protocol, message) => {
+  ])('API-720: streams the log with the subprotocol %s', async (protocol, message) => {
     const { socket, messages, closed } = await open(`${POD}/log?follow=true`, [protocol]);
     expect(socket.protocol).toBe(protocol);
     log.write('one');
@@ -136,7 +136,7 @@ describe('logs over WebSocket', () => {
 });
 
 describe('WebSocket', () => {
-  it('API-732, API-734: carries streams, ends stdin, and closes after the status', async () => {
+  it('API-732, API-734: exec carries its streams, can close stdin, and closes after the exit status', async () => {
     const path = `${POD}/exec?command=cat&stdin=true&stdout=true&stderr=true`;
     const { socket, closed, text } = await open(path, ['v5.channel.k8s.io']);
     expect(socket.protocol).toBe('v5.channel.k8s.io');
@@ -157,7 +157,7 @@ describe('WebSocket', () => {
     expect(last.killed).toBe(false);
   });
 
-  it('API-733, API-737: a terminal has sizes and no channel 2', async () => {
+  it('API-733, API-737: a TTY session receives resize messages, and has no stderr channel', async () => {
     const path = `${POD}/attach?stdin=true&stdout=true&stderr=true&tty=true`;
     const { socket, closed, messages, text } = await open(path, ['v5.channel.k8s.io']);
     send(socket, 4, '{"Width":80,"Height":24}');
@@ -171,7 +171,7 @@ describe('WebSocket', () => {
     expect(messages.some(([channel]) => channel === 2)).toBe(false);
   });
 
-  it('API-731: older and base64 protocols are spoken when they are all that is offered', async () => {
+  it('API-731: an older or base64 subprotocol is used only if the client offers no newer one', async () => {
     const old = await open(`${POD}/exec?stdout=true`, ['v4.base64.channel.k8s.io']);
     last.stdout.write('hi');
     last.exit(0);
@@ -184,7 +184,7 @@ describe('WebSocket', () => {
     await best.closed;
   });
 
-  it('API-736: output of a process that ended before its client came is not lost', async () => {
+  it('API-736: the output of a process that exits before the client connects is delivered', async () => {
     const { closed, text } = await open(`${POD}/exec?stdout=true&quick`, ['v5.channel.k8s.io']);
     expect(await closed).toBe(1000);
     expect(text(1)).toBe('quick');
@@ -206,7 +206,7 @@ describe('WebSocket', () => {
     expect(await closed).toBe(1000);
   });
 
-  it('API-736: a process reads all, and writes all it wants, when its client has gone', async () => {
+  it('API-736: after the client disconnects, a process still gets all its stdin and its output is drained', async () => {
     const query = 'command=tar&stdin=true&stdout=true';
     const { socket } = await open(`${POD}/exec?${query}`, ['v4.channel.k8s.io']);
     for (let index = 0; index < 20; index++) send(socket, 0, 'x'.repeat(50_000));
@@ -223,7 +223,7 @@ describe('WebSocket', () => {
     await expect.poll(() => last.killed).toBe(true);
   });
 
-  it('API-739: errors before the switch are ordinary replies', async () => {
+  it('API-739: errors before the upgrade are returned as plain HTTP responses', async () => {
     const path = '/api/v1/namespaces/ns/pods/missing/exec?command=a';
     await expect(open(path, ['v5.channel.k8s.io'])).rejects.toThrow('404');
     await expect(open(`${POD}/exec`, ['v9.channel.k8s.io'])).rejects.toThrow('400');
@@ -279,7 +279,7 @@ function upgradeToSpdy(path: string, protocols: string): Promise<Upgraded> {
 }
 
 describe('SPDY', () => {
-  it('API-751: header blocks come back as they were', async () => {
+  it('API-751: header blocks are unchanged by encoding and decoding', async () => {
     const [sender, receiver] = [createHeaderCodec(), createHeaderCodec()];
     for (const value of ['stdin', 'ä', 'x'.repeat(1000)]) {
       const headers = new Map([['streamtype', value]]);
@@ -290,7 +290,7 @@ describe('SPDY', () => {
     receiver.close();
   });
 
-  it('API-730: serves exec on one stream a channel', async () => {
+  it('API-730: serves exec with one stream each for stdin, stdout, stderr and errors', async () => {
     const path = `${POD}/exec?command=cat&stdin=true&stdout=true&stderr=true`;
     const upgraded = await upgradeToSpdy(path, 'v5.channel.k8s.io, v4.channel.k8s.io');
     expect(upgraded.headers['x-stream-protocol-version']).toBe('v4.channel.k8s.io');
@@ -312,7 +312,7 @@ describe('SPDY', () => {
     expect(JSON.parse(client.stateOf(1).text)).toMatchObject({ reason: 'NonZeroExitCode' });
   });
 
-  it('API-736: a process reads all that a client sent before it went', async () => {
+  it('API-736: a process receives all stdin that the client sent before it disconnected', async () => {
     const path = `${POD}/exec?command=cat&stdin=true`;
     const { socket } = await upgradeToSpdy(path, 'v4.channel.k8s.io');
     const client = spdyClient(socket);
@@ -338,7 +338,7 @@ describe('SPDY with malicious clients', () => {
     expect(await exitCode).toBe(137);
   });
 
-  it('API-751: a header block that inflates without bound is given up, damage behind it too', async () => {
+  it('API-751: a header block that inflates beyond the limit is refused, and so is corrupt data', async () => {
     const [sender, receiver] = [createHeaderCodec(), createHeaderCodec()];
     const bomb = await sender.encode(new Map([['a', 'x'.repeat(200_000)]]));
     const damaged = Buffer.concat([bomb, Buffer.alloc(100, 0xff)]);
@@ -355,7 +355,7 @@ describe('port-forward', () => {
     return spdyClient(socket);
   };
 
-  it('API-750: offers the tunnel through WebSocket by its name', async () => {
+  it('API-750: accepts the WebSocket subprotocol SPDY/3.1+portforward.k8s.io', async () => {
     const { socket, headers } = await upgrade('GET', `${POD}/portforward`, {
       upgrade: 'websocket',
       'sec-websocket-version': '13',
@@ -366,7 +366,7 @@ describe('port-forward', () => {
     socket.destroy();
   });
 
-  it('API-750, API-752: forwards parallel connections over one', async () => {
+  it('API-750, API-752: forwards parallel connections over one SPDY connection', async () => {
     const client = await connectClient();
     const port = String(echoPort());
     for (const [index, requestid] of ['0', '1'].entries()) {
@@ -382,7 +382,7 @@ describe('port-forward', () => {
     client.close();
   });
 
-  it('API-750: ends the error stream with the program, for clients that wait for it', async () => {
+  it('API-750: ends the error stream when the pod closes the connection', async () => {
     const program = createServer((socket) => socket.resume().end('bye')).listen(0, '127.0.0.1');
     await once(program, 'listening');
     const client = await connectClient();
@@ -396,7 +396,7 @@ describe('port-forward', () => {
     program.close();
   });
 
-  it('API-752: a program that resets its connection ends no other, and is no failure', async () => {
+  it('API-752: a connection that the pod resets reports no error, and other connections continue', async () => {
     const program = createServer((socket) => {
       socket.once('data', () => socket.resetAndDestroy());
     }).listen(0, '127.0.0.1');
@@ -416,7 +416,7 @@ describe('port-forward', () => {
     program.close();
   });
 
-  it('API-752: says on the error stream what went wrong', async () => {
+  it('API-752: reports a refused connection on the error stream', async () => {
     const client = await connectClient();
     const headers = { port: '1', requestid: '0' };
     await client.open(1, { ...headers, streamtype: 'error' }, FLAG_FIN);
@@ -426,7 +426,7 @@ describe('port-forward', () => {
     client.close();
   });
 
-  it('API-754: forwards by channels, with the port first', async () => {
+  it('API-754: over WebSocket channels, the first message of each channel is the port number', async () => {
     const port = echoPort();
     const path = `${POD}/portforward?ports=${port}`;
     const { socket, messages } = await open(path, ['v5.channel.k8s.io', 'v4.channel.k8s.io']);
@@ -446,7 +446,7 @@ describe('port-forward', () => {
     await refused(Array.from({ length: 129 }, () => port));
   });
 
-  it('API-754: ends when the pod has ended its connections, or has none', async () => {
+  it('API-754: closes the WebSocket when the pod has closed or refused all connections', async () => {
     const program = createServer((socket) => socket.resume().end('bye')).listen(0, '127.0.0.1');
     await once(program, 'listening');
     const { port } = program.address() as AddressInfo;
@@ -461,7 +461,7 @@ describe('port-forward', () => {
     program.close();
   });
 
-  it('API-754: names its channels in base64 by one character, however many there are', async () => {
+  it('API-754: with base64, each channel is identified by one character, also beyond channel 9', async () => {
     const ports = Array.from({ length: 6 }, echoPort);
     const path = `${POD}/portforward?ports=${String(ports)}`;
     const { socket, messages } = await open(path, ['v4.base64.channel.k8s.io']);

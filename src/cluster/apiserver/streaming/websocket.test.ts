@@ -46,7 +46,7 @@ it('API-736: an upgrade fails if the client has already disconnected', async () 
   expect(() => acceptSpdy(connection, '')).toThrow('has gone');
 });
 
-it('API-736: a process that is slow to read its input gathers no listeners', async () => {
+it('API-736: a process that reads its stdin slowly does not leak event listeners', async () => {
   const { connection, context } = connect();
   const webSocket = await acceptWebSocket(connection, '', context);
   const wanted = { stdin: true, stdout: false, stderr: false, tty: false };
@@ -62,7 +62,7 @@ it('API-736: a process that is slow to read its input gathers no listeners', asy
   expect(stdin?.listenerCount('close')).toBeLessThan(5);
 });
 
-it('API-736: a client gets nothing before it is ready', async () => {
+it('API-736: no output is sent before the client is ready', async () => {
   const { connection, context } = connect();
   const socket = await acceptWebSocket(connection, '', context);
   const send = vi.spyOn(socket, 'send');
@@ -77,7 +77,7 @@ it('API-736: a client gets nothing before it is ready', async () => {
   await expect.poll(() => send.mock.calls.length).toBe(1);
 });
 
-it('API-736: a client may go in the middle of what a process writes', async () => {
+it('API-736: a client that disconnects while the process writes causes no error', async () => {
   const { connection, context } = connect();
   const socket = await acceptWebSocket(connection, '', context);
   const wanted = { stdin: false, stdout: true, stderr: true, tty: false };

@@ -19,12 +19,12 @@ async function columnDescription(resource: string, column: string): Promise<stri
   return columnDefinitions.find(({ name }) => name === column)?.description;
 }
 
-test('API-801: a column has the text of its field, also of one that holds an object', async () => {
+test('API-801: a column has the description of its field, also if the field is an object', async () => {
   expect(await columnDescription('deployments', 'Selector')).toMatch(
     /^Label selector for pods\. Existing/,
   );
 });
 
-test('API-801: a column has no list of enum values, which OpenAPI has', async () => {
+test("API-801: a column's description omits the enum values that OpenAPI appends", async () => {
   expect(await columnDescription('services', 'Type')).toMatch(/services-service-types$/);
 });

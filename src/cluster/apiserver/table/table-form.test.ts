@@ -17,7 +17,7 @@ describe('API-801: the table', () => {
     metadata: { resourceVersion: '3' },
   };
 
-  it('has columns with the texts of their fields, and rows with metadata', async () => {
+  it('has columns with the descriptions of their fields, and rows with object metadata', async () => {
     const table = (await loadTables())([configMap], { ...request, includeObject: 'Metadata' });
     expect(table).toMatchObject({
       kind: 'Table',
@@ -41,7 +41,7 @@ describe('API-801: the table', () => {
     });
   });
 
-  it('API-802: includes whole objects or none when asked, and refuses other words', async () => {
+  it('API-802: includeObject accepts Object and None, and refuses unknown values', async () => {
     const print = await loadTables();
     const options = { ...request, headers: false };
     expect(print([configMap], { ...options, includeObject: 'Object' })).toMatchObject({
@@ -68,7 +68,7 @@ describe('API-801: the table', () => {
     expect(table).toMatchObject({ rows });
   });
 
-  it('API-105: metadata alone lacks the count of a daemon set’s templates', async () => {
+  it('API-105: row metadata omits the annotation deprecated.daemonset.template.generation', async () => {
     const annotations = { 'deprecated.daemonset.template.generation': '1' };
     const daemonSet = { ...configMap, metadata: { name: 'd', annotations } };
     const table = (await loadTables())([daemonSet], { ...request, includeObject: 'Metadata' });

@@ -194,12 +194,12 @@ describe('API-820: pods', () => {
       },
       ['0/1', 'SchedulingGated', '0'],
     ],
-  ])('%s', (_title, parts, expected) => {
+  ])('have the expected Ready, Status and Restarts cells: %s', (_title, parts, expected) => {
     expect(podCells(parts)).toEqual(expected);
   });
 });
 
-it('SS-744: sets show Name, Ready and Age; wide their containers and images', () => {
+it('SS-744: StatefulSets show Name, Ready and Age, and Containers and Images in wide output', () => {
   const { columns } = kindTable(definitionOf('statefulsets'), '');
   expect(columns.map(({ name, priority }) => `${name} ${priority}`)).toEqual([
     'Name 0',
@@ -408,7 +408,7 @@ describe('API-801: cells of other kinds', () => {
       // prettier-ignore
       ['116m', 'Normal', 'R', 'pod/web-0', 'spec.containers{c}', 'example.com/ctl, i', 'text', '3h36m', 9, 'x'],
     ],
-  ])('%s %#', (resource, content, expected) => {
+  ])('%s have the expected cells (case %#)', (resource, content, expected) => {
     expect(cells(resource, content)).toEqual(expected);
   });
 
@@ -425,7 +425,7 @@ describe('API-801: cells of other kinds', () => {
   });
 });
 
-it('API-820: API services show who serves, and why nobody does', () => {
+it('API-820: APIServices show their Service, their availability and the reason if unavailable', () => {
   const condition = (status: string, reason = '') => ({
     status: { conditions: [{ type: 'Available', status, reason }] },
   });
@@ -437,6 +437,6 @@ it('API-820: API services show who serves, and why nobody does', () => {
   expect(shown({ ...remote, ...condition('False') })).toEqual(['n/s', 'False']);
 });
 
-it('API-820: a node without drivers has none', () => {
+it('API-820: a CSINode without drivers shows 0 drivers', () => {
   expect(cells('csinodes', { spec: {} }).slice(0, 2)).toEqual(['x', 0]);
 });

@@ -31,7 +31,7 @@ function call(
 
 const allowed = { response: { uid: 'u', allowed: true } };
 
-test('API-930: a bundle may be the certificate of the webhook itself', async () => {
+test("API-930: caBundle may be the webhook's own serving certificate", async () => {
   const { url } = server.clientConfig();
   expect(await call({ url, caBundle: server.ownBundle })).toMatchObject(allowed);
 });

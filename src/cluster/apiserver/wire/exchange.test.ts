@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { ApiResponse, UserInfo } from '../api-request.ts';
 import { startEdgeServer } from '../testing/edge-server.ts';
 
-it('API-1107: headers that name groups are repeated, whatever is in the names', async () => {
+it('API-1107: repeated Impersonate-Group headers are not split at commas in their values', async () => {
   const users: UserInfo[] = [];
   const plain: ApiResponse = { kind: 'plain', code: 200, contentType: '', body: '' };
   const { server, port, certificates } = await startEdgeServer(async ({ user }) => {

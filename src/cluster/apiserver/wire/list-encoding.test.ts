@@ -13,7 +13,7 @@ const item = (name: string, text: string) => {
 const listOf = (...items: ReturnType<typeof item>[]) =>
   encodeList({ kind: 'list', resource: configMaps, metadata, items, warnings: [] });
 
-test('API-301: items come without apiVersion and kind, and a list of nothing is a list', () => {
+test('API-301: list items have no apiVersion and kind, and an empty list has items: []', () => {
   const { length, pieces } = listOf(item('a', 'x'), item('b', 'y'));
   const text = Buffer.concat([...pieces]).toString();
   expect(Buffer.byteLength(text)).toBe(length);
@@ -29,7 +29,7 @@ test('API-301: items come without apiVersion and kind, and a list of nothing is 
   expect(JSON.parse(Buffer.concat([...listOf().pieces]).toString())).toMatchObject({ items: [] });
 });
 
-test('a large list is made in pieces, when they are asked for', () => {
+test('a large list is encoded in pieces of less than 100 KB', () => {
   const items = Array.from({ length: 100 }, (_, index) => item(`m${index}`, 'x'.repeat(10_000)));
   const { length, pieces } = listOf(...items);
   const sizes = Array.from(pieces, (piece) => piece.length);

@@ -36,43 +36,46 @@ function startOfLongRequest(stream: number): Buffer {
 test.each([
   ['the first of its connection', []],
   ['one after another', [SHORT_REQUEST]],
-])('API-101: %s, too long for HTTP/2, ends soon, and is taken over HTTP/1.1', async (_, before) => {
-  const { port, certificates } = edge;
-  const { ca, adminToken } = certificates;
-  const headers = { authorization: `Bearer ${adminToken}` };
-  const path = `/api/v1/pods?labelSelector=a+in+(${'long-name,'.repeat(12_000)}b)`;
+])(
+  'API-101: a request that is too long for HTTP/2 (%s) fails quickly, and succeeds over HTTP/1.1',
+  async (_, before) => {
+    const { port, certificates } = edge;
+    const { ca, adminToken } = certificates;
+    const headers = { authorization: `Bearer ${adminToken}` };
+    const path = `/api/v1/pods?labelSelector=a+in+(${'long-name,'.repeat(12_000)}b)`;
 
-  // A busy connection beside it lives on: much has come over it, too.
-  const other = connect(`https://127.0.0.1:${port}`, { ca });
-  const upload = other.request({ ':path': '/api/v1/namespaces', ':method': 'POST', ...headers });
-  upload.end(Buffer.alloc(200_000, ' '));
-  upload.resume();
-  await once(upload, 'end');
+    // A busy connection beside it lives on: much has come over it, too.
+    const other = connect(`https://127.0.0.1:${port}`, { ca });
+    const upload = other.request({ ':path': '/api/v1/namespaces', ':method': 'POST', ...headers });
+    upload.end(Buffer.alloc(200_000, ' '));
+    upload.resume();
+    await once(upload, 'end');
 
-  const long = connectTls({ host: '127.0.0.1', port, ca, ALPNProtocols: ['h2'] });
-  long.on('error', () => {});
-  await once(long, 'secureConnect');
-  long.write(Buffer.concat([PREFACE, ...before]));
-  await once(long, 'data'); // all that was asked before is answered, or nothing was
-  long.resume();
-  const startMs = performance.now();
-  long.write(startOfLongRequest(1 + 2 * before.length));
-  await once(long, 'close');
-  expect(performance.now() - startMs).toBeLessThan(5_000); // Go's clients give up after 45 s
-  const next = connectTls({ host: '127.0.0.1', port, ca, ALPNProtocols: ['h2', 'http/1.1'] });
-  await once(next, 'secureConnect');
-  expect(next.alpnProtocol).toBe('http/1.1');
-  next.destroy();
+    const long = connectTls({ host: '127.0.0.1', port, ca, ALPNProtocols: ['h2'] });
+    long.on('error', () => {});
+    await once(long, 'secureConnect');
+    long.write(Buffer.concat([PREFACE, ...before]));
+    await once(long, 'data'); // all that was asked before is answered, or nothing was
+    long.resume();
+    const startMs = performance.now();
+    long.write(startOfLongRequest(1 + 2 * before.length));
+    await once(long, 'close');
+    expect(performance.now() - startMs).toBeLessThan(5_000); // Go's clients give up after 45 s
+    const next = connectTls({ host: '127.0.0.1', port, ca, ALPNProtocols: ['h2', 'http/1.1'] });
+    await once(next, 'secureConnect');
+    expect(next.alpnProtocol).toBe('http/1.1');
+    next.destroy();
 
-  const options = { host: '127.0.0.1', port, path, headers, ca, agent: false };
-  const code = await new Promise((resolve, reject) => {
-    const again = request(options, (reply) => resolve(reply.resume().statusCode));
-    again.on('error', reject).end();
-  });
-  expect(code).toBe(200);
-  const ping = other.request({ ':path': '/livez', ...headers });
-  const [reply] = (await once(ping, 'response')) as [Record<string, unknown>];
-  expect(reply[':status']).toBe(200);
-  ping.close();
-  other.destroy();
-});
+    const options = { host: '127.0.0.1', port, path, headers, ca, agent: false };
+    const code = await new Promise((resolve, reject) => {
+      const again = request(options, (reply) => resolve(reply.resume().statusCode));
+      again.on('error', reject).end();
+    });
+    expect(code).toBe(200);
+    const ping = other.request({ ':path': '/livez', ...headers });
+    const [reply] = (await once(ping, 'response')) as [Record<string, unknown>];
+    expect(reply[':status']).toBe(200);
+    ping.close();
+    other.destroy();
+  },
+);

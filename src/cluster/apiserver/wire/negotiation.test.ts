@@ -28,9 +28,12 @@ test.each([
   [`application/yaml;${TABLE}`, 'yaml Table'],
   ['application/json;as=Chart;v=v1;g=meta.k8s.io,application/yaml', 'yaml'],
   ['application/*', 'json', 'custom'],
-])('API-105: Accept %s', (accept, expected, route = 'object') => {
-  expect(form(accept, { route })).toBe(expected);
-});
+])(
+  'API-105: the Accept header %s selects the expected format',
+  (accept, expected, route = 'object') => {
+    expect(form(accept, { route })).toBe(expected);
+  },
+);
 
 test.each([
   ['text/html', '406: Not Acceptable'],
@@ -44,7 +47,7 @@ test.each([
   expect(() => form(accept)).toThrow(text);
 });
 
-test('API-324: lists offer their streams, custom resources no protobuf', () => {
+test('API-324: a 406 for a collection lists the watch media types, and custom resources refuse protobuf', () => {
   const streams = `application/json;stream=watch, ${PROTOBUF};stream=watch`;
   expect(() => form('text/html', { route: 'collection' })).toThrow(`${PROTOBUF}, ${streams}`);
   expect(() => form('application/yaml', { stream: true })).toThrow(`${ONLY}: ${streams}`);
@@ -80,9 +83,12 @@ test.each([
   [';', 'malformed'],
   ['a b', 'malformed'],
   [undefined, ''],
-])('API-103: Content-Type %s', (header, type) => {
-  expect(mediaType(header)).toBe(type);
-});
+])(
+  'API-103: the Content-Type %s is parsed to its media type, or recognized as malformed',
+  (header, type) => {
+    expect(mediaType(header)).toBe(type);
+  },
+);
 
 test('API-105: YAML is sorted and quoted as Go writes it', () => {
   const object = {
@@ -113,7 +119,7 @@ point:
 `);
 });
 
-test('API-105: lists in YAML are written item by item, to the same text', async () => {
+test('API-105: a YAML list that is encoded item by item equals the list encoded at once', async () => {
   const items = [{ b: ['x', { c: 1 }], a: 'long '.repeat(40) }, {}, { t: 'two\nlines' }];
   for (const value of [{ kind: 'List', items, y: [1] }, { items: [] }, { kind: 'a' }]) {
     expect(await encodeYamlYielding(value)).toBe(encodeYaml(value));
@@ -132,7 +138,7 @@ test('API-114: Warning headers are limited to 16 KiB in total', () => {
   expect(warningHeaders(['a', 'b'])).toHaveLength(2);
 });
 
-test('API-105: what YAML forbids in texts is escaped', () => {
+test('API-105: characters that YAML forbids in strings are escaped', () => {
   const object = { 'k\u007f': 'a\u007f', list: ['\ufeffb: "c"', 'd\u0085', 'e\u2028f', 'plain'] };
   const text = encodeYaml(object);
   expect(text).toContain('"a\\x7F"');

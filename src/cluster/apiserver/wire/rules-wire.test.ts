@@ -98,11 +98,14 @@ describe('forms', () => {
     'application/vnd.kubernetes.protobuf, */*',
     'application/json, */*;q=0.8',
     '*/*',
-  ])('API-104: %s is answered in JSON that says so', async (accept) => {
-    const { code, headers, text } = await call(`${NS}/configmaps/a`, { headers: { accept } });
-    expect([code, headers['content-type']]).toEqual([200, 'application/json']);
-    expect(JSON.parse(text)).toMatchObject({ kind: 'ConfigMap', apiVersion: 'v1' });
-  });
+  ])(
+    'API-104: Accept %s is answered with JSON and the Content-Type application/json',
+    async (accept) => {
+      const { code, headers, text } = await call(`${NS}/configmaps/a`, { headers: { accept } });
+      expect([code, headers['content-type']]).toEqual([200, 'application/json']);
+      expect(JSON.parse(text)).toMatchObject({ kind: 'ConfigMap', apiVersion: 'v1' });
+    },
+  );
 
   test('API-102: a body without Content-Type is JSON', async () => {
     const body = '{"metadata":{"name":"untyped"}}';
@@ -123,7 +126,7 @@ describe('forms', () => {
     ['application/json;as=Table;v=v9;g=meta.k8s.io, */*', 'ConfigMapList', undefined],
     ['application/*', 'Status', undefined],
     ['text/html', 'Status', undefined],
-  ])('API-105: %s gives a %s', async (accept, kind, type = 'application/json') => {
+  ])('API-105: Accept %s returns a %s', async (accept, kind, type = 'application/json') => {
     const { code, headers, text } = await call(`${NS}/configmaps`, { headers: { accept } });
     expect(code).toBe(kind === 'Status' ? 406 : 200);
     expect(headers['content-type']).toBe(type);
@@ -131,7 +134,7 @@ describe('forms', () => {
     else expect(text).toContain(`kind: ${kind}\n`);
   });
 
-  test('API-107: unknown parameters are ignored, encoded ones understood', async () => {
+  test('API-107: unknown query parameters are ignored, and percent-encoded ones are decoded', async () => {
     const selector = 'fieldSelector=metadata.name%3Da';
     const { code, text } = await call(`${NS}/configmaps?unknown=1&${selector}&timeout=32s`);
     expect(code).toBe(200);
@@ -183,7 +186,7 @@ describe('refusals', () => {
     return { ...reply, body };
   };
 
-  test('API-321, API-110: a version of the future is 504, with a cause and a time to wait', async () => {
+  test('API-321, API-110: a future resourceVersion is 504, with a cause and Retry-After', async () => {
     let isAnswered = false;
     const waiting = status(`${NS}/configmaps?resourceVersion=1000000`);
     void waiting.finally(() => (isAnswered = true));
@@ -257,7 +260,7 @@ describe('refusals', () => {
     });
   });
 
-  test('API-1103: there is no plain HTTP', async () => {
+  test('API-1103: a plain HTTP request fails', async () => {
     const plain = new Promise((resolve, reject) => {
       const request = httpRequest(
         { host: '127.0.0.1', port: edge.port, path: '/healthz' },
@@ -297,7 +300,7 @@ describe('refusals', () => {
     expect(await closed).toBe(1000);
   });
 
-  test('API-523: what is wrong with the request is reported before the switch', async () => {
+  test('API-523: an invalid WebSocket watch is refused with 400 before the upgrade', async () => {
     const { socket } = watchOver('&labelSelector=a+b');
     const code = await new Promise((resolve, reject) => {
       socket.on('unexpected-response', (request, reply) => {
@@ -311,7 +314,7 @@ describe('refusals', () => {
   });
 });
 
-test('API-113: an ordinary request has 60 seconds, a watch as long as it wants', async () => {
+test('API-113: an ordinary request times out after 60 seconds, but a watch does not', async () => {
   const clock = new ManualClock();
   let asked = 0;
   const slow = await startEdgeServer(
@@ -338,7 +341,7 @@ test('API-113: an ordinary request has 60 seconds, a watch as long as it wants',
   await stopping;
 });
 
-test('API-113: a request may ask for less time; what is no duration is 400', async () => {
+test('API-113: the timeout parameter shortens the limit, and an invalid duration is 400', async () => {
   const clock = new ManualClock();
   let asked = 0;
   const never = () => {
@@ -373,7 +376,7 @@ test('API-113: a request may ask for less time; what is no duration is 400', asy
 });
 
 describe('tables', () => {
-  test('API-803: all columns are sent, those for wide output marked; the name has its format', async () => {
+  test('API-803: wide columns have priority 1, and only the Name column has the format name', async () => {
     const { columnDefinitions, rows } = await getTable(`${NS}/pods`);
     const columns = columnDefinitions ?? [];
     expect(columns.map(({ name, priority }) => [name, priority])).toEqual([
@@ -398,7 +401,7 @@ describe('tables', () => {
     expect(JSON.parse(text)).toMatchObject({ kind: 'ConfigMapList', items: [{}, {}] });
   });
 
-  test('API-806: a watch sends Tables of one row, with columns in the first; bookmarks, too', async () => {
+  test('API-806: each watch event, also a bookmark, is a Table of one row, and only the first has columns', async () => {
     const path =
       `${NS}/configmaps?watch=true&allowWatchBookmarks=true&sendInitialEvents=true` +
       '&resourceVersionMatch=NotOlderThan';

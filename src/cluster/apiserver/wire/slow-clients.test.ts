@@ -57,7 +57,7 @@ async function works(): Promise<void> {
   await expect.poll(text).toMatch(/^HTTP\/1\.1 200 /);
 }
 
-test('API-113: headers that never end are given up after 32 seconds', async () => {
+test('API-113: a request with incomplete headers times out after 32 seconds', async () => {
   const silent = await open();
   const slow = await open();
   slow.socket.write(head('GET'));
@@ -80,7 +80,7 @@ test('API-113: a body that never ends is answered with 504, and the connection e
   expect(text()).toContain('"reason":"Timeout"');
 });
 
-test('API-111: a body that says it is too large is refused before it is sent', async () => {
+test('API-111: a body whose declared length is too large is refused before it is sent', async () => {
   const { socket, text } = await open();
   socket.write(`${head('POST', `content-length: ${2 ** 40}`)}\r\n`);
   await expect.poll(text).toMatch(/^HTTP\/1\.1 413 /);
@@ -111,7 +111,7 @@ test('API-113: 200 silent connections do not block other requests', async () => 
   await works();
 });
 
-test('API-101: large bodies that nobody reads do not fill their connection', async () => {
+test('API-101: large request bodies that the server does not read do not block the HTTP/2 connection', async () => {
   const session = connectHttp2(`https://127.0.0.1:${edge.port}`, { ca: edge.certificates.ca });
   session.on('error', () => {});
   const authorization = `Bearer ${edge.certificates.adminToken}`;
@@ -156,7 +156,7 @@ test('a client that reads slowly still receives a large list completely', async 
   await api.ok(`DELETE ${CONFIG_MAPS}`);
 });
 
-test('API-113: connections that nobody uses are closed after two minutes, used ones are not', async () => {
+test('API-113: idle connections are closed after two minutes, and active ones stay open', async () => {
   const { ca } = edge.certificates;
   const address = `https://127.0.0.1:${edge.port}`;
   const session = () => {
@@ -183,7 +183,7 @@ test('API-113: connections that nobody uses are closed after two minutes, used o
   watching.destroy();
 });
 
-test('API-111: a path may be long', async () => {
+test('API-111: a URL with thousands of label selector terms is accepted', async () => {
   const pathWith = (count: number) => {
     const labels = Array.from({ length: count }, (_, index) => `a${index}`);
     return `${CONFIG_MAPS}?labelSelector=${encodeURIComponent(labels.join(','))}`;

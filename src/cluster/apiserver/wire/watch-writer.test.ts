@@ -82,7 +82,7 @@ describe('API-508: a caller that does not read', () => {
     expect(calls.stops).toBe(1);
   });
 
-  it('has a moment to read what was sent when the watch ends', () => {
+  it('is disconnected within 10 s after the watch ends', () => {
     const { reply, clock, calls, end } = watch();
     end();
     expect([reply.writableEnded, reply.destroyed, calls.stops]).toEqual([true, false, 1]);

@@ -13,7 +13,7 @@ import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
 import { createGarbageCollector } from './garbagecollector-controller.ts';
 
-it('SS-607: an owner that came and went between two lists takes its dependents along', async () => {
+it('SS-607: the dependents of an owner that was created and deleted between two lists are collected', async () => {
   const clock = new ManualClock();
   const random = seededRandom(1);
   const api = createFakeApi({ clock, random });

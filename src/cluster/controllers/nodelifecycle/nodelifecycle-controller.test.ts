@@ -117,7 +117,7 @@ const eventsOf = (name: string) =>
     .map(({ reason, message }) => `${reason}: ${message}`);
 
 describe('a node that starts', () => {
-  it('SS-941: may be used as soon as it is ready', async () => {
+  it('SS-941: loses the not-ready taint as soon as it is Ready', async () => {
     await createNode('late', 'False');
     expect(taints('late')).toEqual(['not-ready:NoSchedule']);
     await createNode('ready');
@@ -138,7 +138,7 @@ describe('a node that starts', () => {
     expect(taints('mute')).toEqual(['unreachable:NoSchedule']);
   });
 
-  it('gets the old names of its labels', async () => {
+  it('gets the deprecated beta.kubernetes.io/os label', async () => {
     const metadata = { name: 'n', labels: { 'kubernetes.io/os': 'linux' } };
     await client.resource(nodes).create({ apiVersion: 'v1', kind: 'Node', metadata });
     await settle();
@@ -171,7 +171,7 @@ describe('a node that falls silent', () => {
     expect([nodeReady('b'), taints('b')]).toEqual(['True', []]);
   });
 
-  it('SS-941: a pod that is seen there later is not ready either', async () => {
+  it('SS-941: a pod that appears on the node later is also marked not ready', async () => {
     await pass(60);
     api.pauseWatches();
     await createPod('late', 'a');
@@ -190,7 +190,7 @@ describe('a node that falls silent', () => {
     expect(taints('a')).toEqual([]);
   });
 
-  it('SS-941: whatever fails is tried again at the next look', async () => {
+  it("SS-941: a failed write of a pod's status is retried at the next check", async () => {
     let refusals = 3;
     api.beforeRequest = ({ method, path }) => {
       if (method !== 'PUT' || !path.endsWith('/pods/on-a/status')) return;
@@ -200,7 +200,7 @@ describe('a node that falls silent', () => {
     expect(podReady('on-a')).toBe('False');
   });
 
-  it('is not blamed for the time that the machine was suspended', async () => {
+  it('is not marked Unknown for the time that the machine was suspended', async () => {
     alive.add('a');
     await pass(10);
     suspendedMs += 3_600_000;
@@ -219,7 +219,7 @@ describe('a node that falls silent', () => {
 });
 
 describe('a node that says that it is not ready', () => {
-  it('SS-941: is tainted at the next look; its pods stay as they are', async () => {
+  it('SS-941: is tainted NoExecute at the next check, and its pods stay Ready', async () => {
     for (const name of ['a', 'b']) await createNode(name);
     await createPod('on-a', 'a');
     await pass(10);

@@ -155,7 +155,7 @@ const reasons = async () => {
 };
 
 describe('binding', () => {
-  it('SS-861: volume, phase of the volume, claim, phase of the claim: in this order', async () => {
+  it("SS-861: writes the volume, the volume's phase, the PVC and the PVC's phase, in this order", async () => {
     await createVolume('a');
     expect(writes()).toEqual(['volume phase Available']);
     await createClaim();
@@ -167,19 +167,22 @@ describe('binding', () => {
     ]);
   });
 
-  it.each([1, 2, 3, 4])('SS-861: a binding that fails at write %s is completed', async (nth) => {
-    await createVolume('a');
-    let count = 0;
-    api.beforeRequest = ({ method }) => {
-      if (method === 'PUT' && ++count === nth) throw new Error('connection lost');
-    };
-    await createClaim();
-    clock.advance(60_000);
-    await converge();
-    expect(count).toBe(5);
-    expect(claimStatus()).toMatchObject({ phase: 'Bound', capacity: { storage: '1Gi' } });
-    expect(api.get(persistentVolumes, { name: 'a' })?.status?.phase).toBe('Bound');
-  });
+  it.each([1, 2, 3, 4])(
+    'SS-861: a binding that fails at write %s is completed by a retry',
+    async (nth) => {
+      await createVolume('a');
+      let count = 0;
+      api.beforeRequest = ({ method }) => {
+        if (method === 'PUT' && ++count === nth) throw new Error('connection lost');
+      };
+      await createClaim();
+      clock.advance(60_000);
+      await converge();
+      expect(count).toBe(5);
+      expect(claimStatus()).toMatchObject({ phase: 'Bound', capacity: { storage: '1Gi' } });
+      expect(api.get(persistentVolumes, { name: 'a' })?.status?.phase).toBe('Bound');
+    },
+  );
 });
 
 async function createNode(): Promise<void> {
@@ -191,7 +194,7 @@ async function createNode(): Promise<void> {
 }
 
 describe('the end of a claim', () => {
-  it('SS-869: Delete removes data and volume; a failure is reported and tried again', async () => {
+  it('SS-869: the reclaim policy Delete removes the data and the volume, and a failure is retried', async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local' });
     await createClaim();
@@ -213,7 +216,7 @@ describe('the end of a claim', () => {
 });
 
 it.for(['k8s.io/minikube-hostpath', 'rancher.io/local-path', 'docker.io/hostpath'])(
-  'classes of %s are served as the local one',
+  'a PVC whose StorageClass has the provisioner %s is provisioned locally',
   async (provisioner) => {
     await createNode();
     await createClass({ provisioner });
@@ -223,7 +226,7 @@ it.for(['k8s.io/minikube-hostpath', 'rancher.io/local-path', 'docker.io/hostpath
 );
 
 describe('growth', () => {
-  it('SS-874: a volume of ours grows; the claim says Resizing until its capacity has followed', async () => {
+  it('SS-874: a local volume is expanded, and its PVC is Resizing until its capacity is updated', async () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local', allowVolumeExpansion: true });
     await createClaim();
@@ -294,7 +297,7 @@ describe('growth', () => {
     });
   });
 
-  it('SS-874: a volume of somebody else is left to its provisioner, and an event says so', async () => {
+  it('SS-874: a third-party volume is not expanded, and its PVC gets the event ExternalExpanding', async () => {
     await createClass({ allowVolumeExpansion: true });
     await createVolume('a');
     await createClaim();

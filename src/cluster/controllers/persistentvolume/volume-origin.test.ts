@@ -83,7 +83,7 @@ test('restoring a snapshot into another volume mode needs the allowing annotatio
   await expect(originOf(cloned, allowed)).rejects.toThrow('must have the same volume mode');
 });
 
-test("a backup's incomplete snapshot is only for a PVC that asks for one", async () => {
+test('an incomplete backup snapshot can be restored only into a PVC with the same annotation', async () => {
   const annotations = { 'ordinal.dev/omit-files-unchanged-since': '1700000000' };
   const incomplete = { ...snapshot, metadata: { ...snapshot.metadata, annotations } };
   const store = { ...storeWith('Filesystem'), liveSnapshot: () => Promise.resolve(incomplete) };

@@ -84,7 +84,7 @@ describe('pods of a node that is gone', () => {
     expect(podNames()).toEqual(['p']);
   });
 
-  it('SS-946: stay when the node turns out to be there, which the cache does not show', async () => {
+  it('SS-946: stay if the API server has the node although the cache does not', async () => {
     await createPod('p', 'unseen');
     let asked = 0;
     api.beforeRequest = async ({ method, path }) => {
@@ -98,7 +98,7 @@ describe('pods of a node that is gone', () => {
     expect(podNames()).toEqual(['p']);
   });
 
-  it('SS-944, SS-946: a pod of a node that is there stays, terminating or not', async () => {
+  it('SS-944, SS-946: pods of a node that exists are not collected, even if they are terminating', async () => {
     await client
       .resource(nodes)
       .create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'silent' } });
@@ -122,7 +122,7 @@ describe('terminating pods without a node', () => {
   const deletionsOf = (name: string) =>
     api.requests.filter(({ method, path }) => method === 'DELETE' && path.endsWith(`/${name}`));
 
-  it('SS-950: are failed and deleted by force; waiting ones stay', async () => {
+  it('SS-950: are marked Failed and force-deleted, while pending pods that are not terminating stay', async () => {
     await createHeld('waits');
     await createHeld('goes');
     await client.resource(pods).delete({ namespace: 'shop', name: 'goes' });

@@ -114,7 +114,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(find('later')?.metadata.deletionGracePeriodSeconds).toBe(30);
   });
 
-  it('SS-943: a pod that comes to it later has its own time', async () => {
+  it('SS-943: for a pod that is created after the taint, tolerationSeconds count from its creation', async () => {
     await taint(GONE);
     await createPod('now');
     await createPod('later', 10);
@@ -123,7 +123,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(isEvicted('later')).toBe(true);
   });
 
-  it('SS-943: stay when the taint goes in time, and get an event', async () => {
+  it('SS-943: stay if the taint is removed in time, and get an event that cancels the deletion', async () => {
     await createPod('p', 30);
     await taint(GONE);
     await pass(29);
@@ -139,7 +139,7 @@ describe('pods of a node that gets a NoExecute taint', () => {
     expect(isEvicted('p')).toBe(true);
   });
 
-  it('SS-943: another taint in its place does not restart the period', async () => {
+  it('SS-943: replacing the taint with another does not restart tolerationSeconds', async () => {
     const tolerations = ['a', 'b'].map((key) => ({
       key,
       operator: 'Exists',

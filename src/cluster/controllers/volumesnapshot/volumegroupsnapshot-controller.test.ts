@@ -94,7 +94,7 @@ it('a snapshot of a group is deleted only together with the group', async () => 
   expect(counts()).toEqual([0, 0, 0, 0]);
 });
 
-it('Retain keeps the data, and another group can have them', async () => {
+it('the policy Retain keeps the snapshot data, and a new group snapshot can bind to it', async () => {
   await createGroup('Retain');
   await world.client.resource(volumeGroupSnapshots).delete(name);
   await world.converge();
@@ -129,7 +129,7 @@ it('an unbound or missing PVC is reported, and no snapshot is taken', async () =
   expect(world.disk.moments).toEqual([]);
 });
 
-it('a disk that fails is reported and tried again', async () => {
+it('a group snapshot that fails with a disk error is reported and retried', async () => {
   world.disk.error = new Error('no space left');
   await createGroup();
   expect(group()?.status?.error?.message).toContain('no space left');

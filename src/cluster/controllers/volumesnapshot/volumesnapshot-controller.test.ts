@@ -59,7 +59,7 @@ it('a snapshot becomes ready when its data is copied, and then releases its PVC'
   expect(finalizers()).toEqual([]);
 });
 
-it('a disk that fails is reported, keeps the claim, and is tried again', async () => {
+it("a snapshot that fails with a disk error is reported, keeps its PVC's finalizer, and is retried", async () => {
   world.disk.error = new Error('no space left');
   await createSnapshot();
   expect(snapshot()?.status).toMatchObject({

@@ -33,7 +33,7 @@ nodes:
   extraPortMappings: [{ containerPort: 80, hostPort: 8080, protocol: TCP }, { containerPort: 81 }]
 `;
 
-test("kind's file is read as it is, and what has no effect is named", () => {
+test('a kind configuration file is read unchanged, with notes about the fields that have no effect', () => {
   const { options, notes } = read(OF_KIND.replaceAll('\n', '\r\n'));
   expect(options).toEqual({
     name: 'shop',
@@ -122,7 +122,7 @@ test("variables are expanded in k3d's files only", () => {
   expect(() => read('name: ${NAME}')).toThrow('must consist of lower-case letters');
 });
 
-test('ranges of ports are mapped one by one, unless they keep their numbers', () => {
+test('k3d port ranges are mapped port by port, and an identical node port range needs no mapping', () => {
   const portsOf = (port: string) => k3d(`ports: [{ port: "${port}" }]`).options.layout?.ports;
   expect(portsOf('8000-8001:30000-30001')).toMatchObject([
     { nodePort: 30_000, at: { port: 8000 } },
@@ -132,7 +132,7 @@ test('ranges of ports are mapped one by one, unless they keep their numbers', ()
   expect(() => portsOf('8000-8002:30000-30001')).toThrow('ranges of the same length');
 });
 
-test('registries come from a file, and the built-in one answers to its name', () => {
+test("k3d registries are read from their config file, and the created registry's name is a local mirror", () => {
   const { registries } = k3d(
     'registries: { config: my.yaml, create: { name: reg, hostPort: 5111 } }',
   );
@@ -147,9 +147,12 @@ test.each([
   'kind: Simple\nvolumes: [{ volume: "/kept:/var/lib/rancher/k3s/storage/" }]',
   'kind: Simple\nvolumes: [{ volume: "/kept:/var/lib/rancher" }]',
   'kind: Cluster\nnodes: [{ extraMounts: [{ hostPath: /kept, containerPath: /var/local-path-provisioner }] }]',
-])('a mapping of the storage folder gets a warning: %j', (text) => {
-  const apiVersion = text.includes('Simple') ? 'k3d.io/v1alpha5' : 'kind.x-k8s.io/v1alpha4';
-  expect(read(`apiVersion: ${apiVersion}\n${text}`).notes).toEqual([
-    expect.stringContaining('the data of PVCs is not stored in /kept'),
-  ]);
-});
+])(
+  'mounting the storage folder of kind or k3d gives a warning that PVC data is stored elsewhere: %j',
+  (text) => {
+    const apiVersion = text.includes('Simple') ? 'k3d.io/v1alpha5' : 'kind.x-k8s.io/v1alpha4';
+    expect(read(`apiVersion: ${apiVersion}\n${text}`).notes).toEqual([
+      expect.stringContaining('the data of PVCs is not stored in /kept'),
+    ]);
+  },
+);

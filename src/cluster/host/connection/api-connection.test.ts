@@ -30,7 +30,7 @@ const managed = (script: string) => ({
   },
 });
 
-test('missing files of KUBECONFIG are passed over; a program gives the token', async () => {
+test('missing files in KUBECONFIG are skipped, and an exec credential plugin provides the token', async () => {
   const script = `console.log(JSON.stringify({
     ...JSON.parse(process.env.KUBERNETES_EXEC_INFO), status: { token: process.env.TOKEN } }))`;
   const path = kubeconfig('managed', 'https://managed:1', managed(script));
@@ -40,7 +40,7 @@ test('missing files of KUBECONFIG are passed over; a program gives the token', a
   expect(await (token as () => Promise<string>)()).toBe('from-program');
 });
 
-test('a program that fails is named with what to do', async () => {
+test('a failing or missing credential plugin is reported, with its installHint', async () => {
   const failing = findConnection(kubeconfig('a', 'https://a:1', managed('process.exit(3)')), {});
   const ask = failing.token as () => Promise<string>;
   await expect(ask()).rejects.toThrow(/^the credential plugin .* exited with code 3/);
@@ -52,7 +52,7 @@ test('a program that fails is named with what to do', async () => {
   });
 });
 
-test('in a pod its account is used, unless a kubeconfig is named', () => {
+test('in a pod, the in-cluster configuration is used unless a kubeconfig is given', () => {
   const pod = { KUBERNETES_SERVICE_HOST: '10.0.0.1', KUBERNETES_SERVICE_PORT: '443' };
   expect(() => findConnection(undefined, pod)).toThrow('/var/run/secrets/kubernetes.io');
   const path = kubeconfig('named', 'https://named:1', { token: 't' });

@@ -35,7 +35,7 @@ async function clientOf(serve: (socket: Socket) => void): Promise<Socket> {
   return connect(outside, '127.0.0.1');
 }
 
-test('listeners on the loopback are found, and nothing else', () => {
+test('loopbackListeners() returns only the sockets that listen on a loopback address', () => {
   const table = `  sl  local_address rem_address   st
    0: 0100007F:7580 00000000:0000 0A 0
    1: 00000000:192B 00000000:0000 0A 0
@@ -62,7 +62,7 @@ test('a client that has half-closed its connection receives the whole response',
   expect((await buffer(client.end(bytes))).equals(bytes)).toBe(true);
 });
 
-test('what a client sends after the server has ended its side arrives', async () => {
+test('data that a client sends after the server has half-closed the connection still arrives', async () => {
   let received = '';
   const client = await clientOf((socket) =>
     socket.end().on('data', (chunk) => (received += chunk)),
@@ -73,7 +73,7 @@ test('what a client sends after the server has ended its side arrives', async ()
   await expect.poll(() => received).toBe('late');
 });
 
-test('a connection that breaks does not look ended', async () => {
+test('a connection that the server resets is reset at the client, not closed cleanly', async () => {
   const client = await clientOf((socket) => socket.once('data', () => socket.resetAndDestroy()));
   client.write('?');
   await expect(buffer(client)).rejects.toMatchObject({ code: 'ECONNRESET' });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { assertMountable, pathInContainer, runArguments } from './run-arguments.ts';
 
-test('Docker gives it three capabilities, and publishes one port on the loopback', () => {
+test('the Docker container gets three added capabilities, and publishes only the API port on loopback', () => {
   const record = {
     name: 'ordinal-1',
     root: '/data',
@@ -26,10 +26,13 @@ test('Docker gives it three capabilities, and publishes one port on the loopback
   expect(words.slice(-4)).toEqual(['image', 'container', 'serve', '--nodes=2']);
 });
 
-test.each(['/Users/me/app', '/var/folders/a', '/usrs'])('%s is mounted where it is', (path) => {
-  assertMountable(path);
-  expect(pathInContainer(path)).toBe(path);
-});
+test.each(['/Users/me/app', '/var/folders/a', '/usrs'])(
+  '%s is mounted at the same path in the container',
+  (path) => {
+    assertMountable(path);
+    expect(pathInContainer(path)).toBe(path);
+  },
+);
 
 test.each(['/', '/usr/local', '/var', '/var/lib/ordinal/a', '/a,readonly', '\\\\server\\share'])(
   '%s is not mounted',

@@ -90,12 +90,15 @@ describe('recognizing a data directory', () => {
     ],
   ];
 
-  test.each(signs)('it counts as ours by %s', async (_name, leave) => {
-    expect(isOrdinalDirectory(directory)).toBe(false);
-    await leave();
-    expect(isOrdinalDirectory(directory)).toBe(true);
-    expect(() => assertUsable(directory)).not.toThrow();
-  });
+  test.each(signs)(
+    'a folder is recognized as a data directory if it has %s',
+    async (_name, leave) => {
+      expect(isOrdinalDirectory(directory)).toBe(false);
+      await leave();
+      expect(isOrdinalDirectory(directory)).toBe(true);
+      expect(() => assertUsable(directory)).not.toThrow();
+    },
+  );
 
   test('a folder with foreign files under the names that we use is refused', () => {
     mkdirSync(directory.pki);

@@ -100,7 +100,7 @@ test('an owner with a heartbeat keeps the directory, whatever its clock says', a
   expect(readOwner(directory.ownerFile)?.id).toBe('stranger');
 });
 
-test('--take-over does not wait for a sign of life', async () => {
+test("--take-over acquires the directory without waiting for the owner's heartbeat to expire", async () => {
   writeStranger({ beat: 1 });
   const clock = new ManualClock();
   const startMs = clock.now();
@@ -139,7 +139,7 @@ test.each([true, false])(
   },
 );
 
-test('a directory that was removed is lost too', async () => {
+test('the owner notices that it has lost a directory that was removed', async () => {
   const held = await acquire();
   if (!held) throw new Error('not free');
   const clock = new ManualClock();

@@ -30,13 +30,16 @@ const cases: [string, OwnerRecord | undefined, LockResult, string][] = [
   ['another one has just locked it', { application: 'ordinal' }, 'taken', 'here'],
 ];
 
-test.each(cases)('%s', (_name, owner, lock, verdict) => {
-  for (const isLocalDisk of [true, false]) {
-    expect(judgeOwner({ owner, lock, isLocalDisk, here })).toBe(verdict);
-  }
-});
+test.each(cases)(
+  'judgeOwner() decides whether the data directory is in use: %s',
+  (_name, owner, lock, verdict) => {
+    for (const isLocalDisk of [true, false]) {
+      expect(judgeOwner({ owner, lock, isLocalDisk, here })).toBe(verdict);
+    }
+  },
+);
 
-test('after a reboot a disk of this machine is free; a shared one may be in use elsewhere', () => {
+test('an owner record of another boot means free on a local disk, but not on a shared disk', () => {
   const judge = (lock: LockResult, isLocalDisk: boolean) =>
     judgeOwner({ owner: otherBoot, lock, isLocalDisk, here });
   expect(judge('locked', true)).toBe('free');
@@ -46,7 +49,7 @@ test('after a reboot a disk of this machine is free; a shared one may be in use 
   expect(judge('taken', false)).toBe('elsewhere');
 });
 
-test('a lock through another mount of a shared disk proves nothing', () => {
+test('on a shared disk, a lock that is acquired through another mount does not prove that it is free', () => {
   const judge = (isLocalDisk: boolean) =>
     judgeOwner({ owner: { ...otherSpace, device: 2 }, lock: 'locked', isLocalDisk, here });
   expect(judge(false)).toBe('unknown');

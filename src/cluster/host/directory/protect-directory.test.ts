@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { dataDirectory } from './data-directory.ts';
 import { protectDirectory } from './protect-directory.ts';
 
-test('folders stay open to their owner, files and folders are closed to others', () => {
+test('protectDirectory() sets the mode 0700 on folders and 0600 on the kubeconfig', () => {
   const directory = dataDirectory(mkdtempSync(join(tmpdir(), 'ordinal-modes-')));
   try {
     mkdirSync(directory.images, { mode: 0o755 });

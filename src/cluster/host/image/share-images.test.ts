@@ -34,7 +34,7 @@ function cluster(name: string, image?: string): DataDirectory {
   return directory;
 }
 
-test('clusters have their images in one folder', () => {
+test('all clusters share one image folder', () => {
   for (const directory of [cluster('a'), cluster('b')]) {
     shareImages(directory, { isOwner: false });
     shareImages(directory, { isOwner: true });
@@ -42,7 +42,7 @@ test('clusters have their images in one folder', () => {
   }
 });
 
-test('images of version 0.1.0 become the shared ones, or stay where they are', () => {
+test("a 0.1.0 cluster's image folder becomes the shared one, or stays separate if there already is one", () => {
   const [first, second] = [cluster('first', 'one'), cluster('second', 'two')];
   shareImages(first, { isOwner: false });
   expect(lstatSync(first.images).isDirectory()).toBe(true); // its server may be at work

@@ -124,7 +124,7 @@ test.each([
   ['a: 1\n---\nb: 2', 'is not valid YAML'],
   ['{clusters: [{name: a, cluster: {}}], users: []}', 'that Ordinal cannot edit safely'],
   ['clusters: [{name: a, cluster: {}}]', 'that Ordinal cannot edit safely'],
-])('%j is left alone, with a reason', (text, reason) => {
+])('the kubeconfig %j is not edited, and the error gives the reason', (text, reason) => {
   expect(() => add(text)).toThrow(reason);
   expect(() => add(text)).toThrow(expect.objectContaining({ code: 'ORD_KUBECONFIG' }) as Error);
 });
@@ -188,7 +188,7 @@ describe('the owner of a kubeconfig entry', () => {
     ['foreign', config({ server: 'https://10.0.0.1', 'certificate-authority-data': authority })],
     ['foreign', config({ server, 'certificate-authority': '/etc/ca.crt' })],
     ['foreign', { users: [{ name: 'ordinal', user: {} }] }],
-  ])('%s', (owner, found) => {
+  ])('is recognized as %s', (owner, found) => {
     expect(ownerOf(found, entry)).toBe(owner);
   });
 });

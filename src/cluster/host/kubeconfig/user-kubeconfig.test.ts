@@ -108,7 +108,7 @@ test('a new kubeconfig is readable only by its owner, and is deleted with the co
   expect(readdirSync(join(folder, '.kube'))).toEqual([]);
 });
 
-test('a file that got other clusters meanwhile stays', async () => {
+test('a kubeconfig that Ordinal created is kept if other clusters were added to it', async () => {
   await add();
   const { clusters, ...rest } = read() as { clusters: object[] };
   const more = [...clusters, { name: 'new', cluster: { server: 'https://new' } }];
@@ -134,7 +134,7 @@ test('the other entries, the file mode and a symlink of the kubeconfig are prese
   expect(readdirSync(folder).toSorted()).toEqual(['config', 'data', 'dotfiles']);
 });
 
-test('the next server finds its context and changes it', async () => {
+test('a restarted server updates its existing kubeconfig entry with its new port', async () => {
   writeFileSync(file, PROD);
   await add();
   writeOwn('ordinal', 7000);
@@ -145,7 +145,7 @@ test('the next server finds its context and changes it', async () => {
   expect(servers).toEqual(['https://prod', 'https://127.0.0.1:7000']);
 });
 
-test('a lock of kubectl is waited for; one that stays is named', async () => {
+test("waits for kubectl's lock file, and names it in the error if it is never released", async () => {
   writeFileSync(file, PROD);
   const lock = `${file}.lock`;
   writeFileSync(lock, '');
@@ -167,7 +167,7 @@ test.each([
   ['UTF-16 of Windows', Buffer.from(`\uFEFF${PROD.replaceAll('\n', '\r\n')}`, 'utf16le')],
   ['UTF-16, big end first', Buffer.from(`\uFEFF${PROD}`, 'utf16le').swap16()],
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${PROD}`)],
-])('%s is kept', async (_name, bytes) => {
+])('a kubeconfig in the encoding "%s" keeps that encoding', async (_name, bytes) => {
   writeFileSync(file, bytes);
   await add();
   const added = readFileSync(file);
@@ -188,7 +188,7 @@ test.each([
   expect(readFileSync(file)).toEqual(bytes);
 });
 
-test('a context of that name of another cluster is not touched', async () => {
+test('a context with the same name that belongs to another cluster is not changed', async () => {
   writeFileSync(file, PROD);
   writeOwn('prod');
   expect(() => assertMayAdd(file, 'prod')).toThrow(refusal('has a context "prod"'));
@@ -197,14 +197,14 @@ test('a context of that name of another cluster is not touched', async () => {
   expect(readFileSync(file, 'utf8')).toBe(PROD);
 });
 
-test('an empty file, as mktemp makes it, is filled', async () => {
+test('the context is added to an empty file, such as one from mktemp', async () => {
   writeFileSync(file, '');
   assertMayAdd(file, 'ordinal');
   expect(await add()).toMatchObject({ isCurrent: true });
   expect(read()['current-context']).toBe('ordinal');
 });
 
-test('KUBECONFIG: the first file that exists gets it, else the last; one current context', async () => {
+test('the context is added to the first existing file of KUBECONFIG, or else to the last file', async () => {
   const [first, second] = [join(folder, 'first'), join(folder, 'second')];
   expect(fileForNewContext([first, second])).toBe(second);
   writeFileSync(second, PROD);

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-it('API-117: writes one JSON line an event, in order', async () => {
+it('API-117: writes one JSON line per event, in order', async () => {
   const path = join(folder, 'audit.log');
   const file = createAuditFile({ path, logger: silentLogger });
   for (let number = 0; number < 100; number++) file.write({ number });
@@ -21,7 +21,7 @@ it('API-117: writes one JSON line an event, in order', async () => {
   expect(lines).toEqual(Array.from({ length: 100 }, (_, number) => JSON.stringify({ number })));
 });
 
-it('API-117: puts a full file aside and keeps nine old ones', async () => {
+it('API-117: rotates a full audit log, and keeps nine old files', async () => {
   const path = join(folder, 'audit.log');
   const file = createAuditFile({ path, logger: silentLogger, bytesMax: 1 });
   for (let number = 1; number <= 12; number++) {
@@ -34,7 +34,7 @@ it('API-117: puts a full file aside and keeps nine old ones', async () => {
   expect(await readFile(`${path}.9`, 'utf8')).toBe('{"number":3}\n');
 });
 
-it('API-117: reports what it could not write, and continues', async () => {
+it('API-117: reports a failed write, and continues', async () => {
   const errors: unknown[] = [];
   const logger: Logger = { ...silentLogger, error: (message) => errors.push(message) };
   const file = createAuditFile({ path: join(folder, 'none', 'audit.log'), logger });

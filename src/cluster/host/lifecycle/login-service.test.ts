@@ -31,7 +31,7 @@ test('each cluster has a unit of its own', () => {
   expect(nameFor('--data-dir', '/a')).not.toBe(nameFor('--data-dir', '/b'));
 });
 
-test('on macOS it is a launch agent', () => {
+test('on macOS the login service is a launch agent', () => {
   const place = ['--name', 'two'];
   const { path, text } = loginService({ ...options, platform: 'darwin', place, root: '/a&b' });
   expect(path).toBe('/home/ann/Library/LaunchAgents/dev.ordinal.two.plist');

@@ -6,6 +6,6 @@ test.for([
   [2, 1],
   [4, 3],
   [32, 4],
-])('of %i cores the helpers of the server may use %i', ([cores, helpers]) => {
+])('with %i cores, the V8 thread pool size is %i', ([cores, helpers]) => {
   expect(serverFlags(cores)).toEqual([`--v8-pool-size=${helpers}`]);
 });

@@ -51,7 +51,7 @@ const recordOf = ({ root }: DataDirectory) =>
     config: { logPath: string; mounts: { hostPath: string }[] };
   };
 
-test('records of a directory that was moved name its new place', () => {
+test('after a data directory is moved, its container records and volume links have the new path', () => {
   const moved = dataDirectory(join(folder, 'moved'));
   renameSync(original.root, moved.root);
   adaptMovedDirectory(moved);
@@ -67,7 +67,7 @@ test('records of a directory that was moved name its new place', () => {
   expect(existsSync(moved.contextsFile)).toBe(true);
 });
 
-test('a copy forgets the processes and contexts of its original', () => {
+test('a copied data directory drops the process and context records of the original', () => {
   writeProcesses(original);
   const copy = dataDirectory(join(folder, 'copy'));
   cpSync(original.root, copy.root, { recursive: true, verbatimSymlinks: true });

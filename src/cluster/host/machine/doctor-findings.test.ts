@@ -40,7 +40,7 @@ test('doctor has no findings on a machine that meets all requirements', () => {
   expect(findings(fine)).toEqual([]);
 });
 
-test('AppArmor refuses user namespaces: a profile for our programs allows them', () => {
+test('doctor advises an AppArmor profile if AppArmor blocks user namespaces', () => {
   const settings = { 'kernel.apparmor_restrict_unprivileged_userns': '1' };
   const [remedy, ...others] = remediesOf({ sandbox: refused, settings });
   expect(remedy).toMatch(/ doctor --apparmor \| sudo sh$/);

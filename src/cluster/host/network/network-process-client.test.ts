@@ -81,7 +81,7 @@ test('the network process reports changed DNS settings of the machine to the ser
   expect(await heard).toEqual(dns);
 });
 
-test("a program's mark matches only that program of the current build", () => {
+test("a program's build hash matches that program, and no other", () => {
   const mark = programBuildHash('network-process');
   expect(isCurrentProgram('network-process', mark)).toBe(true);
   expect(isCurrentProgram('image-program', mark)).toBe(false);

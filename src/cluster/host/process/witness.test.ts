@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { queryLiveness, ownLivenessAddress, recordDirectoryUse } from './witness.ts';
 
-test('a process answers while its main thread waits, with the places that it uses', () => {
+test('a liveness query is answered while the main thread is blocked, and lists the directories in use', () => {
   recordDirectoryUse('1:2');
   expect(queryLiveness(ownLivenessAddress())).toEqual({ state: 'there', places: ['1:2'] });
 });
 
-test('another process at its port is not taken for it', () => {
+test('a process counts as gone if another process answers at its liveness port', () => {
   expect(queryLiveness({ ...ownLivenessAddress(), token: 'of-a-former-one' })).toEqual({
     state: 'gone',
   });

@@ -23,7 +23,7 @@ test('a layer that outgrows the limit in several requests is refused and deleted
   expect(await size()).toBeUndefined();
 });
 
-test('an upload does not fill the disk', async () => {
+test('an upload is refused before it fills the disk', async () => {
   const { send } = await uploadWith({ blobBytes: 1024, reserveBytes: 2 ** 60 });
   await expect(send(1)).rejects.toThrow('would leave less than');
 });

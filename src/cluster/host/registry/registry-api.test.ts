@@ -74,11 +74,11 @@ test.each([
   ['MANIFEST_BLOB_UNKNOWN', 'PUT /v2/app/manifests/dev', manifestOf('one')],
   ['MANIFEST_UNKNOWN', 'GET /v2/app/manifests/dev', undefined],
   ['BLOB_UPLOAD_UNKNOWN', 'PATCH /v2/app/blobs/uploads/none', 'one'],
-])('%s is the answer to %s', async (code, line, body) => {
+])('the error %s is returned for %s', async (code, line, body) => {
   expect(await codeOf(call(line, body))).toBe(code);
 });
 
-test('web pages are not served', async () => {
+test('a request with an Origin header, as from a web page, is denied', async () => {
   expect(
     await codeOf(call('POST /v2/app/blobs/uploads/', '', { origin: 'https://a.example' })),
   ).toBe('DENIED');

@@ -22,7 +22,7 @@ const buildVolume = (spec: PersistentVolume['spec']): PersistentVolume => ({
 });
 
 describe('SS-869: the data of a released volume', () => {
-  it('go with their directory; a second time is fine', async () => {
+  it('is deleted with its directory, and a second deletion succeeds', async () => {
     const backend = createVolumeBackend({ directory: root });
     const path = join(root, 'pvc-1');
     await mkdir(join(path, 'deep'), { recursive: true });
@@ -37,7 +37,7 @@ describe('SS-869: the data of a released volume', () => {
     ['outside', '/somewhere/else'],
     ['the directory of all volumes', ''],
     ['above', '../other'],
-  ])('stay when the path is %s', async (_, path) => {
+  ])('is not deleted if the path is %s', async (_, path) => {
     const directory = join(root, 'volumes');
     await mkdir(directory);
     await mkdir(join(root, 'other'));
@@ -48,7 +48,7 @@ describe('SS-869: the data of a released volume', () => {
     expect(await readdir(root)).toEqual(['other', 'volumes']);
   });
 
-  it('of host paths outside of /tmp stay', async () => {
+  it('is not deleted for a hostPath outside /tmp', async () => {
     const hostPath = { path: '/var/lib/ordinal-does-not-exist' };
     await expect(
       createVolumeBackend({ directory: root }).delete(buildVolume({ hostPath })),
@@ -56,13 +56,13 @@ describe('SS-869: the data of a released volume', () => {
   });
 });
 
-it('makes the directory of all volumes', async () => {
+it('creating a volume also creates the missing volumes directory', async () => {
   const directory = join(root, 'a', 'b');
   await createVolumeBackend({ directory }).create(buildVolume({ local: { path: 'x' } }));
   expect(await readdir(directory)).toEqual([]);
 });
 
-it('says why there can be no raw block volume', async () => {
+it('a raw block volume is refused with the reason', async () => {
   const volume = buildVolume({ volumeMode: 'Block', local: { path: join(root, 'pvc-1') } });
   const made = createVolumeBackend({ directory: root }).create(volume);
   await expect(made).rejects.toThrow('raw block volumes need root and loop devices');

@@ -19,14 +19,14 @@ function ask(zone: Zone, name: string, type: 'A' | 'SRV' = 'A') {
 }
 
 it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.corp.test'])(
-  '%s is no name, whatever a wildcard of corp.test says',
+  '%s is NXDOMAIN, so a wildcard record of the search domain cannot answer it',
   (name) => {
     const { flags = 0 } = ask(new Zone('cluster.local'), name);
     expect(flags & RCODE_MASK).toBe(NXDOMAIN);
   },
 );
 
-it('external names are not answered, even if they look like ours', () => {
+it('external names are not answered, even if they resemble cluster names', () => {
   const zone = new Zone('cluster.local');
   const question = { type: 'A' as const, name: 'mycluster.local.corp.test' };
   const query = present(readQuery(encode({ type: 'query', questions: [question] })), 'query');

@@ -115,7 +115,7 @@ describe('names outside the cluster', () => {
     expect(await client.resolve4('web.test')).toEqual(['192.0.2.2']);
   });
 
-  test('the next resolver is asked when one has no answer, and only then', async () => {
+  test('the next resolver is asked only if the previous one gives no answer', async () => {
     const first = await startResolver((name) => (name === 'hers.test' ? REFUSED : ['192.0.2.1']));
     const second = await startResolver(() => ['192.0.2.2']);
     const { client } = await startServer([first, second]);
@@ -147,7 +147,7 @@ describe('names outside the cluster', () => {
     ]);
   });
 
-  test('an alias of ours is followed to where it leads', async () => {
+  test('a CNAME in the cluster zone is resolved to the address of its target', async () => {
     const resolver = await startResolver((name) => (name === 'web.test' ? ['192.0.2.1'] : 3));
     const name = (label: string) => `${label}.default.svc.cluster.local`;
     const { client } = await startServer(
@@ -185,7 +185,7 @@ describe('names outside the cluster', () => {
   });
 });
 
-test('a silent resolver costs time once, then the others are asked first', async () => {
+test('after a resolver has timed out, the other resolvers are asked first', async () => {
   const sent: number[] = [];
   const socket = createSocket('udp4');
   const send = (message: Buffer, port: number) => {

@@ -30,8 +30,11 @@ test('port 0 gives a port that is free for both TCP and UDP', async () => {
 test.each([
   [5353, 1],
   [0, 20],
-])('port %i is given up after %i tries, and nothing stays open', async (port, tries) => {
-  const openers = machine(Infinity);
-  await expect(listenOnTcpAndUdp(port, openers)).rejects.toThrow('in use');
-  expect(openers.open()).toEqual(Array.from({ length: tries }, () => false));
-});
+])(
+  'listening on the busy port %i fails after %i tries, and leaves no socket open',
+  async (port, tries) => {
+    const openers = machine(Infinity);
+    await expect(listenOnTcpAndUdp(port, openers)).rejects.toThrow('in use');
+    expect(openers.open()).toEqual(Array.from({ length: tries }, () => false));
+  },
+);

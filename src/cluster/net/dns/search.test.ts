@@ -26,4 +26,6 @@ it.each([
   ['alias', ['10.96.5.5']],
   ['far', 'db.example.com'],
   ['example.com', 'example.com'],
-])('%s', (name, found) => expect(findInZone(zone, name)).toEqual(found));
+])('findInZone() resolves the name %s', (name, found) =>
+  expect(findInZone(zone, name)).toEqual(found),
+);

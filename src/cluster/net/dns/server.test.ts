@@ -35,7 +35,7 @@ async function start(records: readonly DnsRecord[]) {
 const base = 'nginx.default.svc.cluster.local';
 
 describe('DNS server', () => {
-  it('SS-907: answers a pod name, whatever its spelling', async () => {
+  it('SS-907: resolves a pod name case-insensitively', async () => {
     const { resolver } = await start([addressRecord(`web-0.${base}`, '10.244.0.7')]);
     expect(await resolver.resolve4(`web-0.${base}`)).toEqual(['10.244.0.7']);
     expect(await resolver.resolve4(`WEB-0.${base}`)).toEqual(['10.244.0.7']);
@@ -56,7 +56,7 @@ describe('DNS server', () => {
     await expect(resolver.resolve4(`web-9.${base}`)).rejects.toMatchObject({ code: 'ENOTFOUND' });
   });
 
-  it('SS-909: SRV and PTR', async () => {
+  it('SS-909: answers SRV and PTR queries', async () => {
     const target = `web-0.${base}`;
     const { resolver } = await start([
       addressRecord(`_http._tcp.${base}`, '10.244.0.7', { target, ports: [80] }),
@@ -76,7 +76,7 @@ describe('DNS server', () => {
     expect(await resolver.resolve4(base)).toHaveLength(200);
   });
 
-  it('garbage is ignored and a name that is not ours refused without forwarder', async () => {
+  it('ignores malformed messages, and refuses external names if it has no forwarder', async () => {
     const { resolver, port } = await start([addressRecord(base, '10.244.0.7')]);
     const socket = createSocket('udp4');
     socket.send(Buffer.from('not dns at all'), port, '127.0.0.1');

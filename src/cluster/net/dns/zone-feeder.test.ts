@@ -104,7 +104,7 @@ describe('a headless Service', () => {
     expect(zone.lookup('9.0.0.10.in-addr.arpa', 'PTR').result).toBe('records');
   });
 
-  it('SS-911: an endpoint without hostname has no record of the pod, whatever the pod says', async () => {
+  it("SS-911: an endpoint without a hostname gets no record under the pod's name", async () => {
     await createService();
     await createSlice(endpoint('10.0.0.1', true));
     expect(addresses(NAME)).toEqual(['10.0.0.1']);
@@ -141,7 +141,7 @@ it('SS-912: a Service with a cluster IP has that address, and its pods have thei
   expect(addresses(WEB_0)).toEqual(['10.0.0.1']);
 });
 
-it('SS-918: an address has a name in the pod zone only of a namespace that exists', async () => {
+it('SS-918: <ip>.<namespace>.pod.cluster.local resolves only if the namespace exists', async () => {
   const name = (label: string) => `${label}.bank.pod.cluster.local`;
   expect(addresses(name('10-0-0-1'))).toBe('no-name');
   const api = client.resource(namespaces);

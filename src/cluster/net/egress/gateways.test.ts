@@ -90,7 +90,7 @@ describe('TCP', () => {
     return { pod: pod.on('error', () => {}), socket };
   }
 
-  test("a pod's connection is accepted only after the destination has accepted ours", async () => {
+  test("a pod's connection is accepted only after the gateway has connected to the destination", async () => {
     const { gateway, wire, port, outside, state } = await start();
     const first = read(firstPacket({ destinationPort: port }));
     gateway.onFirst(first);
@@ -191,7 +191,7 @@ describe('UDP', () => {
     });
   });
 
-  test('thousands of sockets of pods are forgotten when they are silent', () => {
+  test('at most 4096 sockets are kept open, and idle ones are closed after two minutes', () => {
     let open = 0;
     const { gateway, clock } = start(() => {
       open++;

@@ -19,14 +19,14 @@ import {
 } from './packet.ts';
 
 describe('packets', () => {
-  test('a datagram is read as it was written', () => {
+  test('a UDP datagram is unchanged by encoding and parsing', () => {
     const packet = read(datagram(Buffer.from('hello')));
     expect(packet).toMatchObject({ protocol: 'udp', ...ENDS });
     expect(datagramOf(packet).toString()).toBe('hello');
     expect(isSummed(packet.bytes.subarray(0, 20))).toBe(true);
   });
 
-  test('a refusal answers the first packet of a connection', () => {
+  test('resetPacket() answers a SYN with a valid RST', () => {
     const packet = read(firstPacket());
     expect(isSyn(packet)).toBe(true);
     const answer = resetPacket(packet);
@@ -42,7 +42,7 @@ describe('packets', () => {
     expect(isSyn(read(answer))).toBe(false);
   });
 
-  test('"unreachable" quotes what was sent, so that the sender knows which', () => {
+  test('an ICMP unreachable message quotes the headers of the original packet', () => {
     const sent = datagram(Buffer.from('hello'));
     const answer = unreachable(read(sent), 'prohibited');
     expect([answer[9], answer[20], answer[21]]).toEqual([1, 3, 13]);
@@ -57,7 +57,7 @@ describe('packets', () => {
     expect(isTcpSummed(packet.bytes)).toBe(true);
   });
 
-  test('whatever a pod sends, reading it does no harm', () => {
+  test('randomly corrupted packets are parsed or ignored without an exception', () => {
     const random = seededRandom(7);
     const fragments = new Fragments();
     let packets = 0;
@@ -95,7 +95,7 @@ describe('fragments', () => {
     });
   }
 
-  test('become whole in any order, also twice and among others', () => {
+  test('are reassembled in any order, also with duplicates and interleaved with other datagrams', () => {
     const random = seededRandom(11);
     const fragments = new Fragments();
     for (let round = 0; round < 200; round++) {

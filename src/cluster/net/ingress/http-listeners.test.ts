@@ -20,7 +20,7 @@ function machine(asked: RequestedPorts, taken: readonly number[] = []) {
   return { listeners, open, claimed };
 }
 
-test('no ingress port is opened until one is needed, and then the first free one', async () => {
+test('no ingress port is opened until it is needed, and then the first free candidate is used', async () => {
   const { listeners, open } = machine({}, [80, 443, 8443]);
   await listeners.openAsked();
   await listeners.settleShared(false);

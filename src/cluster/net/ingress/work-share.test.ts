@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { PassThrottle } from './work-share.ts';
 
-test('the pause grows with the work, up to a second', () => {
+test('the pause between passes grows with the duration of a pass, up to one second', () => {
   const clock = new ManualClock();
   const share = new PassThrottle(clock);
   expect(share.waitMs).toBe(0);

@@ -87,7 +87,7 @@ it('a starting pod waits until the rules have its address, even before its statu
   expect(plans).toHaveLength(count);
 });
 
-it('follows labels of pods and namespaces, and the end of policies', async () => {
+it('the rules are updated when pod or namespace labels change, and when a policy is deleted', async () => {
   const chosen = { matchLabels: { chosen: 'yes' } };
   const label = { type: 'merge', body: { metadata: { labels: chosen.matchLabels } } } as const;
   const metadata = { name: 'y' };
@@ -108,7 +108,7 @@ it('follows labels of pods and namespaces, and the end of policies', async () =>
   expect(plans.at(-1)).toBeUndefined();
 });
 
-it('a policy says why it is not enforced, as long as that is so', async () => {
+it('a NetworkPolicy has an annotation with the reason for as long as it is not enforced', async () => {
   await createWall();
   const noteAfter = async (obstacle: string | undefined) => {
     setObstacle(obstacle);

@@ -129,7 +129,7 @@ test('a port that is in use is reported, and opened when it is free', async () =
   expect(await ask(port)).toBe('hi');
 });
 
-test('pods with the same port of several nodes share it, and it stays open for the last', async () => {
+test('a hostPort that several pods share stays open until the last of them is removed', async () => {
   const port = await freePort();
   services.serve([
     ['Pod shop/a', at(port)],

@@ -61,7 +61,7 @@ it('a client keeps its endpoint until the affinity times out or the endpoint is 
   expect(seen.size).toBe(2);
 });
 
-it('keeps to the client’s node where that is specified', () => {
+it("a node-local traffic policy selects only endpoints on the client's node", () => {
   serve({ near: [{ from: '10.244.1.0/24', targets: targets.slice(0, 1) }] });
   expect(given('10.244.1.9')).toEqual(['10.244.0.2']);
   expect(given('10.244.0.9')).toEqual(['nobody']);

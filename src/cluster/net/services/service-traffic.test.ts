@@ -63,7 +63,7 @@ it('listeners are notified only of changes that affect the traffic of a Service'
   expect([changes, content()]).toEqual([[OWNER, OWNER], []]);
 });
 
-it('a LoadBalancer has its address as long as its ports are open, and says why not', async () => {
+it('a LoadBalancer has an ingress IP only while its ports are open, and otherwise gets a PortNotOpen event', async () => {
   const ingress = async () => (await read()).status?.loadBalancer?.ingress;
   expect(await ingress()).toBe(undefined);
   report(OWNER, []);

@@ -60,7 +60,7 @@ test.each([
   ['what refuses', toName('web', 1), 5],
   ['another command', toName('web', 80, 2), 7],
   ['IPv6', Buffer.concat([Buffer.from([5, 1, 0, 4]), Buffer.alloc(18)]), 8],
-])('%s is answered by its code', async (_what, request, code) => {
+])('a request gets the expected SOCKS reply code: %s', async (_what, request, code) => {
   await say(GREETING);
   expect((await say(request))[1]).toBe(code);
 });

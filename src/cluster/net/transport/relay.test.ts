@@ -35,7 +35,7 @@ afterAll(() => {
 
 const pod = (): Socket => connect({ port: portOf(front), host: '127.0.0.1', allowHalfOpen: true });
 
-test('many connections at once keep their bytes apart, to the last one', async () => {
+test('concurrent connections each relay all of their own data intact', async () => {
   const random = seededRandom(3);
   const talk = async (index: number) => {
     const socket = pod();

@@ -120,7 +120,7 @@ async function removePod(name: string): Promise<void> {
   await until(`the end of ${name}`, () => harness.pod(name) === undefined);
 }
 
-test('a driver registers, and the cluster knows what it needs of it', async () => {
+test("a registered CSI driver appears in the CSINode and in the node's labels and annotations", async () => {
   await install({ attachRequired: false });
   expect(called('NotifyRegistrationStatus')).toEqual([{ pluginRegistered: true }]);
   const { api } = harness;
@@ -141,7 +141,7 @@ test('a driver registers, and the cluster knows what it needs of it', async () =
   await until('its end', () => api.get(csiNodes, { name: NODE_NAME })?.spec.drivers.length === 0);
 });
 
-test('a volume is staged once and published for each pod, and all is undone', async () => {
+test('a volume is staged once and published for each pod, then unpublished and unstaged', async () => {
   await install({ attachRequired: false, podInfoOnMount: true }, [CAPABILITY.STAGE_UNSTAGE_VOLUME]);
   await createVolume();
   await createPod('first');
@@ -174,7 +174,7 @@ test('a volume is staged once and published for each pod, and all is undone', as
   expect(readFileSync(join(volumes, 'vol-1/file'), 'utf8')).toBe('kept');
 });
 
-test('a raw block volume is a device, for which the driver has other places', async () => {
+test('a raw block volume is published under volumeDevices, and appears as a device in the container', async () => {
   await install({ attachRequired: false }, [CAPABILITY.STAGE_UNSTAGE_VOLUME]);
   await createVolume({ volumeMode: 'Block' });
   const devices = [{ name: 'data', devicePath: '/dev/xvda' }];
@@ -224,7 +224,7 @@ test('a pod waits until its volume is attached, which counts as in use until it 
   expect(inUse()).toBeUndefined();
 });
 
-test('the next kubelet leaves running pods alone, and cleans up after the other pods', async () => {
+test('a restarted kubelet keeps the volumes of running pods, and unpublishes those of deleted pods', async () => {
   await install({ attachRequired: false }, []);
   await createVolume();
   await createPod('stays');
@@ -250,7 +250,7 @@ test('the next kubelet leaves running pods alone, and cleans up after the other 
   expect(called('NodePublishVolume')).toEqual([]);
 });
 
-test('a volume that its driver has made larger is grown on the node', async () => {
+test('a volume that its driver has expanded is also expanded on the node', async () => {
   await install({ attachRequired: false }, ALL);
   await createVolume();
   await createPod('web');

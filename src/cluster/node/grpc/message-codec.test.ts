@@ -23,12 +23,12 @@ const HEX: readonly (readonly [object, string])[] = [
   [{ far: 2 ** 40 }, 'a006808080808020'],
 ];
 
-test.each(HEX)('%j', (value, hex) => {
+test.each(HEX)('%j is encoded to the expected protobuf bytes, and decoded back', (value, hex) => {
   expect(ALL.encode(value).toString('hex')).toBe(hex);
   expect(ALL.decode(Buffer.from(hex, 'hex'))).toEqual(value);
 });
 
-test('what a message does not know is skipped, and negative numbers are read', () => {
+test('decoding skips unknown fields, reads negative numbers, and refuses a truncated message', () => {
   expect(INNER.decode(Buffer.from('52016110ffffffffffffffffff01', 'hex'))).toEqual({ size: -1 });
   expect(() => INNER.decode(Buffer.from('0a05', 'hex'))).toThrow('unexpected EOF');
 });

@@ -33,7 +33,7 @@ describe('which variant a machine runs, best first', () => {
     ['linux/arm64', ['Linux/aarch64'], ['Linux/aarch64']],
     ['linux/amd64', ['linux/x86_64', 'linux/riscv64'], ['linux/x86_64']],
     ['linux/riscv64', ['linux/riscv64', 'linux/s390x'], ['linux/riscv64']],
-  ])('%s of %j', (machine, offered, expected) => {
+  ])('a %s machine ranks the platforms %j', (machine, offered, expected) => {
     expect(best(machine, offered)).toEqual(expected);
   });
 
@@ -43,7 +43,7 @@ describe('which variant a machine runs, best first', () => {
     ['ia32', 'linux/386'],
     ['ppc64', 'linux/ppc64le'],
     ['s390x', 'linux/s390x'],
-  ])("Node's %s is %s", (arch, expected) => {
+  ])('the Node.js architecture %s maps to the platform %s', (arch, expected) => {
     expect(formatPlatform(linuxPlatform(arch))).toBe(expected);
   });
 });

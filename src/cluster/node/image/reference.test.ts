@@ -41,13 +41,13 @@ describe('names of images', () => {
     // Their short names would be other images.
     ['docker.io/localhost/x:1', 'docker.io/localhost/x:1', 'docker.io/localhost/x:1'],
     ['docker.io/a.b/x:1', 'docker.io/a.b/x:1', 'docker.io/a.b/x:1'],
-  ])('%s', (text, whole, short) => {
+  ])('%s is normalized to its full and its short form', (text, whole, short) => {
     const reference = parseImageReference(text);
     expect(formatReference(reference)).toBe(whole);
     expect(familiarReference(reference)).toBe(short);
   });
 
-  test('a tag and a digest are both kept; only without either it is "latest"', () => {
+  test('a tag and a digest are both kept, and the tag defaults to "latest" only if both are missing', () => {
     expect(parseImageReference(`redis:7@${DIGEST}`)).toEqual({
       registry: 'docker.io',
       repository: 'library/redis',
@@ -75,7 +75,7 @@ describe('names of images', () => {
     [`nginx@sha256:${'A'.repeat(64)}`, 'invalid checksum digest format'],
     [HEX, `invalid repository name (${HEX}), cannot specify 64-byte hexadecimal strings`],
     [`x/${'a'.repeat(256)}`, 'repository name must not be more than 255 characters'],
-  ])('refused in the words of the kubelet: %j', (text, reason) => {
+  ])("the invalid name %j is refused with the kubelet's message", (text, reason) => {
     expect(problemOf(text)).toBe(`couldn't parse image name ${JSON.stringify(text)}: ${reason}`);
   });
 });
@@ -104,7 +104,7 @@ describe('any name', () => {
     // Docker Hub has no repositories with one part.
     .filter(({ registry, repository }) => registry !== 'docker.io' || repository.includes('/'));
 
-  test('what is formatted is parsed to the same reference, in both forms', () => {
+  test('a reference parses back to itself from its full and its short form', () => {
     fc.assert(
       fc.property(reference, (value) => {
         expect(parseImageReference(formatReference(value))).toEqual(value);
@@ -114,7 +114,7 @@ describe('any name', () => {
     );
   });
 
-  test('every text is a reference that formats to itself, or refused with ORD_IMAGE_NAME', () => {
+  test('any string is either parsed to a stable reference or refused with ORD_IMAGE_NAME', () => {
     const piece = fc.constantFrom(
       'İ',
       '\ud800',

@@ -72,7 +72,7 @@ async function add(name: string, isLoaded = false): Promise<StoredImage> {
   return stored;
 }
 
-test('what another process loads or removes is seen at once', async () => {
+test('images that another process loads or removes are visible at once', async () => {
   expect(images.find('a')).toBeUndefined();
   const { id } = await add('a');
   expect(images.find('a')?.id).toBe(id);
@@ -82,7 +82,7 @@ test('what another process loads or removes is seen at once', async () => {
   expect(images.list()).toEqual([]);
 });
 
-test('a disk that fills takes the image that was not used for longest', async () => {
+test('under disk pressure, the least recently used image is removed', async () => {
   for (const name of ['used', 'old', 'older']) {
     await add(name);
     clock.advance(HOUR_MS);
@@ -105,14 +105,14 @@ test('a disk that fills takes the image that was not used for longest', async ()
   ]);
 });
 
-test('an image that was just pulled stays for the container that it is for', async () => {
+test('an image that was just pulled is not removed under disk pressure', async () => {
   await add('new');
   availableBytes = 0;
   expect(await images.makeRoom()).toMatchObject({ wantedBytes: 200_000, freedBytes: 0, kept: [] });
   expect(images.find('new')).toBeDefined();
 });
 
-test('what was loaded by hand stays on a full disk, and is named', async () => {
+test('under disk pressure, manually loaded images are kept and reported', async () => {
   await add('pulled');
   await add('mine', true);
   clock.advance(HOUR_MS);

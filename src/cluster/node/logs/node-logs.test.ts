@@ -35,7 +35,7 @@ async function adopted(name: string) {
   return { stateDir, directories, runtime, id, log, list };
 }
 
-test('logs of an earlier release move, stay readable where they were, and go with their pod', async () => {
+test('logs of an earlier release are moved, stay readable at the old path, and are deleted with their pod', async () => {
   const { stateDir, directories, runtime, id, log, list } = await adopted('web-0');
   const moved = join(stateDir, 'log/pods/default_web-0_u/main/0.log');
   expect([log, moved].map((path) => readFileSync(path, 'utf8'))).toEqual(['old', 'old']);
@@ -45,7 +45,7 @@ test('logs of an earlier release move, stay readable where they were, and go wit
   expect([...list('containers'), ...list('pods')]).toEqual([]);
 });
 
-test('the longest name of a pod is cut to fit that of a file', async () => {
+test('log file names are truncated to 255 characters for a long pod name', async () => {
   const { list } = await adopted('a'.repeat(253));
   expect([...list('containers'), ...list('pods')].map(({ length }) => length)).toEqual([255, 255]);
 });

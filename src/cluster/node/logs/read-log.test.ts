@@ -64,11 +64,11 @@ test.each<[string, Partial<LogOptions>, string]>([
   ['tailLines beyond the start', { tailLines: 99 }, 'one\ntwo\nthree\n'],
   ['limitBytes', { limitBytes: 5 }, 'one\nt'],
   ['since', { sinceMs: Date.UTC(2026, 0, 1, 0, 0, 2) }, 'two\nthree\n'],
-])('API-720: %s', async (_what, options, expected) => {
+])('API-720: the log is limited by the option: %s', async (_what, options, expected) => {
   await expect(read(options)).resolves.toBe(expected);
 });
 
-test('API-722: timestamps once a line', async () => {
+test('API-722: timestamps=true prefixes each line with one timestamp', async () => {
   await expect(read({ timestamps: true, tailLines: 3 })).resolves.toBe(
     '2026-01-01T00:00:02.000000002Z two\n2026-01-01T00:00:03.000000003Z three\n',
   );
@@ -81,7 +81,7 @@ test('rotated files come first, oldest first, and count for the tail', async () 
   await expect(read({ tailLines: 4 })).resolves.toBe('two\nthree\nfour\n');
 });
 
-test('API-720: what is written while the log is read is not among the last lines', async () => {
+test('API-720: tailLines excludes lines that are written while the log is read', async () => {
   const line = `2026-01-01T00:00:04Z stdout F ${'x'.repeat(1000)}\n`;
   writeFileSync(path, line.repeat(1000));
   let lines = 0;

@@ -49,7 +49,7 @@ describe('chooseRoot()', () => {
     },
   );
 
-  test('without a network what is here is used, also with policy Always', () => {
+  test('if the registry is unreachable, a local image is used even with imagePullPolicy Always', () => {
     const here = facts({ imagePullPolicy: 'Always' }, { isPresent: true, pull: 'unreachable' });
     expect(chooseRoot(here)).toEqual({ from: 'image' });
     expect(chooseRoot({ ...here, pull: 'failing' }).from).toBe('nowhere');
@@ -75,7 +75,7 @@ describe('imageUser()', () => {
     ['1001', { uid: 1001, gid: 0, name: undefined }],
     ['1001:ssl-cert', { uid: 1001, gid: 101, name: undefined }],
     ['postgres:0', { uid: 999, gid: 0, name: 'postgres' }],
-  ] as const)('%j', ([user, expected]) => {
+  ] as const)("resolves the image's USER %j to a uid and a gid", ([user, expected]) => {
     expect(imageUser(user, files)).toEqual(expected);
   });
 

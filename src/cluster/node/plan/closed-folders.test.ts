@@ -9,7 +9,7 @@ it.each([
   ['of a group of the user', { uid: 0, gid: 50, mode: 0o40775 }, true],
   ['that is closed to its own user', { uid: 1000, gid: 50, mode: 0o40577 }, false],
   ['for everybody', { uid: 0, gid: 0, mode: 0o41777 }, true],
-])('mayWrite() judges a folder %s', (_, folder, expected) => {
+])('mayWrite() decides whether the user can write to a folder %s', (_, folder, expected) => {
   expect(mayWrite(folder, user)).toBe(expected);
   expect(mayWrite(folder, { ...user, uid: 0 })).toBe(true);
 });

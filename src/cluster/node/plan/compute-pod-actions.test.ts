@@ -123,11 +123,17 @@ describe('restart policy', () => {
     ['OnFailure', 1, ['main#1']],
     ['Never', 0, []],
     ['Never', 1, []],
-  ])('%s after exit code %d starts %j', (restartPolicy, exitCode, expected) => {
-    const input = snapshot({ pod: pod({ restartPolicy }), containers: [exited('main', exitCode)] });
-    expect(started(input)).toEqual(expected);
-    expect(computePodActions(input).ending).toBe(expected.length === 0);
-  });
+  ])(
+    'with restartPolicy %s and exit code %d, the containers to start are %j',
+    (restartPolicy, exitCode, expected) => {
+      const input = snapshot({
+        pod: pod({ restartPolicy }),
+        containers: [exited('main', exitCode)],
+      });
+      expect(started(input)).toEqual(expected);
+      expect(computePodActions(input).ending).toBe(expected.length === 0);
+    },
+  );
 
   test('a pod with one container that is still running has not finished', () => {
     const input = snapshot({
@@ -163,7 +169,7 @@ describe('back-off', () => {
     expect(next?.backoff?.delayMs).toBe(20_000);
   });
 
-  test('it grows to 5 min and is forgotten after 10 min', () => {
+  test('the delay grows to 5 minutes, and is reset after 10 minutes', () => {
     const long = new Map([['main', { delayMs: 300_000, updatedAtMs: NOW - 400_000 }]]);
     const [start] = computePodActions(failing(9, long, NOW + 300_000 - 100_000)).start;
     expect(start).toBeUndefined();
@@ -179,7 +185,7 @@ describe('back-off', () => {
     expect(next(backoffs)?.backoff?.delayMs).toBe(2000);
   });
 
-  test('a failed start is tried again at its time', () => {
+  test('a failed start is retried when its delay has passed', () => {
     const failure = { reason: 'CreateContainerConfigError', message: 'no', retryAtMs: NOW + 500 };
     const startFailures = new Map([['main', failure]]);
     const actions = computePodActions(snapshot({ startFailures }));
@@ -198,11 +204,11 @@ describe('init containers', () => {
     ['a has failed', [exited('a', 1)], ['a#1']],
     ['both have succeeded', [exited('a', 0), exited('b', 0)], ['main#0']],
     ['main runs, init records gone', [view('main')], []],
-  ])('%s', (_what, containers, expected) => {
+  ])('start one at a time, before the main container: %s', (_what, containers, expected) => {
     expect(started(snapshot({ pod: pod(spec), containers }))).toEqual(expected);
   });
 
-  test('with restartPolicy Never a failed one ends the pod', () => {
+  test('with restartPolicy Never, a failed init container ends the pod', () => {
     const input = snapshot({
       pod: pod({ ...spec, restartPolicy: 'Never' }),
       containers: [exited('a', 1)],
@@ -214,14 +220,14 @@ describe('init containers', () => {
 describe('sidecars', () => {
   const spec = { initContainers: [sidecar('side', { startupProbe: {} }), container('init')] };
 
-  test('the next one waits for the startup probe', () => {
+  test("the next init container waits for the sidecar's startup probe", () => {
     const containers = [view('side')];
     expect(started(snapshot({ pod: pod(spec), containers }))).toEqual([]);
     const up = probes('side-0', { startup: true });
     expect(started(snapshot({ pod: pod(spec), containers, probes: up }))).toEqual(['init#0']);
   });
 
-  test('it is restarted beside the others, even with restartPolicy Never', () => {
+  test('an exited sidecar is restarted, even with restartPolicy Never', () => {
     const input = snapshot({
       pod: pod({ ...spec, restartPolicy: 'Never' }),
       containers: [exited('side', 0), view('main')],
@@ -229,7 +235,7 @@ describe('sidecars', () => {
     expect(started(input)).toEqual(['side#1']);
   });
 
-  test('it ends after the containers, in reverse order', () => {
+  test('are stopped after the main containers, in reverse order', () => {
     const initContainers = [sidecar('one'), sidecar('two')];
     const deleted = pod({ initContainers }, { deletionTimestamp: '2026-01-01T00:00:00Z' });
     const all = [view('one'), view('two'), view('main')];
@@ -241,7 +247,7 @@ describe('sidecars', () => {
     expect(stopped(snapshot({ pod: deleted, containers: last }))).toEqual(['one-0']);
   });
 
-  test('it is stopped once all containers have ended for good', () => {
+  test('are stopped once all main containers have ended and will not restart', () => {
     const input = snapshot({
       pod: pod({ initContainers: [sidecar('side')], restartPolicy: 'Never' }),
       containers: [view('side'), exited('main', 0)],
@@ -261,7 +267,7 @@ describe('faults', () => {
     ]);
   });
 
-  test('the grace period of the probe wins', () => {
+  test("the probe's terminationGracePeriodSeconds overrides that of the pod", () => {
     const containers = [container('main', { livenessProbe: { terminationGracePeriodSeconds: 3 } })];
     const input = snapshot({
       pod: pod({ containers }),
@@ -332,7 +338,7 @@ describe('the termination of a pod', () => {
     expect(computePodActions(snapshot({ pod: failed, sandboxes: [] })).createSandbox).toBe(false);
   });
 
-  test('the deadline of the pod wakes the worker', () => {
+  test('the pod worker is woken at activeDeadlineSeconds', () => {
     const late = {
       ...pod({ activeDeadlineSeconds: 5 }),
       status: { startTime: '2026-01-01T00:00:00Z' },
@@ -366,15 +372,18 @@ describe('restart rules', () => {
     ['Always', 'Never', [rule('Restart', 'In', 42)], 1, false],
     ['Never', 'Never', [rule('Restart', 'NotIn', 0, 1)], 2, true],
     ['Never', 'Never', [rule('Restart', 'NotIn', 0, 1)], 1, false],
-  ])('pod %s, container %s, %j, exit code %i: %s', (ofPod, own, rules, code, restarts) => {
-    const one = container('one', { restartPolicy: own, restartPolicyRules: rules } as never);
-    for (const place of ['containers', 'initContainers']) {
-      const given = pod({ restartPolicy: ofPod, [place]: [one] } as never);
-      const input = snapshot({ pod: given, containers: [exited('one', code)] });
-      expect(started(input)).toEqual(restarts ? ['one#1'] : []);
-      expect(computePodActions(input).ending).toBe(!restarts);
-    }
-  });
+  ])(
+    'with pod policy %s, container policy %s, rules %j and exit code %i, the container restarts: %s',
+    (ofPod, own, rules, code, restarts) => {
+      const one = container('one', { restartPolicy: own, restartPolicyRules: rules } as never);
+      for (const place of ['containers', 'initContainers']) {
+        const given = pod({ restartPolicy: ofPod, [place]: [one] } as never);
+        const input = snapshot({ pod: given, containers: [exited('one', code)] });
+        expect(started(input)).toEqual(restarts ? ['one#1'] : []);
+        expect(computePodActions(input).ending).toBe(!restarts);
+      }
+    },
+  );
 
   test('RestartAllContainers stops the others, and starts again from the init containers', () => {
     const restartPolicyRules = [rule('RestartAllContainers', 'In', 88)];

@@ -73,7 +73,7 @@ describe('a pod that is new to the node', () => {
     expect(asked).toEqual(['web-0']);
   });
 
-  test('that is refused fails, says why and starts nothing', () => {
+  test('that is not admitted fails with the reason, and starts no container', () => {
     const { told, status, actions } = decidePod(view({ grant, admit: () => refusal }, []));
     expect(told).toEqual([{ type: 'Warning', ...refusal }]);
     expect(status).toMatchObject({ phase: 'Failed', ...refusal });
@@ -98,7 +98,7 @@ describe('a pod that asks for more while it runs', () => {
     expect(decision.pod.spec?.containers[0]?.resources).toEqual({ requests: { cpu: '2' } });
   });
 
-  test('keeps what it has while there is no capacity, is reported once, and asks again', () => {
+  test('keeps its old resources while the node lacks capacity, gets one ResizeDeferred event, and retries', () => {
     const refusal = { reason: 'Deferred', message: 'later' };
     const first = decidePod(view({ ...asked, admitResize: () => refusal }));
     expect(first.pod.spec?.containers[0]?.resources).toEqual({ requests: { cpu: '1' } });

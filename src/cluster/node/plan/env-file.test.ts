@@ -17,9 +17,11 @@ test.each([
   ['NONE', ''],
   ['LAST', '$HOME "\\n"'],
   ['lines', undefined],
-])('%s is %j', (key, value) => expect(envFileValue(FILE, key)).toBe(value));
+])('the variable %s of an env file has the value %j', (key, value) =>
+  expect(envFileValue(FILE, key)).toBe(value),
+);
 
 test.each(['A=b', 'A = "b"', "A ='b'", "A= 'b'", "A='b'c", "A='b'#c", "A='b", 'A', "='b'"])(
-  'a shell would read %s in another way, so it is refused',
+  'the env file line %s is refused, because a shell would read it differently',
   (line) => expect(() => envFileValue(`\n${line}\nB='c'`, 'B')).toThrow('at line 2'),
 );

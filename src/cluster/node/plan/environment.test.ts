@@ -130,7 +130,7 @@ describe('containerEnvironment()', () => {
     expect(all).toEqual({ A: 'own', B: 'b', P_KEY: 'hidden', WEB_SERVICE_HOST: '10.96.0.9' });
   });
 
-  test('$(NAME) sees what was defined before it, and services', () => {
+  test('$(NAME) expands earlier variables and Service variables, but not later ones', () => {
     const all = environment({
       env: [
         { name: 'EARLY', value: '$(LATE)' },
@@ -161,7 +161,7 @@ describe('containerEnvironment()', () => {
       [{ name: 'X', valueFrom: { configMapKeyRef: { name: 'cm', key: 'k' } } }],
       "couldn't find key k in ConfigMap shop/cm",
     ],
-  ])('%s: says what is missing', (_what, env, message) => {
+  ])('%s: the error names the missing reference', (_what, env, message) => {
     expect(() => environment({ env })).toThrow(message);
   });
 
@@ -207,7 +207,7 @@ describe('fileKeyRef', () => {
     }).get('A');
   };
 
-  test('a variable comes from a file that the pod has made', () => {
+  test('a variable is read from an env file in a volume of the pod', () => {
     expect(fromFile({})).toBe('t');
     expect(fromFile({ key: 'OTHER', optional: true })).toBeUndefined();
     expect(fromFile({ path: 'none.env', optional: true })).toBeUndefined();
@@ -217,7 +217,7 @@ describe('fileKeyRef', () => {
     [{ key: 'OTHER' }, 'environment variable key "OTHER" not found in file "made.env"'],
     [{ path: 'none.env' }, 'volume "shared" has no file "none.env"'],
     [{ path: 'bad.env', optional: true }, 'file "bad.env" of volume "shared": invalid'],
-  ])('%j holds the container back', (selector, message) => {
+  ])('the reference %j fails with an error that names the file', (selector, message) => {
     expect(() => fromFile(selector)).toThrow(message);
   });
 });
@@ -231,7 +231,7 @@ describe('containerUser()', () => {
       defaults,
     );
 
-  test('the container wins over the pod; groups are those of the pod', () => {
+  test("the container's runAsUser overrides the pod's, and supplemental groups come from the pod", () => {
     expect(user({ runAsUser: 1, fsGroup: 7, supplementalGroups: [8] }, { runAsUser: 999 })).toEqual(
       {
         uid: 999,
@@ -268,7 +268,7 @@ describe('DNS', () => {
     });
   });
 
-  test('`search .` means no domain, and a final dot says nothing', () => {
+  test('parseResolvConf() treats `search .` as no domain, and drops trailing dots', () => {
     expect(parseResolvConf('search .\n').searches).toEqual([]);
     expect(parseResolvConf('search lan. corp\n').searches).toEqual(['lan', 'corp']);
   });
@@ -319,7 +319,7 @@ describe('admitPod()', () => {
     ['host port taken', asking('0', 80), [asking('0', 80)], 'NodePorts'],
     ['a program for Windows', { ...pod, spec: windows }, [], 'PodOSNotSupported'],
     ['another host port', asking('0', 80), [asking('0', 81)], undefined],
-  ])('%s', (_what, one, others, reason) => {
+  ])('gives the expected result for the case: %s', (_what, one, others, reason) => {
     expect(admitPod(one, others, allocatable)?.reason).toBe(reason);
   });
 

@@ -37,6 +37,6 @@ test.each([
   },
 );
 
-test('a file system that does not tell its size is not full', () => {
+test('a file system that reports no size does not count as full', () => {
   expect(bytesToFree({ capacityBytes: 0, availableBytes: 0 })).toBe(0);
 });

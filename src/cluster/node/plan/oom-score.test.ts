@@ -16,10 +16,13 @@ test.for([
   ['Burstable', '1Gi', 900],
   ['Burstable', undefined, 999],
   ['Burstable', '10Gi', 3],
-] as const)('%s with %s: %i', ([qos, memory, expected]) => {
-  expect(score(qos, memory)).toBe(expected);
-});
+] as const)(
+  'a %s pod with the memory request %s has oom_score_adj %i',
+  ([qos, memory, expected]) => {
+    expect(score(qos, memory)).toBe(expected);
+  },
+);
 
-test('what is critical for its node is protected', () => {
+test('a node-critical pod has oom_score_adj -997', () => {
   expect(score('BestEffort', undefined, 2_000_001_000)).toBe(-997);
 });

@@ -98,7 +98,7 @@ describe('phase', () => {
     ],
     ['verdict', { verdict: { reason: 'OutOfcpu', message: 'm' } }, 'Failed'],
     ['final phase stays', { previous: { phase: 'Failed' }, containers: [view('main')] }, 'Failed'],
-  ])('%s', (_what, input, phase) => {
+  ])('is derived from the container states: %s', (_what, input, phase) => {
     expect(status(input).phase).toBe(phase);
   });
 });
@@ -142,7 +142,7 @@ describe('container states', () => {
     expect(shown?.lastState?.terminated?.exitCode).toBe(1);
   });
 
-  test('a start that failed shows why', () => {
+  test('a container that failed to start has the reason in its state', () => {
     const failure = {
       reason: 'CreateContainerConfigError',
       message: 'no such thing',
@@ -176,7 +176,7 @@ describe('container states', () => {
     });
   });
 
-  test('a startup probe holds back started and ready, a readiness probe ready', () => {
+  test('started waits for the startup probe, and ready also waits for the readiness probe', () => {
     const results = { startup: undefined, liveness: undefined, readiness: undefined };
     const probed = pod({ containers: [{ name: 'main', startupProbe: {}, readinessProbe: {} }] });
     const containers = [view('main')];
@@ -226,7 +226,7 @@ describe('conditions', () => {
     expect(condition(changed, 'Ready')?.lastTransitionTime).toBe('2026-01-01T12:00:00Z');
   });
 
-  test('Initialized names what is missing', () => {
+  test('Initialized=False names the incomplete init containers', () => {
     const withInit = pod({ initContainers: [{ name: 'a' }, { name: 'b' }] });
     const containers = [exited('a', 0), view('b')];
     expect(condition(status({ pod: withInit, containers }), 'Initialized')).toMatchObject({
@@ -240,7 +240,7 @@ describe('conditions', () => {
     );
   });
 
-  test('readiness gates hold back Ready only', () => {
+  test('readiness gates affect only the Ready condition', () => {
     const gated = pod({ readinessGates: [{ conditionType: 'x.y/gate' }] });
     const containers = [view('main')];
     const one = status({ pod: gated, containers });

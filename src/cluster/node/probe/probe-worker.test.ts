@@ -53,7 +53,7 @@ async function runWorker(
 }
 
 describe('ProbeWorker', () => {
-  test('does not wait for a start that lies ahead since the clock was put back', async () => {
+  test("waits only initialDelaySeconds if the container's start time is in the future after a clock change", async () => {
     const run = { answers: [true], seconds: 4, startedAtMs: 3600_000 };
     const log = await runWorker('liveness', { initialDelaySeconds: 3, periodSeconds: 9 }, run);
     expect(log).toEqual(['3 ok', '3 => success']);
@@ -69,7 +69,7 @@ describe('ProbeWorker', () => {
     ]);
   });
 
-  test('failureThreshold failures in a row make a failure', async () => {
+  test('reports a failure after failureThreshold consecutive failures', async () => {
     const probe = { periodSeconds: 1, failureThreshold: 2 };
     const answers = [true, false, true, false, false];
     await expect(runWorker('readiness', probe, { answers, seconds: 4 })).resolves.toEqual([
@@ -83,7 +83,7 @@ describe('ProbeWorker', () => {
     ]);
   });
 
-  test('successThreshold successes in a row make it ready again', async () => {
+  test('reports success again after successThreshold consecutive successes', async () => {
     const probe = { periodSeconds: 1, failureThreshold: 1, successThreshold: 2 };
     const answers = [false, true, true];
     await expect(runWorker('readiness', probe, { answers, seconds: 2 })).resolves.toEqual([
@@ -95,7 +95,7 @@ describe('ProbeWorker', () => {
     ]);
   });
 
-  test('a container that was never ready is looked at more often, silently', async () => {
+  test('a container that has never been ready is probed more often than periodSeconds', async () => {
     const probe = { periodSeconds: 2, failureThreshold: 1 };
     const answers = [false, false, false, false, false, true, false];
     await expect(runWorker('readiness', probe, { answers, seconds: 6 })).resolves.toEqual([
@@ -113,7 +113,7 @@ describe('ProbeWorker', () => {
     ]);
   });
 
-  test('a startup probe ends with its result, a liveness probe with its failure', async () => {
+  test('a startup probe stops after its first result, and a liveness probe after its failure', async () => {
     const probe = { periodSeconds: 1, failureThreshold: 1 };
     await expect(runWorker('startup', probe, { answers: [true], seconds: 5 })).resolves.toEqual([
       '0 ok',

@@ -63,14 +63,14 @@ describe('httpGet', () => {
     [399, true],
     [400, false],
     [503, false],
-  ])('status %d: success %s', async (status, success) => {
+  ])('the status %d counts as success: %s', async (status, success) => {
     const port = await listen(server(status));
     const outcome = await run({ httpGet: { port, path: '/healthz' } });
     expect(outcome.success).toBe(success);
     if (!success) expect(outcome.output).toBe(`HTTP probe failed with statuscode: ${status}`);
   });
 
-  test('sends the headers asked for and names itself', async () => {
+  test("sends the probe's httpHeaders and the User-Agent kube-probe", async () => {
     let seen: Record<string, unknown> = {};
     const port = await listen(
       createHttpServer((request, response) => {
@@ -102,7 +102,7 @@ describe('httpGet', () => {
     });
   });
 
-  test('a refused connection and a silent server fail in words of Go', async () => {
+  test('a refused connection and a timeout fail with the error messages of Go', async () => {
     const closed = await listen(server(200));
     await new Promise((resolve) => servers.pop()?.close(resolve));
     await expect(run({ httpGet: { port: closed } })).resolves.toEqual({
@@ -116,7 +116,7 @@ describe('httpGet', () => {
     expect(outcome.output).toContain('context deadline exceeded');
   });
 
-  test('a server that talks TLS is no plain one', async () => {
+  test('a plain HTTP probe of a TLS server fails', async () => {
     const port = await listen(createSecureServer() as unknown as Server);
     await expect(run({ httpGet: { port } })).resolves.toMatchObject({ success: false });
   });

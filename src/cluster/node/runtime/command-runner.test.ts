@@ -7,6 +7,9 @@ it.each([
   ['a folder of the PATH is closed to us', 'tool', 'EACCES', true],
   ['it is there and may not be run', '/opt/tool', 'EACCES', false],
   ['there is no memory', 'tool', 'ENOMEM', false],
-])('%s', (_case, command, code, missing) => {
-  expect(isNotInstalled(command, Object.assign(new Error(code), { code }))).toBe(missing);
-});
+])(
+  'isNotInstalled() tells a missing tool from other spawn errors: %s',
+  (_case, command, code, missing) => {
+    expect(isNotInstalled(command, Object.assign(new Error(code), { code }))).toBe(missing);
+  },
+);

@@ -15,7 +15,7 @@ function detailsOf(ofGroup: Record<string, string>) {
   return containerDetails(container, (path) => files[path] ?? '');
 }
 
-test('without cgroups the processes are added up', () => {
+test("without cgroups, a container's usage is the sum over its processes", () => {
   expect(detailsOf({})).toEqual({
     processes: 2,
     anonymousBytes: 6144,

@@ -33,7 +33,7 @@ describe('ContainerLog', () => {
   const text = (suffix = '') => readFileSync(join(dir, `logs/0.log${suffix}`), 'utf8');
   const stamp = '2026-01-02T03:04:05.678000000Z';
 
-  test('whole lines in CRI format; an unfinished line waits for its end', () => {
+  test('writes complete lines in the CRI format, and holds back an unfinished line', () => {
     const log = open();
     write('out', 'one\ntw');
     write('err', 'bad\n');
@@ -45,7 +45,7 @@ describe('ContainerLog', () => {
     log.close();
   });
 
-  test('at the end the unfinished line is a part, and the raw files go', async () => {
+  test('finish() writes an unfinished line as partial, and removes the raw output files', async () => {
     const log = open();
     write('out', 'tail');
     await log.finish();
@@ -66,7 +66,7 @@ describe('ContainerLog', () => {
     expect(text().match(/ stdout F y\n/g)).toHaveLength(100_000);
   });
 
-  test('bytes that are no text stay as they are', async () => {
+  test('bytes that are not valid text are written unchanged', async () => {
     const log = open();
     const bytes = Buffer.from([0xff, 0, 0xc3, 0x28, 0xe2, 0x82, 0x0d]);
     appendFileSync(join(dir, 'out'), Buffer.concat([bytes, Buffer.from('\n')]));
@@ -83,7 +83,7 @@ describe('ContainerLog', () => {
     log.close();
   });
 
-  test('an agent that was killed before the checkpoint loses and doubles no line', () => {
+  test('no line is lost or duplicated if the kubelet is killed before the checkpoint', () => {
     const killed = open();
     write('out', 'one\n');
     killed.pump();
@@ -126,7 +126,7 @@ describe('ContainerLog', () => {
     again.close();
   });
 
-  test('gives disk space of consumed output back', async (context) => {
+  test('frees the disk space of raw output that was already read', async (context) => {
     skipWithout(context, ['fallocate']);
     const log = open();
     const file = join(dir, 'out');
@@ -137,7 +137,7 @@ describe('ContainerLog', () => {
     log.close();
   });
 
-  test('listeners get output from now on, unfinished lines at once and nothing twice', () => {
+  test('subscribers receive new output exactly once, including unfinished lines', () => {
     const log = open();
     write('out', 'before\n');
     log.pump();

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { applyLatestOnly } from './latest-in-turn.ts';
 
-test('values are applied one after the other; what was overtaken is skipped', async () => {
+test('applyLatestOnly() applies values one at a time, and skips superseded ones', async () => {
   const log: string[] = [];
   const ends: (() => void)[] = [];
   const set = applyLatestOnly((value: number) => {

@@ -40,7 +40,7 @@ test('resolve() follows links as the container would, not as the host', () => {
   expect(() => view.resolve('/loop/x')).toThrow('too many symbolic links');
 });
 
-test('hostPath() prefers what was changed', () => {
+test('hostPath() prefers the file in the writable layer', () => {
   expect(view.hostPath('/etc/passwd')).toBe(lower('etc/passwd'));
   view.placeFile('/etc/passwd', 'mine');
   expect(view.hostPath('/etc/passwd')).toBe(upper('etc/passwd'));
@@ -55,7 +55,7 @@ test('placeFile() replaces a link, keeps modes of directories, refuses read-only
   expect(view.placeFile('/ro/file', '')).toBe(false);
 });
 
-test('ensureMountPoint() makes what is missing in the layer that is on top there', () => {
+test('ensureMountPoint() creates a missing mount point in the topmost layer for that path', () => {
   view.ensureMountPoint('/run/secrets/kubernetes.io', 'directory');
   expect(statSync(join(dir, 'run/secrets/kubernetes.io')).isDirectory()).toBe(true);
   view.ensureMountPoint('/var/lib/file', 'file');

@@ -26,7 +26,7 @@ afterEach(() => rmSync(dir, { recursive: true }));
 
 const sh = (script: string) => runner.run(['sh', '-c', script]);
 
-test('output, errors and exit code are those of the command', async () => {
+test('returns the stdout, stderr and exit code of the command', async () => {
   expect(await runner.run(['printf', '%s|', "it's", 'a\nb', '$HOME *'])).toEqual({
     exitCode: 0,
     stdout: "it's|a\nb|$HOME *|",
@@ -43,7 +43,7 @@ test('output, errors and exit code are those of the command', async () => {
   expect(started.length).toBe(1);
 });
 
-test('commands run beside each other', async () => {
+test('commands run concurrently', async () => {
   const fifo = join(dir, 'fifo');
   await runner.run(['mkfifo', fifo]);
   const [read] = await Promise.all([
@@ -53,7 +53,7 @@ test('commands run beside each other', async () => {
   expect(read.stdout).toBe('hello\n');
 });
 
-test('a program that is started keeps running when it is ready', async () => {
+test('a started program keeps running after it has signalled readiness', async () => {
   const fifo = join(dir, 'fifo');
   await runner.run(['mkfifo', fifo]);
   const script = 'exec 4>&-; read -r line <"$1"; echo "$line" >"$1"';
@@ -67,7 +67,7 @@ test('a program that is started keeps running when it is ready', async () => {
   expect(started.length).toBe(1);
 });
 
-test('a shell that was killed is followed by another one', async () => {
+test('a shell that was killed is replaced by a new one', async () => {
   await sh('true');
   started[0]?.kill('SIGSTOP'); // so that it begins nothing
   const waiting = sh('true');
@@ -77,7 +77,7 @@ test('a shell that was killed is followed by another one', async () => {
   expect(started.length).toBe(2);
 });
 
-test('a command that has begun outlives its shell', async () => {
+test('a running command completes even if its shell is killed', async () => {
   const [begun, end] = [join(dir, 'begun'), join(dir, 'end')];
   await runner.run(['mkfifo', begun, end]);
   const waiting = runner.run(['sh', '-c', 'echo >"$1"; cat "$2"', 'sh', begun, end]);

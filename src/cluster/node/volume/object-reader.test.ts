@@ -5,7 +5,7 @@ import { ManualClock } from '../../../core/base/manual-clock.ts';
 import type { Client, ObjectName } from '../../../core/client/client.ts';
 import { createObjectReader } from './object-reader.ts';
 
-test('pods of a namespace share one reading of the CA, unless it was missing', async () => {
+test('kube-root-ca.crt is cached per namespace, unless it was not found', async () => {
   const asked: string[] = [];
   const get = async ({ namespace, name }: ObjectName) => {
     asked.push(`${namespace}/${name}`);

@@ -31,9 +31,12 @@ test.for([
   { growsMountedExt4: false, hasXfs: true, mib: 512, name: 'xfs' },
   { growsMountedExt4: false, hasXfs: true, mib: 64, name: 'ext4' },
   { growsMountedExt4: false, hasXfs: false, mib: 512, name: 'ext4' },
-])('$mib MiB with $growsMountedExt4 and $hasXfs: $name', ({ mib, name, ...tools }) => {
-  expect(chooseFormat(mib * MIB, tools)).toBe(name);
-});
+])(
+  'a disk of $mib MiB (online ext4 resize: $growsMountedExt4, XFS available: $hasXfs) is formatted as $name',
+  ({ mib, name, ...tools }) => {
+    expect(chooseFormat(mib * MIB, tools)).toBe(name);
+  },
+);
 
 describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
   const root = mkdtempSync(join(tmpdir(), 'ordinal-disks-'));
@@ -124,7 +127,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     for (const one of [path, other]) await disks.remove(one);
   });
 
-  test('ext4 grows: at once, or when it is mounted the next time', async () => {
+  test('is expanded while mounted or at the next mount, with ext4', async () => {
     const path = join(root, 'b');
     await disks.create(path, 16 * MIB);
     await disks.attach(path, 'ext4', 'one');
@@ -215,7 +218,7 @@ describe.skipIf(!volumeSizes)('a volume with a disk of its own', () => {
     },
   );
 
-  test('a raw one is a device that grows while it is open, and goes with its last pod', async () => {
+  test('in block mode is a device that can be expanded while open, and is detached with its last pod', async () => {
     const path = join(root, 'h');
     await disks.createRaw(path, 16 * MIB);
     const user = { podUid: 'one', readOnly: false };

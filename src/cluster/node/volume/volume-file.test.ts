@@ -13,7 +13,7 @@ writeFileSync(join(volume, 'sub', 'env'), 'text');
 symlinkSync('sub/env', join(volume, 'inside'));
 symlinkSync('../secret', join(volume, 'outside'));
 
-test('files of the volume are read, also by links; what is elsewhere is not', async () => {
+test('readVolumeFile() reads files and symlinks inside the volume, and refuses symlinks that lead outside', async () => {
   expect(await readVolumeFile(volume, 'sub/env')).toBe('text');
   expect(await readVolumeFile(volume, 'inside')).toBe('text');
   expect(await readVolumeFile(volume, 'absent')).toBeUndefined();

@@ -120,7 +120,7 @@ async function mount(pod: Pod, running = false): Promise<string> {
 const modeOf = (path: string) => statSync(path).mode & 0o7777;
 
 describe('volumes made of objects', () => {
-  test('a config map becomes files with its mode, behind ..data', async () => {
+  test('the keys of a ConfigMap become files with defaultMode, symlinked through ..data', async () => {
     objects.configMap = { data: { colour: 'blue' }, binaryData: { blob: 'AAE=' } };
     const path = await mount(podWith({ configMap: { name: 'x', defaultMode: 0o400 } }));
     expect(readFileSync(join(path, 'colour'), 'utf8')).toBe('blue');
@@ -199,27 +199,30 @@ describe('volumes made of objects', () => {
     { users: [USER, undefined], mode: 0o644 },
     { users: [USER, undefined], fsGroup: GROUP, mode: 0o640 },
     { users: [USER], fsGroup: GROUP, mode: 0o640, owner: USER },
-  ])('a token is for the user of all containers, and fsGroup: %o', async (expected) => {
-    objects.configMap = { data: { key: 'value' } };
-    const { users, podUser, fsGroup, mode, owner } = expected;
-    const containers = users.map((user, index) => ({ name: `c${index}`, ...asUser(user) }));
-    const { securityContext } = asUser(podUser);
-    const group = fsGroup === undefined ? {} : { fsGroup };
-    const spec = { containers, securityContext: { ...securityContext, ...group } };
-    const sources = [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'x' } }];
-    const path = await mount(podWith({ projected: { sources, defaultMode: 0o644 } }, spec));
-    expect(modeOf(join(path, 'token'))).toBe(mode);
-    const { uid, gid } = statSync(join(path, 'token'));
-    const own = statSync(directory);
-    expect(uid).toBe(isRoot ? (owner ?? own.uid) : own.uid);
-    expect(gid).toBe(fsGroup ?? own.gid);
-    expect(modeOf(join(path, 'key'))).toBe(0o644);
-    expect(statSync(join(path, 'key')).uid).toBe(own.uid);
-  });
+  ])(
+    "the owner and mode of a token file follow the containers' runAsUser and fsGroup: %o",
+    async (expected) => {
+      objects.configMap = { data: { key: 'value' } };
+      const { users, podUser, fsGroup, mode, owner } = expected;
+      const containers = users.map((user, index) => ({ name: `c${index}`, ...asUser(user) }));
+      const { securityContext } = asUser(podUser);
+      const group = fsGroup === undefined ? {} : { fsGroup };
+      const spec = { containers, securityContext: { ...securityContext, ...group } };
+      const sources = [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'x' } }];
+      const path = await mount(podWith({ projected: { sources, defaultMode: 0o644 } }, spec));
+      expect(modeOf(join(path, 'token'))).toBe(mode);
+      const { uid, gid } = statSync(join(path, 'token'));
+      const own = statSync(directory);
+      expect(uid).toBe(isRoot ? (owner ?? own.uid) : own.uid);
+      expect(gid).toBe(fsGroup ?? own.gid);
+      expect(modeOf(join(path, 'key'))).toBe(0o644);
+      expect(statSync(join(path, 'key')).uid).toBe(own.uid);
+    },
+  );
 });
 
 describe('directories', () => {
-  test('emptyDir is open to all, survives a refresh and goes with the pod', async () => {
+  test('an emptyDir is world-writable, survives a refresh and is deleted with its pod', async () => {
     const pod = podWith({ emptyDir: {} });
     const path = await mount(pod);
     expect(modeOf(path)).toBe(0o777);
@@ -230,7 +233,7 @@ describe('directories', () => {
     expect(existsSync(path)).toBe(false);
   });
 
-  test('fsGroup owns the volume and what is made in it', async () => {
+  test('fsGroup owns the volume and the files that are created in it', async () => {
     const securityContext = { fsGroup: GROUP };
     const path = await mount(podWith({ emptyDir: {} }, { securityContext }));
     expect(statSync(path).gid).toBe(GROUP);
@@ -242,14 +245,14 @@ describe('directories', () => {
   test.each([
     ['Directory', 'is not a directory'],
     ['File', 'is not a file'],
-  ])('hostPath of type %s must be there', async (type, why) => {
+  ])('a hostPath of type %s fails to mount if the path does not exist', async (type, why) => {
     const path = join(directory, 'absent');
     await expect(mount(podWith({ hostPath: { path, type } }))).rejects.toThrow(
       `hostPath type check failed: ${path} ${why}`,
     );
   });
 
-  test('hostPath DirectoryOrCreate makes it; unmount leaves it', async () => {
+  test('a hostPath of type DirectoryOrCreate is created, and is kept after the unmount', async () => {
     const path = join(directory, 'host');
     await expect(mount(podWith({ hostPath: { path, type: 'DirectoryOrCreate' } }))).resolves.toBe(
       path,
@@ -284,7 +287,7 @@ describe('claims', () => {
     expect(existsSync(join(path, 'row'))).toBe(true);
   });
 
-  test('OnRootMismatch and refreshes leave files alone', async () => {
+  test('file modes are not changed by a remount with OnRootMismatch, or by a refresh', async () => {
     const path = join(directory, 'pv');
     objects.claim = bound;
     objects.volume = { spec: { local: { path } } };

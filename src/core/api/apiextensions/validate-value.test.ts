@@ -67,7 +67,7 @@ describe('API-1005: values', () => {
         '<nil>: Invalid value: "": "a" must validate all the schemas (allOf). None validated',
       ],
     ],
-  ])('%j: %j', (schema, value, expected) => {
+  ])("validation against the schema %j gives the expected errors for %j", (schema, value, expected) => {
     expect(causes(schema, value)).toEqual(expected);
   }); // prettier-ignore
 
@@ -91,7 +91,7 @@ describe('API-1005: values', () => {
   });
 });
 
-test('API-1003: pruning changes nothing that is known, and is the same object then', () => {
+test('API-1003: pruning drops unknown fields, and returns the same object if there are none', () => {
   const schema: Schema = {
     type: 'object',
     properties: { list: { type: 'array', items: { type: 'object', properties: { a: {} } } } },
@@ -116,7 +116,7 @@ test('API-1004: defaults fill absent fields at any depth, and a complete object 
   expect(withDefaults(full, schema)).toBe(full);
 });
 
-test('API-209: versions in the order of preference', () => {
+test('API-209: version names are sorted by Kubernetes version priority', () => {
   const names = ['v1alpha1', 'foo', 'v2', 'v1', 'v1beta2', 'v10', 'v2beta1'];
   expect(names.sort(byVersionPriority)).toEqual([
     'v10', 'v2', 'v1', 'v2beta1', 'v1beta2', 'v1alpha1', 'foo',
@@ -159,7 +159,7 @@ describe('API-801: JSON paths', () => {
     ['.spec.none', []],
     ['.spec[', undefined],
     [`.spec[?(${'""'.repeat(40)}`, undefined],
-  ])('%s', (path, expected) => {
+  ])('the path %s selects the expected values, or is rejected if malformed', (path, expected) => {
     expect(evaluateJsonPath(path, value)).toEqual(expected);
   });
 });

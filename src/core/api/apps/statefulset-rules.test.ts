@@ -40,7 +40,7 @@ describe('defaults of StatefulSets', () => {
     expect(object.spec).not.toHaveProperty('ordinals');
   });
 
-  test('SS-702: with the gate maxUnavailable is 1', () => {
+  test('SS-702: with the MaxUnavailableStatefulSet feature gate, maxUnavailable defaults to 1', () => {
     const { object } = made({}, GATE);
     expect(object.spec?.updateStrategy?.rollingUpdate).toEqual({ partition: 0, maxUnavailable: 1 });
   });
@@ -120,7 +120,7 @@ describe('defaults of StatefulSets', () => {
 });
 
 describe('validation of new StatefulSets', () => {
-  test('SS-711: the name is a label; dots have a message of their own', () => {
+  test('SS-711: the name must be a DNS label, and a name with dots gets a specific error', () => {
     const named = (name: string) => create(SETS, { ...base(), metadata: { name } }).errors;
     expect(named('a.b')).toEqual(['metadata.name: Invalid value: "a.b": must not contain dots']);
     expect(named('a'.repeat(63))).toEqual([]);
@@ -174,23 +174,29 @@ describe('validation of new StatefulSets', () => {
     [99, []],
     ['100%', []],
     ['1%', []],
-  ])('SS-716: maxUnavailable %s', (maxUnavailable, expected) => {
-    const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable } };
-    const path = 'spec.updateStrategy.rollingUpdate.maxUnavailable';
-    expect(errorsOf({ updateStrategy }, GATE)).toEqual(
-      expected.map((message) => `${path}: ${message}`),
-    );
-  });
+  ])(
+    'SS-716: maxUnavailable %s is accepted only if it is positive and at most 100 percent',
+    (maxUnavailable, expected) => {
+      const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable } };
+      const path = 'spec.updateStrategy.rollingUpdate.maxUnavailable';
+      expect(errorsOf({ updateStrategy }, GATE)).toEqual(
+        expected.map((message) => `${path}: ${message}`),
+      );
+    },
+  );
 
-  test.each(['x', '5', '-1%', '1.5%', '%', ''])('SS-716: maxUnavailable of the text %j', (text) => {
-    const rollingUpdate = { maxUnavailable: text };
-    const [first] = errorsOf({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }, GATE);
-    expect(first).toMatch(
-      `spec.updateStrategy.rollingUpdate.maxUnavailable: Invalid value: ${JSON.stringify(text)}: `,
-    );
-  });
+  test.each(['x', '5', '-1%', '1.5%', '%', ''])(
+    'SS-716: the malformed maxUnavailable string %j is refused',
+    (text) => {
+      const rollingUpdate = { maxUnavailable: text };
+      const [first] = errorsOf({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } }, GATE);
+      expect(first).toMatch(
+        `spec.updateStrategy.rollingUpdate.maxUnavailable: Invalid value: ${JSON.stringify(text)}: `,
+      );
+    },
+  );
 
-  test('SS-715, SS-719: numbers are not negative, in order', () => {
+  test('SS-715, SS-719: negative partition, replicas, minReadySeconds and ordinals.start are reported in that order', () => {
     const spec = {
       replicas: -2,
       minReadySeconds: -3,
@@ -224,7 +230,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-718: access modes and a size are required, ReadWriteOncePod stands alone', () => {
+  test('SS-718: a claim template needs access modes and a size, and ReadWriteOncePod excludes other modes', () => {
     const at = 'spec.volumeClaimTemplates[0].spec';
     const empty = { ...claim(), spec: {} };
     expect(errorsOf({ volumeClaimTemplates: [empty] })).toEqual([
@@ -262,7 +268,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-721: a selector that cannot be used hides the template', () => {
+  test('SS-721: the pod template is not validated if the selector is invalid', () => {
     const selector = { matchExpressions: [{ key: 'app', operator: 'In' }] };
     expect(errorsOf({ selector, template: {} })).toEqual([
       'spec.selector.matchExpressions[0].values: Required value: ' +
@@ -279,7 +285,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-723: claim volumes can be mounted; hostname and subdomain are not looked at', () => {
+  test("SS-723: containers may mount claim templates, and the template's hostname and subdomain are not validated", () => {
     const template = (mount: string) => ({
       metadata: { labels: { app: 'web' } },
       spec: {
@@ -297,7 +303,7 @@ describe('validation of new StatefulSets', () => {
     ]);
   });
 
-  test('SS-723: labels of the template are checked twice', () => {
+  test('SS-723: an invalid template label gives two errors, and an invalid template annotation is refused', () => {
     const template = {
       metadata: { labels: { app: 'web', b: 'not ok' } },
       spec: { containers: [{ name: 'c', image: 'i' }] },
@@ -386,7 +392,7 @@ describe('updates of StatefulSets', () => {
     expect(object.metadata.generation).toBe(1);
   });
 
-  test('SS-733: a wrong serviceName and template that are stored do not block a change', () => {
+  test('SS-733: an invalid serviceName or template that is already stored does not block an update', () => {
     const { errors } = update<StatefulSet>(SETS, base(), (set) => (set.spec!.replicas = 2), {
       old: (set) => {
         set.spec!.serviceName = 'Bad.Name';

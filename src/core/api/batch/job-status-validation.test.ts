@@ -22,7 +22,7 @@ function faults(status: JobStatus, old: JobStatus = {}, spec: Partial<JobSpec> =
 }
 
 describe('the status of a job', () => {
-  test('API-314: a job ends with its criteria met, its times and no pods left', () => {
+  test('API-314: a finished Job needs its prerequisite condition, its timestamps and no active pods', () => {
     expect(faults(complete)).toEqual([]);
     expect(faults({ conditions: true_('Complete') })).toEqual([
       'status.completionTime: Required value: completionTime is required for Complete jobs',
@@ -37,7 +37,7 @@ describe('the status of a job', () => {
     ]);
   });
 
-  test('API-314: indexes are those of an indexed job', () => {
+  test('API-314: index lists must be valid and in range, and are allowed only for an Indexed Job', () => {
     expect(faults({ completedIndexes: '0-9' }, {}, { completionMode: 'Indexed' })).toEqual([
       'status.completedIndexes: Invalid value: "0-9": error parsing completedIndexes: ' +
         'too large index: "9"',
@@ -79,7 +79,7 @@ describe('the status of a job', () => {
     expect(faults({ ...odd, succeeded: 1 }, odd)).toEqual([]);
   });
 
-  test('API-314: no more pods are ready than active', () => {
+  test('API-314: status.ready cannot exceed status.active', () => {
     expect(faults({ active: 1, ready: 2 })).toEqual([
       'status.ready: Invalid value: 2: cannot set more ready pods than active',
     ]);

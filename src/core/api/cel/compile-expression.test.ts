@@ -87,7 +87,7 @@ describe('API-1010: functions of Kubernetes', () => {
     'has(self.name) ? self.name == "n" : true',
     'self.?name.orValue("none") == "none"',
     'timestamp("2020-01-01T00:00:00Z").getFullYear() == 2020',
-  ])('%s', (text) => {
+  ])('the expression %s evaluates to true', (text) => {
     expect(valueOf(text)).toBe(true);
   });
 });
@@ -199,9 +199,12 @@ describe('API-1010: faults', () => {
       "1:11: found no matching overload for '_==_' applied to '(string, null)'",
     ],
     ['math.abs(1)', "1:1: undeclared reference to 'math' (in container '')"],
-  ])('%s', (text, message) => {
-    expect(errorOf(text)).toContain(`ERROR: <input>:${message}`);
-  });
+  ])(
+    'the invalid expression %s is refused with the expected message and position',
+    (text, message) => {
+      expect(errorOf(text)).toContain(`ERROR: <input>:${message}`);
+    },
+  );
 
   test('all errors are reported, in the order of the text', () => {
     const text = 'self.zz == 1 && self.yy == 2';
@@ -213,7 +216,7 @@ describe('API-1010: faults', () => {
     );
   });
 
-  test('functions of lists take only lists of what they are for', () => {
+  test('sum() and join() fail on a list with the wrong element type', () => {
     expect(errorOf('dyn([true]).sum() == 1', {})).toBe('no such overload');
     expect(errorOf("dyn([1, 2]).join('') == ''", {})).toBe('no such overload');
     expect(valueOf('dyn([1.5, 2.0]).sum() == 3.5 && dyn([]).sum() == 0')).toBe(true);
@@ -229,7 +232,7 @@ describe('API-1010: faults', () => {
     expect(errorOf(`true${many(' && true', 5_000)}`)).toBeUndefined();
   });
 
-  test('missing members and bad indexes fail when they are met', () => {
+  test('a missing key, an index out of bounds and a division by zero fail at evaluation time', () => {
     expect(errorOf('self.a == 1', {})).toBe('no such key: a');
     expect(errorOf('self.list[3] == "x"', { list: [] })).toBe('index out of bounds: 3');
     expect(errorOf('1 / self.a == 1', { a: 0 })).toBe('division by zero');
@@ -247,7 +250,7 @@ describe('API-1010: faults', () => {
     expect(errorOf(text, { list })).toBe('operation cancelled: actual cost limit exceeded');
   });
 
-  test('patterns take no longer than their input', () => {
+  test('matches() does not backtrack catastrophically on a long input', () => {
     expect(valueOf('self.name.matches("^(a+)+$")', { name: `${'a'.repeat(5_000)}!` })).toBe(false);
   });
 });

@@ -31,7 +31,7 @@ function faults(schema: Schema, old?: Schema): string[] {
 const integer: Schema = { type: 'integer' };
 
 describe('API-1010: evaluation', () => {
-  test('a rule without message says its own text', () => {
+  test('a failed rule without a message is reported with the text of the rule', () => {
     const schema = schemaOf([{ rule: 'self.a > 1' }], { a: integer });
     expect(causes(schema, { a: 1 })).toEqual(['spec: Invalid value: failed rule: self.a > 1']);
     expect(causes(schema, { a: 2 })).toEqual([]);
@@ -151,7 +151,7 @@ describe('API-1010: checks of a definition', () => {
     ]);
   });
 
-  test('rules over unlimited lists cost too much, over limited ones not', () => {
+  test('a rule over a list exceeds the cost limit without maxItems, and is accepted with it', () => {
     const rule = { rule: "self.list.all(x, x.contains('a'))" };
     const list = (limits: Schema, text: Schema): Schema => ({
       type: 'array',
@@ -167,7 +167,7 @@ describe('API-1010: checks of a definition', () => {
     expect(faults(open, open)[0]).not.toContain('estimated rule cost exceeds budget');
   });
 
-  test('rules about objects in lists compare what a list may hold', () => {
+  test("the estimated cost of a rule that compares list items depends on the list's maxItems", () => {
     const items: Schema = {
       type: 'object',
       required: ['name'],
@@ -181,7 +181,7 @@ describe('API-1010: checks of a definition', () => {
     expect(faults(open)[0]).toContain('estimated rule cost exceeds budget by factor of more than');
   });
 
-  test('below unlimited lists a rule applies as often as a request has room for it', () => {
+  test('the cost of a rule inside nested unbounded lists is capped by the maximum request size', () => {
     const rules = [{ rule: "self != ''" }];
     const name: Schema = { type: 'string', maxLength: 63, 'x-kubernetes-validations': rules };
     const inner: Schema = { type: 'array', items: { type: 'object', properties: { name } } };
@@ -230,7 +230,7 @@ describe('API-1010: the most that rules cost', () => {
       { type: 'object', properties: { list: listOf(text(9), 9) } },
       58,
     ],
-  ])('%s', (rule, schema, cost) => {
+  ])('the rule %s has the expected estimated cost', (rule, schema, cost) => {
     expect(compileRule({ rule }, schema, false).cost).toBe(cost);
   });
 });

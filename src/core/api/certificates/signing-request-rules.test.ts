@@ -48,7 +48,7 @@ describe('a certificate request', () => {
   });
 });
 
-it('a certificate request with any byte changed is read or refused, never more', () => {
+it('a certificate request with any one byte changed gives at most one validation error, and never throws', () => {
   const pem = Buffer.from(request, 'base64').toString();
   const der = Buffer.from(pem.replaceAll(/-----.*-----|\n/g, ''), 'base64');
   for (let index = 0; index < der.length; index++) {
@@ -113,7 +113,7 @@ describe('CertificateSigningRequest', () => {
     expect(changed.object.status).toEqual({});
   });
 
-  it('API-709: takes certificates by /status only, verdicts by /approval only', () => {
+  it('API-709: accepts a certificate only through /status, and an approval or denial only through /approval', () => {
     const status = (change: (object: CertificateSigningRequest) => void) =>
       update<CertificateSigningRequest>(RESOURCE, body(), change, { subresource: 'status' });
     const verdict = { type: 'Approved', status: 'True' };
@@ -137,7 +137,7 @@ describe('CertificateSigningRequest', () => {
     ]);
   });
 
-  it('API-709: is approved or denied, not both, and that stays', () => {
+  it('API-709: cannot be both approved and denied, and the decision cannot be changed', () => {
     const context = ruleContext();
     const stored = create<CertificateSigningRequest>(RESOURCE, body()).object;
     stored.metadata.resourceVersion = '1';

@@ -55,7 +55,7 @@ describe('nodes', () => {
     ]);
   });
 
-  test('a pod range is set once', () => {
+  test("a node's podCIDR cannot change once it is set", () => {
     const { errors } = update<Node>('nodes', { spec: { podCIDR: '10.1.0.0/24' } }, ({ spec }) =>
       Object.assign(spec!, { podCIDR: '10.2.0.0/24', podCIDRs: ['10.2.0.0/24'] }),
     );
@@ -69,7 +69,7 @@ describe('endpoints and slices', () => {
   const SLICES = 'endpointslices.discovery.k8s.io';
   const slice = (fields: JsonObject): JsonObject => ({ addressType: 'IPv4', ...fields });
 
-  test('endpoints have addresses', () => {
+  test('each subset of an Endpoints object needs addresses or notReadyAddresses', () => {
     const subsets = [{ addresses: [{ ip: '10.0.0.1' }], ports: [{ port: 80 }] }, {}];
     const { errors } = create('endpoints', { subsets });
     expect(errors).toEqual([
@@ -77,7 +77,7 @@ describe('endpoints and slices', () => {
     ]);
   });
 
-  test('addresses of a slice are of its type', () => {
+  test('the addresses of an EndpointSlice must match its addressType', () => {
     const ports = [
       { name: 'a', port: 1 },
       { name: 'a', port: 2 },
@@ -226,7 +226,7 @@ describe('deployments', () => {
     ]);
   });
 
-  test('API-404: annotations count for the generation', () => {
+  test('API-404: a change of annotations increments the generation', () => {
     const { object } = update<Deployment>(
       DEPLOYMENTS,
       body(),

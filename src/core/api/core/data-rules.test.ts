@@ -19,7 +19,7 @@ describe('config maps', () => {
     expect(errorsOf({ data: { constructor: '1' }, binaryData: { a: 'AA==' } })).toEqual([]);
   });
 
-  test('API-111: one mebibyte in total', () => {
+  test('API-111: the data is limited to 1 MiB in total', () => {
     expect(errorsOf({ data: { a: 'x'.repeat(1024 * 1024) } })).toEqual([]);
     expect(errorsOf({ data: { a: 'x'.repeat(1024 * 1024), b: 'x' } })).toEqual([
       '[]: Too long: may not be more than 1048576 bytes',
@@ -69,7 +69,7 @@ describe('secrets', () => {
     expect(errorsOf({ type: 'toString' })).toEqual([]);
   });
 
-  test('API-925: the type does not change; left out it stays', () => {
+  test('API-925: the type is immutable, and is kept if an update omits it', () => {
     const change = (edit: (secret: Secret) => void) =>
       update<Secret>('secrets', { type: 'example.com/a' }, edit);
     expect(change((secret) => (secret.type = 'example.com/b')).errors).toEqual([
@@ -85,7 +85,7 @@ describe('jsonSyntaxError', () => {
     ['{"a":1', 'unexpected end of JSON input'],
     [' x', "invalid character 'x' looking for beginning of value"],
     ['{} y', "invalid character 'y' after top-level value"],
-  ])('%s', (text, expected) => {
+  ])("returns Go's syntax error, if any, for the text '%s'", (text, expected) => {
     expect(jsonSyntaxError(text)).toBe(expected);
   });
 });

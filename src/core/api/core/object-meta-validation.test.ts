@@ -35,7 +35,7 @@ describe('metadata of a new object', () => {
     ]);
   });
 
-  test('API-408: finalizers are qualified or well known, two exclude each other', () => {
+  test('API-408: finalizers must be qualified or well known, and orphan excludes foregroundDeletion', () => {
     expect(errorsOf({ finalizers: ['example.com/a', 'orphan', 'foregroundDeletion'] })).toEqual([
       'metadata.finalizers: Invalid value: ["example.com/a","orphan","foregroundDeletion"]: ' +
         'finalizer orphan and foregroundDeletion cannot be both set',
@@ -46,7 +46,7 @@ describe('metadata of a new object', () => {
     ]);
   });
 
-  test('API-409: an owner reference is complete, and one controls', () => {
+  test('API-409: an owner reference must be complete, and only one may be the controller', () => {
     expect(errorsOf({ ownerReferences: [{}] })).toEqual([
       'metadata.ownerReferences.apiVersion: Invalid value: "": version must not be empty',
       'metadata.ownerReferences.kind: Invalid value: "": must not be empty',
@@ -70,12 +70,12 @@ describe('metadata of a changed object', () => {
   const change = (edit: (configMap: ConfigMap) => void, old?: (configMap: ConfigMap) => void) =>
     update<ConfigMap>('configmaps', {}, edit, old === undefined ? {} : { old });
 
-  test('API-306: a uid is immutable, and reported by both rounds of checks', () => {
+  test('API-306: a changed uid is refused, and the error is reported twice', () => {
     const message = 'metadata.uid: Invalid value: "v": field is immutable';
     expect(change(({ metadata }) => (metadata.uid = 'v')).errors).toEqual([message, message]);
   });
 
-  test('API-306: uid and creation time left out are those stored', () => {
+  test('API-306: an update keeps the stored uid and creationTimestamp', () => {
     const { object, errors } = change(({ metadata }) => {
       delete metadata.uid;
       metadata.creationTimestamp = '2000-01-01T00:00:00Z';

@@ -26,9 +26,12 @@ it.each([
     block('CERTIFICATE'),
     'found a certificate rather than a key in the PEM for the private key',
   ],
-])('API-314: a certificate %j with a key %j', (certificate, own, fault) => {
-  const stringData = { 'tls.crt': certificate, 'tls.key': own };
-  const { errors, warnings } = create('secrets', { type: 'kubernetes.io/tls', stringData });
-  expect(errors).toEqual([]);
-  expect(warnings).toEqual([`tls: ${fault}`]);
-});
+])(
+  'API-314: a TLS Secret with the certificate %j and the key %j is accepted with a warning',
+  (certificate, own, fault) => {
+    const stringData = { 'tls.crt': certificate, 'tls.key': own };
+    const { errors, warnings } = create('secrets', { type: 'kubernetes.io/tls', stringData });
+    expect(errors).toEqual([]);
+    expect(warnings).toEqual([`tls: ${fault}`]);
+  },
+);

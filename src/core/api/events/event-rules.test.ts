@@ -23,7 +23,7 @@ it('API-314: a series counts two events or more', () => {
   ]);
 });
 
-it('API-314: only the series of an event changes', () => {
+it("API-314: an update may change an event's series, but not its note or its regarding object", () => {
   const change = (set: (own: EventsV1Event) => void) => update(KIND, event, set).errors;
   expect(change((own) => (own.series = { count: 2, lastObservedTime: NOW }))).toEqual([]);
   expect(change((own) => (own.note = 'n'))).toEqual([

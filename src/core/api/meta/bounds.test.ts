@@ -8,7 +8,7 @@ import { patternSize } from './pattern.ts';
 import { canonicalQuantity, parseQuantity } from './quantity.ts';
 
 describe('API-314: causes', () => {
-  it('the search stops at the number that is reported', () => {
+  it('collecting causes stops as soon as the reporting limit is reached', () => {
     const list = 'x'.repeat(300_000);
     let made = 0;
     function* causes() {
@@ -61,7 +61,7 @@ describe('input that could cause catastrophic backtracking', () => {
   });
 });
 
-it('patternSize() counts what is written out', () => {
+it('patternSize() measures a regular expression with its repetitions expanded', () => {
   expect(
     ['ab', '(ab){3}', 'a{1,100}', '(a{10}b){10}', '[a-z]{5}\\{2', '((', 'a{'].map(patternSize),
   ).toEqual([2, 12, 100, 130, 7, 0, 1]);

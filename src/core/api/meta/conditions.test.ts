@@ -42,7 +42,7 @@ describe('equality', () => {
     expect(jsonEqual({}, { toString: 1 })).toBe(false);
   });
 
-  it('API-305: semantic equality takes empty for absent', () => {
+  it('API-305: semantic equality treats empty values as absent', () => {
     expect(semanticEqual({ a: [], b: {} }, {})).toBe(true);
     expect(semanticEqual({ a: [1] }, {})).toBe(false);
     expect(semanticEqual({ a: '' }, {})).toBe(false);

@@ -79,7 +79,7 @@ describe('wrong types (recorded)', () => {
       statefulSet({}, { resources: { limits: { cpu: 'lots' } } }),
       "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
     ],
-  ])('API-922: %o', (value, message) => {
+  ])('API-922: decoding %o fails with the message of Kubernetes', (value, message) => {
     expect(refusal(value)).toBe(message);
   });
 
@@ -246,7 +246,7 @@ describe('the stored form', () => {
     expect(problems).toEqual([]);
   });
 
-  it('API-926: base64 is checked and written in one way', () => {
+  it('API-926: base64 values are normalized', () => {
     const value = { data: { a: 'YWI=', b: 'YW\nJj', c: 'YX==' } };
     expect(decodeObject(value, { type: 'Secret' }).object['data']).toEqual({
       a: 'YWI=',
@@ -257,7 +257,7 @@ describe('the stored form', () => {
 });
 
 describe('times', () => {
-  it('API-402: fractions are cut, offsets applied', () => {
+  it('API-402: fractional seconds are dropped, and offsets are converted to UTC', () => {
     expect(canonicalTime('2024-05-06T07:08:09Z')).toBe('2024-05-06T07:08:09Z');
     expect(canonicalTime('2024-03-01T00:30:00.999+01:00')).toBe('2024-02-29T23:30:00Z');
     expect(canonicalMicroTime('2024-05-06T07:08:09.000001Z')).toBe('2024-05-06T07:08:09.000001Z');
@@ -271,7 +271,7 @@ describe('times', () => {
       'parsing time "2024-01-01" as "2006-01-02T15:04:05Z07:00": cannot parse "" as "T"',
     ],
     ['2024-01-01T00:00:00Zx', 'parsing time "2024-01-01T00:00:00Zx": extra text: "x"'],
-  ])('API-922: %j is refused in the words of Go', (text, message) => {
+  ])("API-922: the invalid time %j is refused with Go's error message", (text, message) => {
     expect(() => canonicalTime(text)).toThrow(expect.objectContaining({ message }));
   });
 

@@ -68,7 +68,7 @@ describe('field errors', () => {
     ],
     [tooMany(path, 3, 2), 'FieldValueTooMany', 'Too many: 3: must have at most 2 items'],
     [internalFieldError(path, 'oops'), 'InternalError', 'Internal error: oops'],
-  ])('API-314: %o', (error, reason, message) => {
+  ])('API-314: %o has the reason and message that Kubernetes uses', (error, reason, message) => {
     expect(error).toEqual({ reason, message, field: 'spec.containers[0].env[x]' });
   });
 

@@ -24,7 +24,7 @@ describe('field selectors', () => {
     expect(matches(text)).toBe(expected);
   });
 
-  it('API-518: backslashes escape', () => {
+  it('API-518: a backslash escapes special characters in a value', () => {
     const selector = parseFieldSelector('a=x\\,y\\=\\\\,b=1');
     expect(selector).toEqual([
       { field: 'a', operator: '=', value: 'x,y=\\' },
@@ -85,7 +85,7 @@ describe('durations', () => {
     [730 * D, '2y'],
     [731 * D, '2y1d'],
     [8 * 365 * D + D, '8y'],
-  ])('API-808: %s s is %s', (seconds, text) => {
+  ])('API-808: %s seconds are printed as %s', (seconds, text) => {
     expect(humanDuration(seconds * 1000)).toBe(text);
   });
 

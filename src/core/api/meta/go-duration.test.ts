@@ -16,6 +16,9 @@ test.each([
   expect(parseGoDuration(text)).toBe(expected);
 });
 
-test.each(['0s', '56ms', '1.234s', '5m0s', '1m0.1s', '1h0m3.5s'])('%s is written back', (text) => {
-  expect(goDurationText(goDurationMs(text)!)).toBe(text);
-});
+test.each(['0s', '56ms', '1.234s', '5m0s', '1m0.1s', '1h0m3.5s'])(
+  'the duration %s is unchanged after parsing and formatting',
+  (text) => {
+    expect(goDurationText(goDurationMs(text)!)).toBe(text);
+  },
+);

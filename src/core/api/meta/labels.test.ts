@@ -58,9 +58,12 @@ describe('parseLabelSelector', () => {
     ['', { any: 'thing' }, true],
     ['example.com/x in (y)', { 'example.com/x': 'y' }, true],
     ['constructor', {}, false],
-  ])('API-517: %j on %j is %s', (text, labels, expected) => {
-    expect(select(text, labels as Record<string, string>)).toBe(expected);
-  });
+  ])(
+    'API-517: matching the selector %j against the labels %j gives %s',
+    (text, labels, expected) => {
+      expect(select(text, labels as Record<string, string>)).toBe(expected);
+    },
+  );
 
   it.each([
     ['tier ~ a', "unable to parse requirement: found '~', expected: in, notin, =, ==, !=, gt, lt"],
@@ -85,7 +88,7 @@ describe('parseLabelSelector', () => {
     expect(refusal(text)).toBe(message);
   });
 
-  it('API-517: a bad key is refused at no path', () => {
+  it('API-517: an invalid key is refused with an error whose field path is <nil>', () => {
     expect(refusal('a/b/c=d')).toMatch(
       /^unable to parse requirement: <nil>: Invalid value: "a\/b\/c": a valid label key must/,
     );
@@ -153,7 +156,7 @@ describe('validateLabelSelector', () => {
     ]);
   });
 
-  it('API-410: labels are checked key and value', () => {
+  it('API-410: both the keys and the values of labels are validated', () => {
     const errors = validateLabels({ 'a b': 'not ok', fine: 'v' }, fieldPath('metadata', 'labels'));
     expect(errors.map(({ field }) => field)).toEqual(['metadata.labels', 'metadata.labels']);
     expect(errors[0]?.message).toMatch(/^Invalid value: "a b": name part must consist of/);

@@ -27,16 +27,16 @@ describe('parseJson', () => {
     ['"\\u12g4"', "invalid character 'g' in \\u hexadecimal character escape"],
     ['"abc', 'unexpected end of JSON input'],
     ["{'a':1}", "invalid character '\\'' looking for beginning of object key string"],
-  ])('API-319: %j is refused in the words of Go', (text, message) => {
+  ])("API-319: the malformed JSON %j is refused with Go's error message", (text, message) => {
     expect(() => parseJson(text)).toThrow(expect.objectContaining({ message }));
   });
 
-  it('API-319: nesting without bound is refused, not walked', () => {
+  it('API-319: excessively deep nesting is refused', () => {
     expect(() => parseJson('['.repeat(500_000))).toThrow('exceeded max depth');
     expect(() => parseJson('{"not":'.repeat(2000) + '1' + '}'.repeat(2000))).toThrow('depth');
   });
 
-  it('API-102: halves of characters are replaced, as Go replaces them', () => {
+  it('API-102: unpaired UTF-16 surrogates are replaced, as in Go', () => {
     const text = String.raw`{"\ud800a":["\uDFFF","\ud83d\ude00","\\ud800"]}`;
     expect(parseJson(text)).toEqual({ '\ufffda': ['\ufffd', '\u{1f600}', String.raw`\ud800`] });
   });
@@ -71,7 +71,7 @@ describe('parseJson', () => {
 });
 
 describe('membersIfDuplicate', () => {
-  it('API-921: a text without duplicates has no members to look at', () => {
+  it('API-921: returns an empty list for JSON without duplicate keys', () => {
     const text = '{"a":{"b":[1,{"c":"x:y"}]},"d":"\\":"}';
     expect(membersIfDuplicate(text, JSON.parse(text))).toEqual([]);
   });
@@ -97,13 +97,13 @@ describe('parseYaml', () => {
     expect(parseYaml('').value).toBeNull();
   });
 
-  it('API-921: keys that stand twice are named with their line', () => {
+  it('API-921: duplicate keys are reported with their line number', () => {
     const { value, duplicates } = parseYaml('data:\n  a: "1"\n  a: "2"\ndta: {}\n');
     expect(value).toEqual({ data: { a: '2' }, dta: {} });
     expect(duplicates).toEqual(['line 3: key "a" already set in map']);
   });
 
-  it('API-103: merge keys work, aliases cannot explode', () => {
+  it('API-103: merge keys work, and alias expansion is limited', () => {
     expect(parseYaml('b: &b {x: 1}\nc:\n  <<: *b\n  z: 2\n').value).toEqual({
       b: { x: 1 },
       c: { x: 1, z: 2 },
@@ -115,7 +115,7 @@ describe('parseYaml', () => {
     expect(() => parseYaml(`a0: &a0 [x]\n${levels.join('\n')}\n`)).toThrow(/^yaml: /);
   });
 
-  it('API-319: a broken text names its line', () => {
+  it('API-319: a syntax error is reported with its line number', () => {
     for (const [text, words] of [
       ['a: [1,', 'line 1: did not find expected node content'],
       ['a: {b: 1', "line 1: did not find expected ',' or '}'"],

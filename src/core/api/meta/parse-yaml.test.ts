@@ -57,7 +57,7 @@ describe('API-103: YAML', () => {
     ['a: &x &y b', 'yaml: did not find expected key'],
     ['a: \u0001', 'yaml: control characters are not allowed'],
     ['a: &x {b: [*x]}', "yaml: anchor 'x' value contains itself"],
-  ])('%j is refused in the words of the reference', (text, message) => {
+  ])('the invalid YAML %j is refused with the error message of Kubernetes', (text, message) => {
     expect(() => parseYaml(text)).toThrow(message);
   });
 });
@@ -73,7 +73,7 @@ describe('API-103: the time for a YAML text grows with its length', () => {
     ['lists in lists', (count) => lines(count / 100, () => `- ${'['.repeat(99)}${']'.repeat(99)}`)],
     ['lines of a text', (count) => `a: "${' b\n'.repeat(count)}"`],
     ['blanks', (count) => `a: b${' '.repeat(count * 10)}c`],
-  ])('%s', (_, text) => {
+  ])('parsing takes linear time for many %s', (_, text) => {
     expect(growth(10_000, { make: text, run: parseYaml })).toBeLessThan(GROWTH_MAX);
   });
 
@@ -87,7 +87,7 @@ describe('API-103: the time for a YAML text grows with its length', () => {
       `a0: &a0 {}\n${lines(9_000, (i) => `a${i + 1}: &a${i + 1} {<<: *a${i}, k${i}: 1}`)}`,
       'aliasing',
     ],
-  ])('%s without bound is refused', (_, text, message) => {
+  ])('YAML with excessive %s is refused', (_, text, message) => {
     expect(() => parseYaml(text)).toThrow(message);
   });
 });

@@ -60,7 +60,7 @@ describe('canonicalQuantity', () => {
   });
 
   it.each(['', '1GiB', 'ten', '1 Gi', '1,5', '1..5', '0x10', 'NaN', 'true', '1e3.5'])(
-    'API-922: %j is no quantity',
+    'API-922: %j is refused as an invalid quantity',
     (text) => {
       expect(() => parseQuantity(text)).toThrow(
         "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
@@ -69,7 +69,7 @@ describe('canonicalQuantity', () => {
   );
 
   it.each(['1i', '--1', '1Mii', '1e', '5-5', '1K', '1e99999'])(
-    'API-922: %j has no such suffix',
+    'API-922: %j is refused for its unknown suffix',
     (text) => {
       expect(() => parseQuantity(text)).toThrow("unable to parse quantity's suffix");
     },

@@ -9,13 +9,13 @@ test.each([
   ['UTF-8 with a mark', Buffer.from(`\ufeff${text}`)],
   ['UTF-16, as PowerShell writes it', little],
   ['UTF-16 of the other order', Buffer.from(little).swap16()],
-])('%s is read, and written again as it was', (_, bytes) => {
+])('a text (%s) is decoded, and encoded back to the same bytes', (_, bytes) => {
   const read = readEncodedText(bytes);
   expect(read.text).toBe(text);
   expect(read.encode(text)).toEqual(bytes);
 });
 
-test('other encodings are refused with the line', () => {
+test('text in an unsupported encoding is refused with the line number', () => {
   const latin1 = Buffer.from('a: 1\ncity: Köln\n', 'latin1');
   expect(() => decodeText(latin1)).toThrow('has characters in line 2 that are not UTF-8');
   expect(() => decodeText(little.subarray(0, -1))).toThrow('is damaged; save it as UTF-8');

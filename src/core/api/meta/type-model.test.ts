@@ -36,7 +36,7 @@ describe('the type model', () => {
 });
 
 describe('the overlays', () => {
-  it('API-620: name fields the model has, and keys their items have', () => {
+  it('API-620: the merge tables name only fields and list keys that exist in the type model', () => {
     for (const [path, keys] of associativeLists) {
       const type = field(path)?.type;
       expect(type?.form, path).toBe('list');
@@ -48,14 +48,14 @@ describe('the overlays', () => {
     expect([...setLists].filter((path) => field(path)?.type.form !== 'list')).toEqual([]);
   });
 
-  it('API-620: merge keys', () => {
+  it('API-620: mergeRule() returns the patch strategy and merge key of a field', () => {
     expect(mergeRule('Container', 'ports')).toEqual({ strategy: 'merge', key: 'containerPort' });
     expect(mergeRule('ObjectMeta', 'finalizers')).toEqual({ strategy: 'merge', key: '' });
     expect(mergeRule('StatefulSetSpec', 'volumeClaimTemplates')).toBeUndefined();
     expect(mergeRule('PodDisruptionBudgetSpec', 'selector')?.strategy).toBe('replace');
   });
 
-  it('API-307: members always present are members of their types', () => {
+  it('API-307: every field that is listed as always present exists in its type', () => {
     for (const name of builtinTypes.names) {
       for (const [member] of alwaysPresent(name))
         expect(field(`${name}.${member}`), name).toBeDefined();

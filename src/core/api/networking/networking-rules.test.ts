@@ -59,7 +59,7 @@ it.each<[string, JsonObject, string[]]>([
   expect(create(kind, body).errors).toEqual(errors);
 });
 
-it('API-314: a service range may get a second family and nothing else', () => {
+it("API-314: the only permitted change to a ServiceCIDR's ranges is adding a second IP family", () => {
   const change = (...cidrs: string[]) =>
     update<ServiceCIDR>(RANGES, ranges('10.0.0.0/8'), ({ spec }) => (spec!.cidrs = cidrs)).errors;
   expect(change('10.0.0.0/8', 'fd00::/64')).toEqual([]);
@@ -69,7 +69,7 @@ it('API-314: a service range may get a second family and nothing else', () => {
   expect(change()).toEqual(['spec.cidrs: Invalid value: []: field is immutable']);
 });
 
-it('API-314: old forms are warned about', () => {
+it('API-314: the deprecated ingress.class annotation and non-canonical IPs cause warnings', () => {
   const annotations = { 'kubernetes.io/ingress.class': 'c' };
   const body = { metadata: { annotations }, spec: { defaultBackend: backend } };
   expect(create(INGRESSES, body).warnings).toEqual([

@@ -23,7 +23,7 @@ it.each<[JsonObject, string[]]>([
   expect(create(KIND, body).errors).toEqual(errors);
 });
 
-it('API-314: old labels of nodes are warned about', () => {
+it('API-314: deprecated node labels cause a warning', () => {
   const scheduling = { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } };
   expect(create(KIND, { handler: 'h', scheduling }).warnings).toEqual([
     'scheduling.nodeSelector: deprecated since v1.14; use "kubernetes.io/os" instead',

@@ -13,7 +13,7 @@ const read = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
 const setOf = (spec: object) =>
   ({ apiVersion: 'apps.ordinal.dev/v1alpha1', kind: 'OrdinalSet', metadata: {}, spec }) as AnySet;
 
-it('OS-106: unknown fields of the templates are named', () => {
+it('OS-106: unknown fields in the pod and claim templates are reported', () => {
   const set = setOf({
     template: { spec: { containers: [{ name: 'c', volumeMount: [] }] } },
     volumeClaimTemplates: [{ spec: { storageClass: 'fast' } }],
@@ -24,7 +24,7 @@ it('OS-106: unknown fields of the templates are named', () => {
   ]);
 });
 
-it('OS-106: a set that was stored without that schema has the same templates with it', () => {
+it('OS-106: the template schema does not change the templates of a set that was stored without it', () => {
   const resources = { limits: { cpu: 0.5, memory: '1Gi' } };
   const container = {
     name: 'c',
@@ -79,7 +79,7 @@ it('OS-106: the CRD fits twice into the annotation that kubectl apply writes', (
   expect(JSON.stringify(definition).length).toBeLessThan(128 * 1024);
 });
 
-it('OS-503: every field of our own reaches the controller, and is known to adopt', () => {
+it('OS-503: every OrdinalSet-only spec field reaches the controller, and is detected by adopt', () => {
   const spec = Object.fromEntries(Object.keys(ownSpec).map((name) => [name, name]));
   const set = read(setOf({ ...spec, template: {} }));
   expect(set.spec).toMatchObject(spec);

@@ -71,7 +71,7 @@ it('API-923: bindings get the RBAC group where it is left out', () => {
   });
 });
 
-it('API-1105: what a binding grants never changes', () => {
+it('API-1105: the roleRef of a binding is immutable', () => {
   const rules = rulesOf(BINDING);
   const binding = (name: string) => {
     const object = decoded(BINDING, { metadata, roleRef: { kind: 'Role', name } });

@@ -107,7 +107,7 @@ it('API-314: only the allocatable count of a driver in a CSINode may change', ()
   ]);
 });
 
-it('API-314: a status tells of errors that are not too long', () => {
+it('API-314: a VolumeAttachment status is refused with an overlong error message or a negative error code', () => {
   const body = { spec: { attacher: 'a', nodeName: 'n', source: { persistentVolumeName: 'v' } } };
   const { object, errors } = update<VolumeAttachment>(
     ATTACHMENTS,
@@ -126,7 +126,7 @@ it('API-314: a status tells of errors that are not too long', () => {
   ]);
 });
 
-it('API-314: drivers that get tokens among the attributes are warned about', () => {
+it('API-314: a CSIDriver with tokenRequests but without serviceAccountTokenInSecrets causes a warning', () => {
   const { warnings } = create(DRIVERS, { spec: { tokenRequests: [{ audience: 'a' }] } });
   expect(warnings.join()).toContain('spec.serviceAccountTokenInSecrets is unset');
 });

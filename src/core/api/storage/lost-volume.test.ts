@@ -8,12 +8,15 @@ test.each([
   ['topology.kubernetes.io/zone', false],
   ['csi.hetzner.cloud/location', false],
   ['node.kubernetes.io/instance-type', false],
-])('a volume whose %s no node has any more is lost: %s', (key, isLost) => {
-  const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
-  const volume = {
-    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
-  };
-  const nodeWith = (value: string) => [{ metadata: { labels: { [key]: value } } }] as never;
-  expect(isOnNoNode(volume as never, nodeWith('b'))).toBe(isLost);
-  expect(isOnNoNode(volume as never, nodeWith('a'))).toBe(false);
-});
+])(
+  'whether a volume is lost when no node matches its affinity for the label %s: %s',
+  (key, isLost) => {
+    const matchExpressions = [{ key, operator: 'In', values: ['a'] }];
+    const volume = {
+      spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
+    };
+    const nodeWith = (value: string) => [{ metadata: { labels: { [key]: value } } }] as never;
+    expect(isOnNoNode(volume as never, nodeWith('b'))).toBe(isLost);
+    expect(isOnNoNode(volume as never, nodeWith('a'))).toBe(false);
+  },
+);

@@ -97,7 +97,7 @@ describe('SS-863: the best volume for a PVC', () => {
     expect(find([...volumes, buildVolume('mine', { ...many, claimRef })])).toBe('a');
   });
 
-  it('groups are tried from the fewest modes up; the first with a result decides', () => {
+  it('comes from the volumes with the fewest access modes that include a suitable one', () => {
     const modes = (...accessModes: string[]) => ({ accessModes });
     const three = modes('ReadWriteOnce', 'ReadOnlyMany', 'ReadWriteMany');
     const two = modes('ReadWriteOnce', 'ReadOnlyMany');
@@ -123,7 +123,7 @@ describe('SS-863: the best volume for a PVC', () => {
     expect(find(volumes)).toBe('mine');
   });
 
-  it('may be a reserved one of another class, and reservedOnly accepts no other', () => {
+  it('may be a pre-bound volume of another class, and with reservedOnly must be pre-bound', () => {
     const claimRef = { namespace: 'shop', name: 'c', uid: 'claim-uid' };
     const mine = buildVolume('mine', { storageClassName: 'slow', claimRef });
     expect(find([buildVolume('a'), mine], buildClaim(), { reservedOnly: true })).toBe('mine');

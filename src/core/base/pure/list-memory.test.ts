@@ -27,7 +27,7 @@ test('changesBetween() finds the items that have left and entered a list', () =>
   expect(changesBetween(items, [])).toEqual({ left: items, entered: [] });
 });
 
-test('after any changes the items are those of the list', () => {
+test('applying the result of changesBetween() reproduces the new list after random changes', () => {
   const random = seededRandom(1);
   let items = itemsFrom(0, 30);
   const known = new Set(items);

@@ -83,7 +83,7 @@ test.each([
   },
 );
 
-test('a relative command stands beside the kubeconfig', () => {
+test('a relative command path is resolved against the directory of the kubeconfig', () => {
   const read = (command: string) =>
     readExecConfig({ apiVersion: V1, command }, surroundings).command;
   expect(['./bin/login', '/opt/login', 'login'].map(read)).toEqual([

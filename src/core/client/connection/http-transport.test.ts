@@ -132,7 +132,7 @@ describe('requests', () => {
     expect([error.code, error.reason, error.message]).toEqual([404, 'NotFound', 'no']);
   });
 
-  test('an error of another server, a proxy say, becomes one too', async () => {
+  test("an error response without a Status, such as a proxy's, also becomes a StatusError", async () => {
     handler = (_, response) => response.writeHead(403).end('<html>go away</html>');
     const error = await failure(get());
     expect([error.code, error.reason, error.message]).toEqual([
@@ -173,7 +173,7 @@ describe('requests', () => {
     expect([await get(), await get()]).toEqual(['Bearer t1', 'Bearer t2']);
   });
 
-  test('a refused credential is renewed, once a request', async () => {
+  test('a refused credential is renewed at most once per request', async () => {
     await transport.close();
     let count = 0;
     const { port } = server.address() as AddressInfo;
@@ -201,7 +201,7 @@ describe('requests', () => {
     expect(await get()).toBe('by proxy');
   });
 
-  test('a read off a dead socket is tried again, once; a write is not', async () => {
+  test('a read is retried once when the connection drops, and a write is not', async () => {
     handler = (request) => request.socket.destroy();
     expect(await failure(get())).toMatchObject({ code: 'ORD_CONNECTION' });
     expect(seen.length).toBe(2);
@@ -225,33 +225,36 @@ describe('API-110: Retry-After', () => {
       expect(clock.nextDueMs()).toBeDefined();
     });
 
-  test.each([429, 503])('%i with the header is retried after so many seconds', async (code) => {
-    handler = async (request, response) => {
-      const body = await bodyOf(request);
-      if (seen.length < 3) json(response, code, {}, { 'retry-after': '2' });
-      else json(response, 201, { body });
-    };
-    const reply = transport.request({ method: 'POST', path: '/x', body: { a: 1 } });
-    for (const count of [1, 2]) {
-      await waitForTries(count);
-      expect(clock.nextDueMs()).toBe(clock.now() + 2000);
-      clock.advance(2000);
-    }
-    expect(await reply).toEqual({ body: '{"a":1}' });
-  });
+  test.each([429, 503])(
+    'a %i response with Retry-After is retried after that many seconds',
+    async (code) => {
+      handler = async (request, response) => {
+        const body = await bodyOf(request);
+        if (seen.length < 3) json(response, code, {}, { 'retry-after': '2' });
+        else json(response, 201, { body });
+      };
+      const reply = transport.request({ method: 'POST', path: '/x', body: { a: 1 } });
+      for (const count of [1, 2]) {
+        await waitForTries(count);
+        expect(clock.nextDueMs()).toBe(clock.now() + 2000);
+        clock.advance(2000);
+      }
+      expect(await reply).toEqual({ body: '{"a":1}' });
+    },
+  );
 
-  test('without the header it is final', async () => {
+  test('a response without Retry-After is not retried', async () => {
     handler = (_, response) => json(response, 429, {});
     expect((await failure(get())).code).toBe(429);
     expect(seen.length).toBe(1);
   });
 
-  test('4xx with the header is final', async () => {
+  test('a 409 response is not retried, even with Retry-After', async () => {
     handler = (_, response) => json(response, 409, {}, { 'retry-after': '1' });
     expect((await failure(get())).code).toBe(409);
   });
 
-  test('ten tries at most', async () => {
+  test('a request is tried at most ten times', async () => {
     handler = (_, response) => json(response, 503, {}, { 'retry-after': '0' });
     const result = failure(get());
     for (let count = 1; count < 10; count++) {
@@ -306,7 +309,7 @@ describe('watch', () => {
     await soon(() => expect(ends).toEqual([undefined]));
   });
 
-  test('API-508: any chunking, within characters too; blank lines; no last line end', async () => {
+  test('API-508: handles chunks that split characters, blank lines and a missing final newline', async () => {
     const text = Buffer.from(`${line('äöü')}\r\n\n${line('b')}${line('c').trimEnd()}`);
     handler = streaming(async (response) => {
       for (const byte of text) {

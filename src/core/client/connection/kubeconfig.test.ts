@@ -39,7 +39,7 @@ const errorOf = (work: () => unknown): unknown => {
 const texts = (value: unknown) => (value as Buffer | undefined)?.toString();
 
 describe('kubeconfig', () => {
-  test('the text of a file is as good as its name, and no error shows it', () => {
+  test('can be given as text instead of a path, and errors do not reveal that text', () => {
     const text = readFileSync(config({ token: 'secret' }), 'utf8');
     for (const given of [text, `# YAML\n${text}`]) {
       expect(loadKubeconfig({ path: given })).toMatchObject({
@@ -151,7 +151,7 @@ users:
     expect(String(loadKubeconfig({ path }).ca)).toMatch(/\nPEM$/);
   });
 
-  test('API-1105: a user that acts as another says so with every request', () => {
+  test("API-1105: a user's impersonation settings become request headers", () => {
     const extra = { 'example.test/team': ['a', 'b'] };
     const user = { token: 't', as: 'jane', 'as-groups': ['dev', 'ops'], 'as-user-extra': extra };
     expect(loadKubeconfig({ path: config(user) }).headers).toEqual({
@@ -199,7 +199,7 @@ users:
     ['no context', () => write('x', 'current-context: c'), 'no context "c" (it has: none)'],
     ['a bad server', () => config({}, { server: 'nonsense' }), 'server "nonsense" is not a URL'],
     ['a proxy', () => config({}, { 'proxy-url': 'socks5://p' }), 'not an http or https URL'],
-  ])('%s is a clear error', (_, path, message) => {
+  ])('a kubeconfig error names its cause: %s', (_, path, message) => {
     const load = () => loadKubeconfig({ path: path() });
     expect(load).toThrow(message);
     expect(load).toThrow(expect.objectContaining({ code: 'ORD_KUBECONFIG' }));

@@ -7,7 +7,7 @@ const leads = (url: string, noProxy: string) =>
   undefined;
 
 describe('which proxy leads there', () => {
-  test('each protocol has its own, in either spelling', () => {
+  test('HTTP and HTTPS each use their own proxy variable, in upper or lower case', () => {
     const env = { https_proxy: 'secure.lan:1', HTTP_PROXY: 'http://plain.lan:2' };
     expect(proxyFor(new URL('https://ghcr.io/v2'), env)?.href).toBe('http://secure.lan:1/');
     expect(proxyFor(new URL('http://reg.lan/v2'), env)?.href).toBe('http://plain.lan:2/');
@@ -15,7 +15,7 @@ describe('which proxy leads there', () => {
   });
 
   test.each(['http://localhost:5000', 'http://127.8.0.1', 'https://[::1]:5000'])(
-    'this machine is reached without: %s',
+    'the loopback address %s is reached without a proxy',
     (url) => {
       expect(leads(url, '')).toBe(false);
     },

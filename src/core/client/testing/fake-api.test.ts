@@ -77,7 +77,7 @@ describe('objects', () => {
     expect(second.metadata.resourceVersion).toBe(first.metadata.resourceVersion);
   });
 
-  test('status and spec are written apart; only the spec counts the generation', async () => {
+  test('status and spec are written separately, and only spec changes increment the generation', async () => {
     const set = await client.resource(statefulSets).create({
       apiVersion: 'apps/v1',
       kind: 'StatefulSet',

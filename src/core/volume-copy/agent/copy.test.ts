@@ -97,7 +97,7 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(listing(to)).toEqual(listing(from));
   });
 
-  test('sends nothing of files and directories that are renamed or swapped', async () => {
+  test('does not resend the data of files and directories that were renamed or swapped', async () => {
     prepare(`mkdir d; ${random('d/a', 2)}; ${random('b', 2)}; ${random('c', 3)}`);
     const pass = startCopy();
     await pass(false);
@@ -117,7 +117,7 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(listing(to)).toEqual(listing(from));
   });
 
-  test('says when something writes during the last pass', async () => {
+  test('reports that the source was written to during the last pass', async () => {
     prepare('echo x >file');
     const pass = startCopy(({ op }) => op === 'flush' && void shell(from, 'echo y >>file'));
     expect((await pass(true)).isQuiet).toBe(false);
@@ -160,35 +160,38 @@ describe.skipIf(noGnuPrograms)('a copy', () => {
     expect(listing(to)).toEqual(listing(from));
   });
 
-  test.each([1, 2, 3])('follows any changes, and any break: seed %i', async (seed) => {
-    const chance = seededRandom(seed);
-    const name = () => ['a', 'b', 'c', 'a/a', 'a/b', 'b/a', 'a/a/c'][chance.integer(7)];
-    const changes = [
-      () => `mkdir ${name()}`,
-      () => `mkdir ${name()}`,
-      () => `echo ${chance.integer(1000)} >>${name()}`,
-      () => `echo ${chance.integer(1000)} >${name()}`,
-      () => `truncate -s ${chance.integer(3 * BLOCK_BYTES)} ${name()}`,
-      () => `mv -T ${name()} ${name()}`,
-      () => `ln -fT ${name()} ${name()}`,
-      () => `ln -sT nowhere/${name()} ${name()}`,
-      () => `rm -r ${name()}`,
-      () => `chmod 7${chance.integer(8)}0 ${name()}`,
-    ];
-    let left = Infinity;
-    const mayBreak = () => {
-      if (--left === 0) throw new Error('killed');
-    };
-    let pass = startCopy(mayBreak);
-    for (let round = 0; round < 10; round++) {
-      const script = Array.from({ length: 12 }, () => changes[chance.integer(changes.length)]!());
-      prepare(`set +e; exec 2>/dev/null; ${script.join('; ')}`);
-      left = chance.integer(3) === 0 ? 1 + chance.integer(6) : Infinity;
-      await pass(false).catch(async (error: unknown) => {
-        expect(String(error)).toContain('killed');
-        await (pass = startCopy(mayBreak))(false);
-      });
-      expect(listing(to), script.join('; ')).toEqual(listing(from));
-    }
-  });
+  test.each([1, 2, 3])(
+    'matches the source after random changes and interruptions: seed %i',
+    async (seed) => {
+      const chance = seededRandom(seed);
+      const name = () => ['a', 'b', 'c', 'a/a', 'a/b', 'b/a', 'a/a/c'][chance.integer(7)];
+      const changes = [
+        () => `mkdir ${name()}`,
+        () => `mkdir ${name()}`,
+        () => `echo ${chance.integer(1000)} >>${name()}`,
+        () => `echo ${chance.integer(1000)} >${name()}`,
+        () => `truncate -s ${chance.integer(3 * BLOCK_BYTES)} ${name()}`,
+        () => `mv -T ${name()} ${name()}`,
+        () => `ln -fT ${name()} ${name()}`,
+        () => `ln -sT nowhere/${name()} ${name()}`,
+        () => `rm -r ${name()}`,
+        () => `chmod 7${chance.integer(8)}0 ${name()}`,
+      ];
+      let left = Infinity;
+      const mayBreak = () => {
+        if (--left === 0) throw new Error('killed');
+      };
+      let pass = startCopy(mayBreak);
+      for (let round = 0; round < 10; round++) {
+        const script = Array.from({ length: 12 }, () => changes[chance.integer(changes.length)]!());
+        prepare(`set +e; exec 2>/dev/null; ${script.join('; ')}`);
+        left = chance.integer(3) === 0 ? 1 + chance.integer(6) : Infinity;
+        await pass(false).catch(async (error: unknown) => {
+          expect(String(error)).toContain('killed');
+          await (pass = startCopy(mayBreak))(false);
+        });
+        expect(listing(to), script.join('; ')).toEqual(listing(from));
+      }
+    },
+  );
 });

@@ -71,7 +71,7 @@ it.for(['beside-member', 'near-member'] as const)(
   },
 );
 
-it('without root it is the user of the container with the data, and a reader sets no fsGroup', () => {
+it('a non-root helper runs as the user of the data container, and a read-only helper sets no fsGroup', () => {
   const user = userOf(memberOf(set, 0));
   expect(build({}, user).spec?.securityContext).toMatchObject({ runAsUser: 999, fsGroup: 2000 });
   const volumes = [{ name: 'v', claim: 'data-db-1', path: '/v', readOnly: true }];
@@ -103,7 +103,7 @@ describe('resources', () => {
     expect(fit({}, quota, { count: 3, requests: { memory: '2Gi' } })).toBe('10m/200m 256Mi/256Mi');
   });
 
-  it('stay usable under a full quota, so that the server gives the reason', () => {
+  it('keep their minimum values if the quota is used up, so that the API server reports the refusal', () => {
     expect(fit({}, { hard: { 'limits.memory': '1Gi' }, used: { 'limits.memory': '1Gi' } })).toBe(
       '10m/2 32Mi/64Mi',
     );
@@ -118,7 +118,7 @@ describe('progress', () => {
     conditions: [{ type: 'PodScheduled', reason: 'Unschedulable', message }],
   });
 
-  it("is that of the helper's own container", () => {
+  it('is derived from the state of the helper container', () => {
     expect(progress(withState({ running: {} }))).toEqual({ state: 'running' });
     expect(progress(withState({ terminated: { exitCode: 0 } })).state).toBe('succeeded');
     expect(progress(withState({ waiting: { reason: 'ErrImagePull', message: 'no' } }))).toEqual({
@@ -127,7 +127,7 @@ describe('progress', () => {
     });
   });
 
-  it('tells a full cluster from a volume that is being provisioned', () => {
+  it('distinguishes insufficient node resources from a volume that is still being provisioned', () => {
     expect(progress(unschedulable('2 Insufficient cpu')).state).toBe('unschedulable');
     expect(progress(unschedulable('pod has unbound immediate PersistentVolumeClaims')).state).toBe(
       'starting',
@@ -136,7 +136,7 @@ describe('progress', () => {
 });
 
 it.each([false, true])(
-  "a reader asks the driver for the member's mode: readOnly %s",
+  "a read-only helper mounts the PVC read-only, but keeps the member's volume setting readOnly: %s",
   (readOnly) => {
     const own = [{ name: 'v', persistentVolumeClaim: { claimName: 'files', readOnly } }];
     const member = { name: 'web', template: { spec: { containers: [], volumes: own } } };

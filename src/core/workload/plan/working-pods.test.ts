@@ -26,7 +26,7 @@ function statesAfter(looks: Pod[][], isComplete = true) {
 
 const up = pod('a', 'up');
 
-test('pods work when they have stayed ready for 30 seconds, and nothing is missing', () => {
+test('pods count as working once all of them exist and have been ready for 30 seconds', () => {
   expect(statesAfter([[up], [up], [up]])).toEqual(['ready', 'ready', 'works']);
   expect(statesAfter([[up], [up], [up]], false).at(-1)).toBe('starting');
 });
@@ -34,7 +34,7 @@ test('pods work when they have stayed ready for 30 seconds, and nothing is missi
 test.each([
   ['restart', pod('a', 'up', 1)],
   ['replacement', pod('b', 'up')],
-])('a %s between two looks begins the period again', (_, next) => {
+])('a pod %s between two polls restarts the stability period', (_, next) => {
   expect(statesAfter([[up], [next], [next], [next]])).toEqual(['ready', 'ready', 'ready', 'works']);
 });
 
@@ -52,7 +52,7 @@ test('the crashes of a client do not count while its server is starting', () => 
   expect(statesAfter(looks)).not.toContain('crashing');
 });
 
-test('without earlier looks, the period begins at the readiness or at the last start', () => {
+test('without an earlier poll, the stability period starts at readiness or at the last container start', () => {
   const at = (seconds: number) => new Date(seconds * 1000).toISOString();
   const startedAt = (seconds: number): Pod => {
     const state = { running: { startedAt: at(seconds) } };

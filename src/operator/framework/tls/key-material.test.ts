@@ -37,11 +37,11 @@ test.each([
   expect(read(material)).toContain(cause);
 });
 
-test('a key in ca.crt is left out', () => {
+test('a private key in ca.crt is dropped', () => {
   expect(read({ ...current, ca: current.ca + first.key })).toMatchObject({ ca: current.ca });
 });
 
-test('a certificate expires with its CA', () => {
+test("a certificate's expiry is capped at that of its CA", () => {
   expect(expiryOf(issue(first, 9999))).toBe(nowMs + 3650 * DAY_MS);
 });
 
@@ -69,13 +69,13 @@ test('a new CA is trusted by all before it is used, and the old one until nobody
   expect(next({ current: switched })).toEqual(other);
 });
 
-test('a member that is down holds up neither a renewal nor the end of an expired certificate', () => {
+test('a member that is down blocks neither a renewal nor the replacement of an expired certificate', () => {
   const [down, wanted] = [{ isLoaded: false, trustedSinceMs: undefined }, issue()];
   expect(next({ ...down, wanted })).toEqual(wanted);
   expect(next({ ...down, current: issue(first, -1) })).toEqual(other);
 });
 
-test('the overlap ends before the certificate does', () => {
+test('the switch to a new CA does not wait for the overlap period if the old certificate is about to expire', () => {
   const ending = { ...issue(first, 0.001), ca: both };
   expect(next({ current: ending, trustedSinceMs: nowMs }).certificate).toBe(other.certificate);
 });

@@ -28,7 +28,7 @@ test('after a long pause, the old certificate is served until the new one is tru
   expect(renew(late.all, { host, nowMs: START_MS + 352 * DAY_MS }).shown).toBe(late.all[1]);
 });
 
-test('what has expired, is damaged or is for another host is replaced', () => {
+test('a certificate that is expired, damaged or for another host is replaced', () => {
   const { all, shown } = renew([], { host, nowMs: START_MS });
   for (const renewed of [
     renew(all, { host, nowMs: START_MS + 400 * DAY_MS }),

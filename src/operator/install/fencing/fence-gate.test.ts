@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-it("OS-602: a shut gate kills the pod's processes repeatedly, and its subPath cannot be mounted", async () => {
+it("OS-602: a closed fence gate kills the pod's processes repeatedly, and its subPath cannot be mounted", async () => {
   gate.open();
   await expect(resolveSubPath(folder, 'gate/open')).resolves.toBe(join(folder, 'gate/open'));
   gate.shut();

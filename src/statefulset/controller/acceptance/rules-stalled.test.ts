@@ -203,7 +203,7 @@ describe('OS-110: an edit that changes the volumes', () => {
     expect(stalled()?.message).toContain('=data:datadir');
   });
 
-  it('adds a volume, removes it with a warning, and returns to its PVCs without a stall', async () => {
+  it('can add a volume, remove it with a warning, and reuse its PVCs later without stalling the set', async () => {
     await start();
     const roll = async (spec: Partial<AnySetSpec>) => {
       await edit(spec);
@@ -237,7 +237,7 @@ describe('OS-607: the dry run of a replacement pod', () => {
   };
   const NEXT = { template: templateWith(DATA, { image: 'v2' }), overrides: [ZONED] };
 
-  it('keeps the healthy pods while it is refused, repairs the set, and is tried again', async () => {
+  it('if refused, keeps healthy pods, recreates lost pods with the old spec, and is retried', async () => {
     await start();
     const [, before] = uids();
     answerWith('Forbidden', 'violates PodSecurity "restricted:latest"');

@@ -205,7 +205,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
     expect(budgets()).toEqual(['web: 1 of web-0,web-1', 'web-ordinal-leader: 1 of web-2']);
   });
 
-  it('hands over for the taint of an autoscaler, and has no budget if eviction is allowed', async () => {
+  it("hands over for an autoscaler's taint, and has no PDB of its own with evictionPolicy: Allow", async () => {
     await start({ leader: { ...leader, evictionPolicy: 'Allow' } });
     await cordon('a', { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] });
     expect([calls.map(({ pod }) => pod), budgets()]).toEqual([['web-0'], [whole]]);
@@ -227,7 +227,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
     expect([calls, budgets()]).toEqual([[], [whole]]);
   });
 
-  it('gives up its budget when another one selects it', async () => {
+  it('loses its own PDB when another PDB selects it', async () => {
     await start({ minAvailable: undefined });
     expect(budgets()).toEqual(['web-ordinal-leader: 1 of web-0']);
     await kit.client.resource(podDisruptionBudgets).create({
@@ -240,7 +240,7 @@ describe('OS-329: the leader of a set on several nodes', () => {
     expect(budgets()).toEqual(['own: 2 of web-0,web-1,web-2']);
   });
 
-  it('shares one budget with the others during an update', async () => {
+  it('shares one PDB with the other members during an update', async () => {
     await start();
     await kit.change(
       ({ spec }) =>

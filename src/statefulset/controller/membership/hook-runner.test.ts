@@ -17,7 +17,7 @@ const kind = ordinalSetKind(
 );
 const kit = useController(DEFAULT_OPTIONS, kind);
 
-it('OS-307, OS-308: a hook is called until it succeeds, once at a time, and to its end', async () => {
+it('OS-307, OS-308: a leave hook is retried one call at a time until it succeeds, even if the set is scaled up again', async () => {
   await kit.create({ replicas: 2, hooks: { leave: { command: ['nodetool', 'decommission'] } } });
   await kit.ready('web-0');
   await kit.ready('web-1');
@@ -44,7 +44,7 @@ it('OS-307, OS-308: a hook is called until it succeeds, once at a time, and to i
   );
 });
 
-it('OS-308: a cancellation waits for a running call, and then ends the leaving', async () => {
+it('OS-308: cancelling a leave takes effect only after the running hook call has ended', async () => {
   await kit.create({ replicas: 2, hooks: { leave: { command: ['leave'] } } });
   await kit.ready('web-0', 'web-1');
   const scale = (replicas: number) =>

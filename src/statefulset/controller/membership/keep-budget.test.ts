@@ -10,7 +10,7 @@ import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { keepBudgets } from './keep-budget.ts';
 import { buildSet } from '../plan/testing/set-builder.ts';
 
-test('OS-311: a budget that has just changed is tried again, without a warning', async () => {
+test('OS-311: a PDB write that fails with a conflict is retried without a warning', async () => {
   const api = createFakeApi({ clock: new ManualClock(), random: seededRandom(1) });
   const client = createClient(api.transport);
   const budgets = client.resource(podDisruptionBudgets);

@@ -24,7 +24,7 @@ const state = () => [
   findCondition(kit.set().status?.conditions, 'OtherDisruptionBudget')?.reason,
 ];
 
-it('OS-333: the set deletes its budget when another comes, and creates it when that is gone', async () => {
+it('OS-333: the set deletes its PDB when another PDB selects its pods, and recreates it when that one is gone', async () => {
   await kit.create({ minAvailable: 'Majority' });
   expect(state()).toEqual(['web', undefined]);
   await createBudget('of-chart');
@@ -38,7 +38,7 @@ it('OS-333: the set deletes its budget when another comes, and creates it when t
 });
 
 it.each(['of-chart', 'web'])(
-  'OS-333: the budget %s, which came first, stays as it is',
+  'OS-333: a PDB named %s that existed before the set is left unchanged',
   async (name) => {
     await createBudget(name);
     await kit.create({ minAvailable: 'Majority' });

@@ -31,13 +31,13 @@ describe('plan(): creation', () => {
     expect(actionTexts(decide(set, members(set, ['unready'])))).toEqual([]);
   });
 
-  it('SS-321, SS-323: a gap is filled at once, whatever the higher slots do', () => {
+  it('SS-321, SS-323: a missing pod is created at once, whatever the state of higher ordinals', () => {
     const set = buildSet();
     const pods = [buildMember(set, 1, { state: 'unready' }), buildMember(set, 2)];
     expect(actionTexts(decide(set, pods))).toEqual(['create web-0']);
   });
 
-  it('SS-326: Parallel creates all missing slots in one sync', () => {
+  it('SS-326: Parallel creates all missing pods in one sync', () => {
     const set = buildSet(parallel);
     expect(actionTexts(decide(set, [buildMember(set, 1, { state: 'unready' })]))).toEqual([
       'create web-0',
@@ -45,7 +45,7 @@ describe('plan(): creation', () => {
     ]);
   });
 
-  it('SS-325: minReadySeconds delays the next slot', () => {
+  it('SS-325: minReadySeconds delays the creation of the next pod', () => {
     const set = buildSet({ minReadySeconds: 30 });
     expect(actionTexts(decide(set, members(set, [{ readySeconds: 29 }])))).toEqual([]);
     expect(actionTexts(decide(set, members(set, [{ readySeconds: 30 }])))).toEqual([
@@ -61,7 +61,7 @@ describe('plan(): creation', () => {
     ]);
   });
 
-  it('SS-105, SS-111, SS-112, SS-205: identity, hostname, subdomain and claim volumes', () => {
+  it('SS-105, SS-111, SS-112, SS-205: a new pod gets its identity labels, hostname, subdomain and PVC volumes', () => {
     const template = { metadata: { name: 'data' }, spec: {} };
     const claims = [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...template }];
     const decided = decide(buildSet({ volumeClaimTemplates: claims }), []);
@@ -85,7 +85,7 @@ describe('plan(): creation', () => {
 });
 
 describe('plan(): scale-down', () => {
-  it('SS-329, SS-330: the highest ordinal first, one a sync, and it waits for terminating ones', () => {
+  it('SS-329, SS-330: deletes one pod per sync from the highest ordinal, and waits for terminating pods', () => {
     const set = buildSet({ replicas: 1 });
     expect(actionTexts(decide(set, members(set, ['ready', 'ready', 'ready'])))).toEqual([
       'delete web-2 (condemned)',
@@ -109,7 +109,7 @@ describe('plan(): scale-down', () => {
     ]);
   });
 
-  it('SS-335: an unsettled slot blocks scale-down', () => {
+  it('SS-335: a remaining pod that is not running and ready blocks the scale-down', () => {
     const set = buildSet({ replicas: 1 });
     expect(actionTexts(decide(set, members(set, ['unready', 'ready'])))).toEqual([]);
   });
@@ -123,7 +123,7 @@ describe('plan(): scale-down', () => {
     ]);
   });
 
-  it('SS-763: a raised start creates the new range first, then condemns from the highest', () => {
+  it('SS-763: raising ordinals.start creates the new pods first, then deletes the old ones from the highest', () => {
     const set = buildSet({ replicas: 2, ordinals: { start: 4 } });
     expect(actionTexts(decide(set, members(set, ['ready', 'ready'])))).toEqual(['create web-4']);
     const moved = [...members(set, ['ready', 'ready']), buildMember(set, 4), buildMember(set, 5)];
@@ -152,7 +152,7 @@ describe('plan(): rolling update', () => {
     expect(actionTexts(decide(set, pods))).toEqual(['delete web-2 (update)']);
   });
 
-  it('SS-441: partition counts slots, not ordinals', () => {
+  it('SS-441: partition is counted from ordinals.start, and is not an absolute ordinal', () => {
     const rollingUpdate = { partition: 1 };
     const set = buildSet({
       ordinals: { start: 5 },
@@ -183,7 +183,7 @@ describe('plan(): rolling update', () => {
     );
   });
 
-  it('SS-546, SS-606: a set that is being deleted only keeps its status', () => {
+  it('SS-546, SS-606: for a set that is being deleted, only the status is updated', () => {
     const set = buildSet();
     set.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
     const decided = decide(set, members(set, ['ready', 'unready']));
@@ -243,12 +243,12 @@ function survivors(row: Row): number[] {
 
 describe('plan(): maxUnavailable', () => {
   for (const row of TWO_PHASE_ROWS) {
-    it(`${row.rule}: two phases, ${JSON.stringify(row)}`, () => {
+    it(`${row.rule}: the two-phase update deletes the expected pods for ${JSON.stringify(row)}`, () => {
       expect(survivors(row)).toEqual(row.left);
     });
   }
 
-  it('SS-454: OrderedReady goes in waves of max pods', () => {
+  it('SS-454: OrderedReady updates pods in batches of maxUnavailable', () => {
     const rollingUpdate = { partition: 0, maxUnavailable: 2 };
     const set = buildSet({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
     const options = { ...DEFAULT_OPTIONS, maxUnavailable: true };
@@ -259,7 +259,7 @@ describe('plan(): maxUnavailable', () => {
     ]);
   });
 
-  it('SS-455: in 1.36 an unavailable old pod eats the whole budget under Parallel', () => {
+  it('SS-455: in 1.36, an unavailable old pod uses up maxUnavailable and blocks a Parallel update', () => {
     const rollingUpdate = { partition: 0, maxUnavailable: 1 };
     const set = buildSet({
       ...parallel,

@@ -51,7 +51,7 @@ const TABLE: [string, Choice, Choice, OwnerReference[], OwnerReference[]][] = [
 
 describe('claimWithPolicy()', () => {
   for (const [rule, whenScaled, whenDeleted, wantedInRange, wantedCondemned] of TABLE) {
-    it(`${rule}: whenScaled ${whenScaled}, whenDeleted ${whenDeleted}`, () => {
+    it(`${rule}: a PVC gets the expected owners with whenScaled ${whenScaled} and whenDeleted ${whenDeleted}`, () => {
       const set = setWith(whenScaled, whenDeleted);
       for (const [pod, wanted] of [
         [inRange, wantedInRange],
@@ -73,7 +73,7 @@ describe('claimWithPolicy()', () => {
     expect(claimMatchesPolicy(setWith('Delete', 'Delete'), stale, inRange)).toBe(true);
   });
 
-  it('SS-265: another controller: ours go, nothing is added', () => {
+  it("SS-265: on a PVC with another controller, the set's and pod's owner references are removed and none is added", () => {
     const other: OwnerReference = {
       apiVersion: 'v1',
       kind: 'Thing',
@@ -95,21 +95,21 @@ describe('claimWithPolicy()', () => {
     expect(result.metadata.ownerReferences).toEqual([friend, setRef]);
   });
 
-  it('SS-268: our reference without controller is rewritten', () => {
+  it("SS-268: the set's owner reference is rewritten if it lacks controller: true", () => {
     const weak = { ...setRef, controller: false };
     const set = setWith('Retain', 'Delete');
     expect(claimMatchesPolicy(set, claim([weak]), inRange)).toBe(false);
     expect(claimWithPolicy(set, claim([weak]), inRange).metadata.ownerReferences).toEqual([setRef]);
   });
 
-  it('SS-258, SS-260: a reference to an earlier pod of the name blocks creation, only with Delete', () => {
+  it('SS-258, SS-260: a PVC owned by an earlier pod of the same name blocks creation only with whenScaled: Delete', () => {
     const stale = claim([podRef(inRange)]);
     expect(blocksCreation(setWith('Delete', 'Retain'), stale, inRange)).toBe(true);
     expect(blocksCreation(setWith('Retain', 'Retain'), stale, inRange)).toBe(false);
     expect(blocksCreation(setWith('Delete', 'Retain'), claim([]), inRange)).toBe(false);
   });
 
-  it('SS-270: an unknown value is Retain / Retain', () => {
+  it('SS-270: an unknown policy value is treated as Retain for both whenScaled and whenDeleted', () => {
     const set = setWith('Retain', 'Delete');
     Object.assign(set.spec?.persistentVolumeClaimRetentionPolicy ?? {}, { whenDeleted: 'Other' });
     expect(claimMatchesPolicy(set, claim([setRef]), inRange)).toBe(false);

@@ -32,13 +32,13 @@ function withImage(image: string): StatefulSet {
 }
 
 describe('revisions', () => {
-  it('SS-511, SS-512, SS-514: data, canonical text and hash of the known vector', () => {
+  it('SS-511, SS-512, SS-514: revision data and its hash match the known test vector', () => {
     expect(dataText(revisionData(buildSet()))).toBe(VECTOR);
     expect(revisionHash(VECTOR, 0)).toBe('5f4b46c5cc');
     expect(revisionHash(VECTOR, 1)).toBe('5f4b46c5cb');
   });
 
-  it('SS-515, SS-516: name, labels, annotations and owner', () => {
+  it('SS-515, SS-516: a new revision has the expected name, labels, annotations and owner', () => {
     const set = buildSet();
     set.metadata.annotations = { note: 'x' };
     const revision = stored(set, 3);
@@ -57,14 +57,14 @@ describe('revisions', () => {
     expect(decideUpdateRevision(set, sorted, 0)).toEqual({ type: 'use', revision: sorted[1] });
   });
 
-  it('SS-521, SS-530: a rollback raises the older equal revision', () => {
+  it('SS-521, SS-530: a rollback gives the matching older revision the next revision number', () => {
     const set = buildSet();
     const sorted = [stored(set, 1), stored(withImage('new'), 2)];
     const decision = decideUpdateRevision(set, sorted, 0);
     expect(decision).toEqual({ type: 'raise', revision: sorted[0], to: 3 });
   });
 
-  it('SS-522: a revision that gives the same template with defaults is kept', () => {
+  it('SS-522: a revision is reused if its template differs only in defaults', () => {
     const plain = buildSet();
     const defaulted = buildSet();
     const spec = defaulted.spec?.template.spec;
@@ -87,12 +87,12 @@ describe('revisions', () => {
     expect(decideUpdateRevision(defaulted, [newest], 0)).toEqual({ type: 'use', revision: newest });
   });
 
-  it('SS-517, SS-524: otherwise a new one, numbered after the highest', () => {
+  it('SS-517, SS-524: if no revision matches, a new one is created with the next revision number', () => {
     const decision = decideUpdateRevision(buildSet(), [stored(withImage('old'), 7)], 0);
     expect(decision).toMatchObject({ type: 'create', candidate: { revision: 8 } });
   });
 
-  it('SS-527: a current revision that is missing is the update revision', () => {
+  it('SS-527: if the current revision is missing, the update revision is used instead', () => {
     const set = buildSet();
     const sorted = [stored(withImage('old'), 1), stored(set, 2)];
     const [old, update] = sorted as [ControllerRevision, ControllerRevision];
@@ -101,7 +101,7 @@ describe('revisions', () => {
     expect(currentRevisionOf(set, sorted, update)).toBe(old);
   });
 
-  it('SS-518: order by revision, creation time, name', () => {
+  it('SS-518: revisions are sorted by number, then creation time, then name', () => {
     const at = (name: string, revision: number, second: number): ControllerRevision => ({
       ...stored(buildSet(), revision),
       metadata: { name, creationTimestamp: `2026-01-01T00:00:0${second}Z` },
@@ -110,7 +110,7 @@ describe('revisions', () => {
     expect(sortRevisions(shuffled).map(nameOf)).toEqual(['b', 'c', 'a', 'd']);
   });
 
-  it('SS-531, SS-532: history beyond the limit goes, oldest first; live ones stay', () => {
+  it('SS-531, SS-532: revisions beyond the history limit are deleted oldest first, except those in use', () => {
     const images = ['a', 'b', 'c', 'd'];
     const sorted = images.map((image, index) => stored(withImage(image), index + 1));
     const live = new Set([nameOf(sorted[0] as ControllerRevision)]);

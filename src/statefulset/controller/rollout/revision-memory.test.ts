@@ -27,13 +27,13 @@ it('SS-522: a revision in use is compared once per uid, generation and resourceV
   expect(calls()).toBe(4);
 });
 
-it('SS-522: nothing else is remembered', () => {
+it('SS-522: a decision to create a new revision is not cached', () => {
   const { ask, calls } = counted(false);
   for (let time = 0; time < 3; time++) expect(ask('a')).toBe('create');
   expect(calls()).toBe(3);
 });
 
-it('SS-522: of 10,000 answers the one asked for longest ago is forgotten', () => {
+it('SS-522: the cache holds 10,000 results, and evicts the least recently used one', () => {
   const { ask, calls } = counted(true);
   for (let index = 0; index < 10_000; index++) ask(`set-${index}`);
   ask('set-0'); // asked for again: now set-1 is the oldest

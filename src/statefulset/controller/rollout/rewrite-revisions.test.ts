@@ -57,7 +57,7 @@ it.each([
   expect(uidOf(kit.pod('web-0'))).toBe(pod);
 });
 
-it('SS-537: a set goes back to a template whose revision was refused', async () => {
+it('SS-537: a set can be rolled back to a template whose stored revision the API server refused to update', async () => {
   const old = await storeAsEarlierVersion();
   for (const version of ['2', '1']) {
     await kit.change(({ spec }) => void (spec && (spec.template = template(version))));

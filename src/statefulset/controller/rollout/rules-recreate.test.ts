@@ -23,7 +23,7 @@ const progress = (kit: TestController) =>
 describe('with the gate', () => {
   const kit = useController({ ...OPTIONS_137, recreate: true });
 
-  it('SS-495, SS-496, SS-497: all old pods go at once; when the last is gone they come in order', async () => {
+  it('SS-495, SS-496, SS-497: all old pods are deleted at once, and new ones are created in order after the last is gone', async () => {
     await kit.create({ replicas: 3, ...recreate });
     await kit.ready('web-0', 'web-1', 'web-2');
     await hold(kit, 'web-1', ['example.com/hold']);
@@ -47,7 +47,7 @@ describe('with the gate', () => {
     expect(status?.currentRevision).toBe(status?.updateRevision);
   });
 
-  it('SS-499, SS-660: the condition ends, and the start is reported once', async () => {
+  it('SS-499, SS-660: the Progressing condition reports the completion, and the start event is recorded once', async () => {
     await kit.create({ ...parallel, replicas: 2, ...recreate });
     await kit.ready('web-0', 'web-1');
     expect(progress(kit) ?? []).toEqual([]);
@@ -59,7 +59,7 @@ describe('with the gate', () => {
     expect(told).toEqual([expect.stringMatching(/^RecreateStarted: /)]);
   });
 
-  it('SS-498: changing to it rolls nothing', async () => {
+  it('SS-498: changing the strategy to Recreate restarts no pod', async () => {
     await kit.create({ replicas: 2 });
     await kit.ready('web-0', 'web-1');
     kit.writes();

@@ -211,7 +211,7 @@ describe('OS-305: with minReadySeconds', () => {
     expect([images(), condition('Progressing')?.reason]).toEqual([['nginx'], 'UpdateUndone']);
   });
 
-  it('a member that is ready in time gets all of them', async () => {
+  it('a member that becomes ready before the progress deadline may use all of minReadySeconds', async () => {
     await update({ progressDeadlineSeconds: 2 });
     await kit.pass(5000);
     expect([images(), condition('Progressing')?.reason]).toEqual([['next'], 'Complete']);
@@ -235,7 +235,7 @@ describe('OS-327: a pod that the set has only adopted', () => {
     ['it has no revision', () => ({})],
     ['no set created it', (revision) => ({ labels: labelsOf(revision) })],
     ['the set lacks its revision', () => ({ generateName: 'web-', labels: labelsOf('web-other') })],
-  ])('gets no hook and is not deleted without it when %s', async (_, metadata) => {
+  ])('runs no hook, and is not deleted while a hook is due, when %s', async (_, metadata) => {
     await adopt(metadata);
     expect([calls, kit.podNames()]).toEqual([[], ['web-0']]);
     expect(kit.pod('web-0').metadata.annotations).toBeUndefined();

@@ -36,7 +36,7 @@ describe('an OrdinalSet', () => {
     { ordinals: [0], template: { metadata: { annotations } } },
   ];
 
-  it('OS-205: restarts no member for the order of keys, also one of an earlier version', async () => {
+  it('OS-205: restarts no member when the keys of an override are reordered, even if an earlier version created it', async () => {
     await kit.create({ replicas: 1, overrides: annotated({ z: '1', a: '2' }) });
     await kit.ready('web-0');
     const uid = uidOf(kit.pod('web-0'));
@@ -152,7 +152,7 @@ describe('an OrdinalSet', () => {
       'spec.updateStrategy.rollingUpdate.maxSurge',
       { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '9999999999%' } } },
     ],
-  ])('OS-107: is refused for the size of %s', async (path, spec) => {
+  ])('OS-107: is refused if %s is too large', async (path, spec) => {
     await kit.create(spec);
     expect(kit.set().status?.conditions?.[0]).toMatchObject({
       reason: 'InvalidSpec',
@@ -165,7 +165,7 @@ describe('an OrdinalSet', () => {
 describe('a StatefulSet', () => {
   const kit = useController();
 
-  it('OS-107: is refused for its size until that is corrected', async () => {
+  it('OS-107: is refused while it has too many replicas, and works once that is corrected', async () => {
     await kit.create({ replicas: 2_000_000_000 });
     expect(await kit.eventTexts()).toEqual([
       'InvalidSpec: spec.replicas: Invalid value: 2000000000: must be at most 100000 members',

@@ -21,7 +21,7 @@ it('OS-102: its pods and revisions belong to the OrdinalSet', async () => {
   ]);
 });
 
-it('OS-103: a new selector replaces the members one by one, and lets go of none', async () => {
+it('OS-103: a new selector replaces the members one by one, and orphans no pod', async () => {
   await kit.create({ replicas: 2, minAvailable: 1 });
   await kit.ready('web-0', 'web-1');
   const old = kit.set().status?.currentRevision;
@@ -66,7 +66,7 @@ it('OS-101: a set with a malformed pod template reports InvalidSpec, and keeps i
   expect(kit.podNames()).toEqual(['web-0']);
 });
 
-it('OS-409: a set whose claims have the names of an older one is refused until that is gone', async () => {
+it('OS-409: a set whose PVC names collide with those of an older set is refused until that set is gone', async () => {
   const ofSet = (name: string, template: string) => ({
     ...buildSet({ volumeClaimTemplates: [claimTemplate(template)] }),
     metadata: { namespace, name },

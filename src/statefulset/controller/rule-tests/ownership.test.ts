@@ -50,7 +50,7 @@ const foreign: OwnerReference = {
 };
 
 describe('adoption', () => {
-  it('SS-561, SS-562, SS-566: a matching orphan gets our reference, by its uid', async () => {
+  it("SS-561, SS-562, SS-566: a matching orphan gets the set's owner reference, in a patch that names its uid", async () => {
     await kit.createOrphan('web-0');
     await kit.createOrphan('web-1', { ownerReferences: [foreign] });
     await kit.createOrphan('web-2', { labels: { app: 'other' } });
@@ -80,7 +80,7 @@ describe('adoption', () => {
     expect([ownerOf('other-0'), ownerOf('web-1-0')]).toEqual([undefined, undefined]);
   });
 
-  it('SS-566: a terminating orphan is left', async () => {
+  it('SS-566: a terminating orphan is not adopted', async () => {
     await kit.createOrphan('web-0', { finalizers: ['example.com/hold'] });
     await kit.client.resource(pods).delete({ namespace, name: 'web-0' });
     await kit.create({ replicas: 0 });
@@ -88,7 +88,7 @@ describe('adoption', () => {
     expect(podWrites()).toEqual(['POST pods/web-0', 'DELETE pods/web-0']);
   });
 
-  it('SS-566: one that is gone meanwhile is no error', async () => {
+  it('SS-566: an orphan that is deleted during its adoption causes no error', async () => {
     kit.refuse(/^PATCH pods\/web-5/, () => statusError('NotFound', 'gone'));
     await kit.createOrphan('web-5');
     await kit.create({ replicas: 1 });
@@ -126,7 +126,7 @@ describe('adoption', () => {
     expect(ownerOf('web-0')).toBeUndefined();
   });
 
-  it('SS-568: all are tried; an error ends the sync before slots are looked at', async () => {
+  it('SS-568: if one adoption fails, the other orphans are still adopted, but the sync creates no pod', async () => {
     await kit.createOrphan('web-0');
     await kit.createOrphan('web-1');
     kit.refuse(/^PATCH pods\/web-0/, boom);
@@ -138,7 +138,7 @@ describe('adoption', () => {
     expect(kit.podNames()).toEqual(['web-0', 'web-1', 'web-2']);
   });
 
-  it('SS-571: labels stay; without one of a revision the pod is old, a name label is repaired', async () => {
+  it('SS-571: an adopted pod gets its pod-name label, and counts as outdated if it has no revision label', async () => {
     await kit.createOrphan('web-0');
     await kit.ready('web-0');
     const { uid } = kit.pod('web-0').metadata;
@@ -209,7 +209,7 @@ describe('release', () => {
     expect(ownerOf('web-0')).toBe(setUid());
   });
 
-  it('SS-573: a pod of somebody else holds the name as well', async () => {
+  it('SS-573: a pod of another controller blocks its name until it is deleted', async () => {
     await kit.createOrphan('web-0', { ownerReferences: [foreign] });
     await kit.create({ replicas: 1 });
     expect(ownerOf('web-0')).toBe('uid-r');
@@ -255,7 +255,7 @@ describe('revisions', () => {
     expect(revisionOwner('other-x')).toBe(setUid());
   });
 
-  it('SS-518: those of other owners are not looked at', async () => {
+  it('SS-518: revisions of other controllers are ignored', async () => {
     await createRevision('web-x', [foreign]);
     await kit.create({ replicas: 0, revisionHistoryLimit: 0 });
     const names = kit.api.list(controllerRevisions, namespace).map(nameOf);
@@ -277,7 +277,7 @@ describe('sets that share a selector', () => {
     expect(kit.podNames()).toEqual(['other-0', 'web-0', 'web-1']);
   });
 
-  it('SS-576, SS-577: an orphan queues every set that matches; one without labels none', async () => {
+  it('SS-576, SS-577: an orphan queues every set whose selector matches, and an unlabeled orphan queues none', async () => {
     await kit.create({ replicas: 0 });
     await createSet('other', { replicas: 0 });
     const reads = async (name: string, metadata: object) => {
@@ -337,7 +337,7 @@ describe('a recreated set', () => {
     expect(kit.api.list(controllerRevisions, namespace)).toHaveLength(1);
   });
 
-  it('SS-575: with another template rolls them', async () => {
+  it('SS-575: replaces the adopted pods if its template differs', async () => {
     await kit.create({ replicas: 2 });
     await kit.ready('web-0', 'web-1');
     const before = uids();

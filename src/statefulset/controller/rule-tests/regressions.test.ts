@@ -43,7 +43,7 @@ describe('regressions', () => {
   const kit = useController();
 
   // kubernetes/kubernetes 67250, 60164, 109597
-  it('SS-491, SS-492: stuck rollout after a broken revision, repaired by deleting the pod', async () => {
+  it('SS-491, SS-492: a rollout that is stuck on a broken revision continues after the pod is deleted', async () => {
     await kit.create({ replicas: 2 });
     await kit.ready('web-0', 'web-1');
     await kit.change(imageIs('broken'));
@@ -113,7 +113,7 @@ describe('regressions', () => {
   });
 
   // kubernetes/kubernetes 75498
-  it('SS-546: negative currentReplicas: what the server refuses, the next sync repairs', async () => {
+  it('SS-546: a status with negative currentReplicas is refused by the server, and the next sync corrects it', async () => {
     const refused: unknown[] = [];
     kit.api.beforeRequest = ({ path, body }) => {
       const { status } = body as StatefulSet;
@@ -132,7 +132,7 @@ describe('regressions', () => {
   });
 
   // kubernetes/kubernetes 61998, 134773
-  it('SS-522: no endless rolling from revisions that are unequal in form only', async () => {
+  it('SS-522: revisions that differ only in serialization do not cause endless rollouts', async () => {
     const set = buildSet();
     const spec = set.spec as NonNullable<StatefulSet['spec']>;
     await kit.create({
@@ -200,7 +200,7 @@ describe('regressions', () => {
     expect(claimNamesOf(kit).toSorted()).toEqual(['data-a-web-0', 'x-web-0']);
   });
 
-  it('SS-219: claim-name collision: two sets use the one claim', async () => {
+  it('SS-219: two sets whose PVC names collide use the same PVC', async () => {
     const make = (name: string, template: string) =>
       kit.client.resource(statefulSets).create({
         ...buildSet({ replicas: 1, volumeClaimTemplates: [claimTemplate(template)] }),
@@ -275,7 +275,7 @@ describe('regressions: unavailable old pod eating the maxUnavailable budget', ()
   describe('as in 1.35 and 1.36 with the gate on', () => {
     const kit = useController({ ...DEFAULT_OPTIONS, maxUnavailable: true });
 
-    it('SS-455: the rollout is stuck for good, and says for what', async () => {
+    it('SS-455: the rollout stays stuck, and reports what it is waiting for', async () => {
       await brokenOldPod(kit);
       expect(imagesOf(kit)).toEqual(['nginx', 'nginx', 'nginx']);
       expect(kit.controller.waits(`${namespace}/web`)).toContainEqual(

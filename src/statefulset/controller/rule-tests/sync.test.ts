@@ -65,7 +65,7 @@ describe('one sync', () => {
     ]);
   });
 
-  it('SS-302, SS-533, SS-553: after an error the status is written and history is cut', async () => {
+  it('SS-302, SS-533, SS-553: the status is written and the history is truncated even if creating a pod fails', async () => {
     await kit.create({ replicas: 2, revisionHistoryLimit: 0 });
     await kit.ready('web-0');
     await createRevision('web-ancient');
@@ -108,7 +108,7 @@ describe('one sync', () => {
     await expect(failing).rejects.toThrow('[error 2, error 3]');
   });
 
-  it('SS-305: what becomes available during a sync counts in the next one', async () => {
+  it('SS-305: a pod that becomes available during a sync is counted in the next sync', async () => {
     await kit.create({ replicas: 2, minReadySeconds: 10 });
     await kit.ready('web-0');
     await kit.pass(8500);
@@ -143,7 +143,7 @@ describe('one sync', () => {
     ]);
   });
 
-  it('SS-338, SS-807: deletions leave the grace to the pod and name its uid', async () => {
+  it("SS-338, SS-807: a delete request keeps the pod's own grace period, and has its uid as a precondition", async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     const { uid } = kit.pod('web-0').metadata;
@@ -214,7 +214,7 @@ describe('one sync', () => {
 });
 
 describe('identity', () => {
-  it('SS-113, SS-833: no Service is read or made', async () => {
+  it('SS-113, SS-833: the controller neither reads nor creates a Service', async () => {
     await kit.create({ serviceName: 'missing' });
     await kit.ready('web-0', 'web-1', 'web-2');
     expect(kit.podNames()).toEqual(['web-0', 'web-1', 'web-2']);
@@ -240,7 +240,7 @@ describe('identity', () => {
   const labelTaken = { metadata: { labels: { [POD_NAME]: null } } };
   const name = { namespace, name: 'web-0' };
 
-  it('SS-809: conflicts of that update are tried again, from what the cache has by then', async () => {
+  it('SS-809: an identity update that conflicts is retried with the latest cached pod', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     const attemptsMs: number[] = [];
@@ -300,7 +300,7 @@ describe('identity', () => {
 });
 
 describe('revisions', () => {
-  it('SS-521: a conflict while raising an older revision is tried again', async () => {
+  it('SS-521: renumbering an older revision is retried after a conflict', async () => {
     await kit.create({ replicas: 1 });
     await kit.ready('web-0');
     await setImage('b');
@@ -319,7 +319,7 @@ describe('revisions', () => {
     expect(new Set(revisions.map(({ revision }) => revision))).toEqual(new Set([2, 3]));
   });
 
-  it('SS-525, SS-526, SS-548: a taken name with other data makes another name', async () => {
+  it('SS-525, SS-526, SS-548: if a revision with other data has the same name, the new revision gets another name', async () => {
     await kit.create({ replicas: 1 });
     const [first] = kit.api.list(controllerRevisions, namespace).map(nameOf);
     await kit.client.resource(statefulSets).delete({ namespace, name: 'web' });
@@ -346,7 +346,7 @@ describe('revisions', () => {
     );
   });
 
-  it('SS-525: a taken name with equal data is used as it is', async () => {
+  it('SS-525: an existing revision with the same name and data is reused', async () => {
     await kit.create({ replicas: 1 });
     const [revision] = kit.api.list(controllerRevisions, namespace);
     const body = { metadata: { labels: { app: 'other' } } };

@@ -119,7 +119,7 @@ describe('triggers', () => {
     expect(await add('web-7', [{ ...reference, uid }])).toBe(true);
   });
 
-  it('SS-577: the end of an orphan queues nothing, its beginning and a change of labels do', async () => {
+  it('SS-577: an orphan queues the set when it is created or relabeled, but not when it is deleted', async () => {
     await createSettled();
     const name = { namespace, name: 'other-5' };
     expect(await syncs(() => kit.createOrphan('other-5'))).toBe(true);
@@ -161,7 +161,7 @@ describe('triggers', () => {
     expect(kit.set().status).toMatchObject({ availableReplicas: 1 });
   });
 
-  it('SS-835: the smallest remaining time counts', async () => {
+  it('SS-835: the set is synced again when the first of several ready pods becomes available', async () => {
     await kit.create({ ...parallel, replicas: 2, minReadySeconds: 60 });
     await kit.ready('web-0');
     await kit.pass(30_000);
@@ -207,7 +207,7 @@ describe('triggers', () => {
     expect(claim?.metadata.ownerReferences ?? []).toEqual([]);
   });
 
-  it('SS-839: a selector that can not be parsed ends it without retry', async () => {
+  it('SS-839: a selector that cannot be parsed ends the sync without a retry', async () => {
     const matchExpressions = [{ key: 'a', operator: 'Nonsense' }];
     await kit.create({ selector: { matchExpressions } });
     await kit.pass(60_000);
@@ -227,7 +227,7 @@ describe('caches', () => {
   });
   const set = { key: 'shop/web', uid: 'a' };
 
-  it('SS-801: each cache must have what the controller wrote last', () => {
+  it("SS-801: a cache is stale until it has the controller's latest write", () => {
     const log = new WriteLog();
     log.record(set, 'pods', object('5'));
     log.record(set, 'claims', object('9'));

@@ -106,7 +106,7 @@ describe('writing the status', () => {
     expect(kit.set().status).toMatchObject({ readyReplicas: 1 });
   });
 
-  it('SS-551: after a conflict the newer set of the cache is the base', async () => {
+  it('SS-551: after a conflict, the status is written on top of the newer cached set', async () => {
     await kit.create({ replicas: 1 });
     let conflicts = 1;
     kit.api.beforeRequest = async ({ method, path }) => {
@@ -123,7 +123,7 @@ describe('writing the status', () => {
     });
   });
 
-  it('SS-552: another error fails the sync at once', async () => {
+  it('SS-552: an error other than a conflict fails the sync at once', async () => {
     await kit.create({ replicas: 1 });
     let tries = 0;
     kit.refuse(/^PUT statefulsets\/web\/status/, () => {
@@ -139,7 +139,7 @@ describe('writing the status', () => {
     expect(tries).toBe(1);
   });
 
-  it('SS-554: without revisions there is no status', async () => {
+  it('SS-554: no status is written if the revision cannot be created', async () => {
     kit.refuse(/^POST controllerrevisions/, boom);
     await kit.create({ replicas: 1 });
     expect(kit.set().status).toBeUndefined();
@@ -188,7 +188,7 @@ describe('events', () => {
     );
   });
 
-  it('SS-655: references that fail after creation give FailedUpdate, and no SuccessfulCreate', async () => {
+  it('SS-655: if setting PVC owners fails after a pod is created, FailedUpdate is recorded instead of SuccessfulCreate', async () => {
     await kit.client
       .resource(persistentVolumeClaims)
       .create(claimTemplate('data-web-0', { namespace }));
@@ -205,7 +205,7 @@ describe('events', () => {
     );
   });
 
-  it('SS-656: claims of a pending pod have their events; failing references give FailedUpdate', async () => {
+  it("SS-656: recreating a pending pod's PVC records an event, and failing to set its owners records FailedUpdate", async () => {
     await kit.create({
       ...withClaim,
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain', whenDeleted: 'Delete' },

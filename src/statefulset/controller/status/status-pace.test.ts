@@ -31,7 +31,7 @@ function updating(done: number, reason = 'Updating'): AnySetStatus {
   return { ...counts, conditions: [{ ...progressing, message: `waiting for pod ${done}` }] };
 }
 
-test('SS-549: the progress of an update waits only while many sets are busy, and a record or a new reason never does', () => {
+test('SS-549: rollout progress is delayed only while many sets are busy, and new reasons or member records never are', () => {
   const set: AnySet = { ...buildSet({}), status: updating(1) };
   expect([4, 5].map((sets) => paceOf(sets).mayWait(set, updating(2)))).toEqual([false, true]);
   const urgent: AnySetStatus[] = [

@@ -214,7 +214,7 @@ it('OS-405: a member stays up when the cluster refuses what the copy needs', asy
   expect(await kit.eventTexts()).toContainEqual(expect.stringContaining('runAsUser is forbidden'));
 });
 
-it('OS-421: a new volume that has files keeps them, and is not tried again', async () => {
+it('OS-421: a target volume that already has files is left unchanged, and the migration is not retried', async () => {
   const cluster = new Cluster(kit);
   const volumeMigration = { image: 'busybox' };
   await kit.create({
@@ -291,14 +291,14 @@ describe("OS-420: annotations that a tenant writes change nobody else's volume",
     expect(kit.api.get(persistentVolumes, { name: 'victim' })).toEqual(before);
   };
 
-  it('through old-volume in a claim template', async () => {
+  it('an old-volume annotation in a claim template has no effect on the volume that it names', async () => {
     const metadata = { name: 'data', annotations: { [OLD_VOLUME]: 'victim Delete' } };
     const volumeClaimTemplates = templateOf('slow').map((claim) => ({ ...claim, metadata }));
     await kit.create({ replicas: 1, volumeClaimTemplates });
     await expectUntouched(new Cluster(kit));
   });
 
-  it('through a forged copy', async () => {
+  it('a PVC that is forged to look like a finished copy has no effect on the volume that it names', async () => {
     const annotations = { [MIGRATION_SET_ANNOTATION]: 'web', [COPIED]: 'victim victim Delete' };
     const metadata = { namespace, name: 'data-web-0-next', annotations };
     await kit.client.resource(persistentVolumeClaims).create({ ...claimTemplate('x'), metadata });

@@ -85,7 +85,7 @@ it('OS-408: a volume that is nearly full grows, up to the limit', async () => {
   );
 });
 
-it('OS-408: the set says how full that is, and by how much it grows', async () => {
+it('OS-408: a volume grows by the configured increase once its usage passes the configured threshold', async () => {
   answer = filled(55, 45);
   await create({ threshold: '50%', increase: '2Gi', limit: '10Gi' });
   expect(size()).toBe('3072Mi');
@@ -99,7 +99,7 @@ it('OS-408: a volume also grows when its inodes run out', async () => {
   );
 });
 
-it('OS-408: a member in which df fails is named the second time, because a restart fails it once', async () => {
+it('OS-408: a failure of df in a member is reported only the second time, because a restart can cause one failure', async () => {
   answer = '';
   await create({ limit: '10Gi' });
   expect(size()).toBe('1Gi');

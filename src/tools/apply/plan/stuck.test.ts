@@ -17,12 +17,15 @@ test.each([
   ['ImagePulling', { byItself: true }, 600, false],
   ['Ordered', { waitsFor: 'Pod/web-0' }, 600, false],
   ['OnDelete', {}, 600, false],
-])('the wait %s %j is stuck after %i s: %s', (reason, more, seconds, isStuck) => {
-  const { troubles } = judgeWaits(answer(reason, more), new Map(), 0);
-  expect(judgeWaits(answer(reason, more), troubles, seconds * 1000).isStuck).toBe(isStuck);
-});
+])(
+  'judgeWaits() decides whether the wait reason %s %j is stuck after %i s: %s',
+  (reason, more, seconds, isStuck) => {
+    const { troubles } = judgeWaits(answer(reason, more), new Map(), 0);
+    expect(judgeWaits(answer(reason, more), troubles, seconds * 1000).isStuck).toBe(isStuck);
+  },
+);
 
-test('a pod that has recovered gets the whole time again', () => {
+test('the time until a pod counts as stuck starts again after it has recovered', () => {
   const first = judgeWaits(answer('ContainerCrashes'), new Map(), 0);
   const { troubles } = judgeWaits([], first.troubles, 10_000);
   expect(judgeWaits(answer('ContainerCrashes'), troubles, 60_000).isStuck).toBe(false);

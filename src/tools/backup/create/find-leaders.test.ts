@@ -42,7 +42,7 @@ it.for<Labels>([
   { 'postgres-operator.crunchydata.com/role': 'master' },
   { isMaster: 'true' },
   { 'vault-active': 'true' },
-])('recognizes the label %o', (labels) => {
+])('the leader is recognized by the label %o', (labels) => {
   expect(leadersOf(podsOf({ role: 'replica' }, labels, {}))).toEqual(['db-1']);
 });
 
@@ -96,7 +96,7 @@ async function followed() {
   return { leadership, change };
 }
 
-it('remembers another leader, also when the first one leads again', async () => {
+it('a change of leader is still reported after the original leader leads again', async () => {
   const { leadership } = await followed();
   expect(await leadership.isUnchanged()).toBe(true);
   expect(await leadership.isUnchanged(podsOf(follower, follower))).toBe(false);
@@ -104,7 +104,7 @@ it('remembers another leader, also when the first one leads again', async () => 
   await expect(leadership.isUnchanged()).rejects.toThrow('db-1 has become the leader');
 });
 
-it('notices a leader that moves away and back between two looks', async () => {
+it('notices a leader that changes and changes back between two checks', async () => {
   const { leadership, change } = await followed();
   change(1, leader);
   change(1, follower);

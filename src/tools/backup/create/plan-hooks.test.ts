@@ -31,7 +31,7 @@ it("reads Velero's annotations with their defaults", () => {
   expect(hookOf(pod, 'before', { before: 'sync' })?.command).toEqual(['sh', '-c', 'sync']);
 });
 
-it('never runs one annotation without the other', () => {
+it('a Velero pre or post hook is skipped if the other one is overridden, or if the pod is stopped', () => {
   const pod = podWith({
     'pre.hook.backup.velero.io/command': '/bin/lock',
     'post.hook.backup.velero.io/command': '/bin/unlock',
@@ -51,7 +51,7 @@ it("warns of Velero's restore hooks", () => {
   ]);
 });
 
-it('names an annotation that is not valid', () => {
+it('an invalid hook annotation is reported by name', () => {
   const pod = podWith({ 'pre.hook.backup.velero.io/command': '[flush' });
   expect(() => hookOf(pod, 'before', {})).toThrow('of pod shop/db-0 is not a JSON array');
 });

@@ -53,7 +53,7 @@ it('a driver without a snapshot class is reported, and mixed drivers get no grou
   expect(await known().ofGroup([claimOf(DRIVER)])).toBeUndefined();
 });
 
-it('a volume that was created by hand has the driver that it names, if any', async () => {
+it('a statically provisioned volume uses the snapshot class of its CSI driver, and is reported if it has none', async () => {
   const withVolume = (spec: object) => {
     const get = () => Promise.resolve({ metadata: { name: 'by-hand' }, spec });
     const list = () => Promise.resolve({ items: [classOf('a', DRIVER)] });

@@ -314,7 +314,7 @@ describe.skipIf(noGnuPrograms)('a break', () => {
       'no longer has the same database',
     ],
   ])(
-    'holds the encrypted backup of a volume that was %s until it is released',
+    'protects the last good encrypted backup from --keep until it is released, if a volume was %s',
     async ([, script, text]) => {
       const keys = await newKey('key');
       const nightly = { ...local, recipients: keys.recipients, keep: 1 };
@@ -335,7 +335,7 @@ describe.skipIf(noGnuPrograms)('a break', () => {
     },
   );
 
-  it('keeps the backup in a file that the next one would replace', async () => {
+  it('keeps the last good backup in an archive file that the next backup would replace', async () => {
     const file = join(root, 'web.tar');
     const toFile = async () => await backUp({ ...local, to: (await openLocation(file, {})).place });
     sh('seq 1000 >volume/rows');
@@ -351,7 +351,7 @@ describe.skipIf(noGnuPrograms)('a break', () => {
 });
 
 describe('the last backup', () => {
-  it('is that of this cluster, and is not guessed among several others', async () => {
+  it('is the newest backup of this cluster, and is an error if only several other clusters have backups', async () => {
     const own = await backUp();
     const other = await backUp({ cluster: clusterOf('there') });
     expect((await read()).name).toBe(own.name);
@@ -365,7 +365,7 @@ describe('the last backup', () => {
     );
   });
 
-  it('is not one from the future, which neither retention nor prune counts', async () => {
+  it('is never a backup with a future date, which retention and prune also ignore', async () => {
     const moved = async (year: string, created?: string) => {
       const { name } = await backUp();
       const later = name.replace(/^\d{4}/, year);

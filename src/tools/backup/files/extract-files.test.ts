@@ -74,17 +74,20 @@ describe.skipIf(noGnuPrograms)('a volume', () => {
     await store(sh(packScript('volume', { kind: 'tar', compression })), compression);
   };
 
-  it.for(['gz', 'zst'] as const)('comes back from %s', async (compression, context) => {
-    if (compression === 'zst') skipWithout(context, ['zstd']);
-    await pack(compression);
-    expect(await extract({ set: 'sts/db' })).toMatchObject({ files: 7 });
-    expect(sh('diff -r --no-dereference volume out/data || :').toString()).toBe('');
-    const { mode, mtimeMs } = statSync(join(root, 'volume/twin'));
-    expect(statSync(out('data/twin'))).toMatchObject({ mode, mtimeMs, nlink: 2 });
-    expect(statSync(out('data/sparse')).blocks).toBeLessThan(1000);
-  });
+  it.for(['gz', 'zst'] as const)(
+    'is extracted with its contents, modes, times and links from a %s archive',
+    async (compression, context) => {
+      if (compression === 'zst') skipWithout(context, ['zstd']);
+      await pack(compression);
+      expect(await extract({ set: 'sts/db' })).toMatchObject({ files: 7 });
+      expect(sh('diff -r --no-dereference volume out/data || :').toString()).toBe('');
+      const { mode, mtimeMs } = statSync(join(root, 'volume/twin'));
+      expect(statSync(out('data/twin'))).toMatchObject({ mode, mtimeMs, nlink: 2 });
+      expect(statSync(out('data/sparse')).blocks).toBeLessThan(1000);
+    },
+  );
 
-  it('gives single files, also a second name of a file', async () => {
+  it('can be extracted in part by path, including a hard link', async () => {
     await pack('gz');
     await extract({ paths: ['./data//twin', 'data/deep/empty/'] });
     expect(
@@ -152,7 +155,7 @@ it('overwrites no file, and follows no link that is in the folder', async () => 
   expect(readdirSync(join(root, 'victim'))).toEqual([]);
 });
 
-it('leaves no half of a file when the archive ends early', async () => {
+it('leaves no partial file if the archive is truncated', async () => {
   await store(gzipSync(tarOf(['./rows']).subarray(0, 515)), 'gz');
   await expect(extract()).rejects.toMatchObject({ code: 'ORD_BACKUP_DAMAGED' });
   expect(existsSync(out('data/rows'))).toBe(false);

@@ -25,21 +25,24 @@ it.for([
   { what: 'a release', encrypts: false, format: 4, cluster: 'here' },
   { what: 'a release', encrypts: true, format: 4, cluster: 'here' },
   { what: 'replaced data', encrypts: true, format: 4, cluster: undefined },
-] as const)('$what, encrypted: $encrypts, has format $format', async (row) => {
-  const root = mkdtempSync(join(tmpdir(), 'ordinal-formats-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const [identity, keyFile] = [await generateIdentity(), join(root, 'key.txt')];
-  writeFileSync(keyFile, identity);
-  const place = folderLocation(root, Date.now);
-  const wanted = {
-    cluster: { client } as unknown as OpenCluster,
-    set: 'shop/web',
-    recipients: row.encrypts ? [await identityToRecipient(identity)] : undefined,
-    collect: async () => ({ objects, leftOut: [], details: DETAILS[row.what] }),
-  };
-  const { name } = await writeBackup(place, wanted, operationContextOf({}));
-  const read = await readBackup({ place, backup: name }, undefined, { identityFiles: [keyFile] });
-  expect([read.info.format, read.info.cluster]).toEqual([row.format, row.cluster]);
-  expect(originOf(read.info, { system: 'here' })).toBe('own');
-  expect(read.objects).toMatchObject(objects);
-});
+] as const)(
+  'a backup of $what (encrypted: $encrypts) is written in format $format',
+  async (row) => {
+    const root = mkdtempSync(join(tmpdir(), 'ordinal-formats-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const [identity, keyFile] = [await generateIdentity(), join(root, 'key.txt')];
+    writeFileSync(keyFile, identity);
+    const place = folderLocation(root, Date.now);
+    const wanted = {
+      cluster: { client } as unknown as OpenCluster,
+      set: 'shop/web',
+      recipients: row.encrypts ? [await identityToRecipient(identity)] : undefined,
+      collect: async () => ({ objects, leftOut: [], details: DETAILS[row.what] }),
+    };
+    const { name } = await writeBackup(place, wanted, operationContextOf({}));
+    const read = await readBackup({ place, backup: name }, undefined, { identityFiles: [keyFile] });
+    expect([read.info.format, read.info.cluster]).toEqual([row.format, row.cluster]);
+    expect(originOf(read.info, { system: 'here' })).toBe('own');
+    expect(read.objects).toMatchObject(objects);
+  },
+);

@@ -18,7 +18,7 @@ function cut(bytes: Buffer, pieceBytes: number): Buffer[] {
   return [...parts, ...cutter.end()];
 }
 
-it('the parts are the stream, however it arrives, and none is too large', () => {
+it('the parts add up to the stream, do not depend on its chunk sizes, and are at most 16 MiB', () => {
   const bytes = Buffer.concat([mixedBytes(5 * MiB), Buffer.alloc(20 * MiB)]);
   const parts = cut(bytes, 65_536);
   expect(Buffer.concat(parts).equals(bytes)).toBe(true);

@@ -37,7 +37,7 @@ it('a result replaces the earlier one of the same set only', async () => {
   ]);
 });
 
-it('a failure that cannot be stored names the cause, the consequence and the way around', async () => {
+it('a failed verification that cannot be stored is reported with the cause, the consequence and a workaround', async () => {
   await storeSuccess(subject, operationContextOf({}));
   refuseWrites();
   const { code, message, action } = await storeFailure(subject, 'no rows', failed);
@@ -55,7 +55,7 @@ it('a backup stays marked as failed if a later result cannot be stored', async (
   expect(warn.mock.calls).toEqual([[expect.stringContaining('it still counts as failed')]]);
 });
 
-it('the failure of a namespace counts for its crashed set until the namespace passes', async () => {
+it('a failed namespace verification also marks the affected set as failed, until the namespace passes', async () => {
   const whole = { ...subject, scope: 'shop.namespace.shop' };
   const failedScopes = async () =>
     (await readVerifications(subject.place, backup)).flatMap((one) =>
@@ -73,7 +73,7 @@ it('a timeout that an earlier release has stored is neither a failure nor a pass
   expect(await readVerifications(subject.place, backup)).toEqual([]);
 });
 
-it('finds the failure of a command that a later pass would erase', async () => {
+it('commandFailureOf() finds a stored failure of the verification command, for the namespace and the affected set', async () => {
   const whole = { ...subject, scope: 'shop.namespace.shop' };
   await storeFailure(subject, 'it crashed', failed);
   expect(await commandFailureOf(subject)).toBeUndefined();

@@ -32,7 +32,7 @@ const setWith = (spec: object, status = {}) =>
     status,
   }) as unknown as AnySet;
 
-it('the PVCs of one member or workload are together, and each is there once', () => {
+it('PVCs are grouped by the member or workload that uses them, and each PVC is in one group', () => {
   const names = ['wal-db-0', 'data-db-1', 'data-db-0', 'data-db-7', 'shared', 'a', 'b', 'loose'];
   const claims = names.map((name) => ({ metadata: named(name) }) as PersistentVolumeClaim);
   const spec = { template: using('a', 'b', 'shared') };
@@ -68,7 +68,7 @@ describe('stopping db-0', () => {
     });
   };
 
-  it('waits for all others, unless a budget or quorum decides', () => {
+  it('waits until all other members are ready, unless a PDB or minAvailable applies', () => {
     expect(verdict({}, [true, true, true]).obstacle).toBeUndefined();
     expect(verdict({}, [true, false, true]).obstacle).toBe('db-1 must be ready first');
     const budget = { metadata: {}, spec: { selector: {} } } as PodDisruptionBudget;
@@ -100,16 +100,19 @@ describe('stopping db-0', () => {
     [false, { currentHealthy: 1 }],
     [false, { observedGeneration: 1 }],
     [false, { disruptedPods: { 'db-1': '2026-01-01T00:00:00Z' } }],
-  ])('gives up on a budget (%s) only if its status is current: %j', (isFinal, late) => {
-    const pods = [podOf(0, true), podOf(1, true)];
-    const status = { disruptionsAllowed: 0, currentHealthy: 2, observedGeneration: 2, ...late };
-    const budgets = [
-      { metadata: { generation: 2 }, spec: { selector: {} }, status } as PodDisruptionBudget,
-    ];
-    expect(
-      isRefusalFinal({ set: setWith({}), pod: pods[0]!, isLeader: false, pods, budgets }),
-    ).toBe(isFinal);
-  });
+  ])(
+    "treats a PDB's refusal as final (%s) only if the PDB's status is current: %j",
+    (isFinal, late) => {
+      const pods = [podOf(0, true), podOf(1, true)];
+      const status = { disruptionsAllowed: 0, currentHealthy: 2, observedGeneration: 2, ...late };
+      const budgets = [
+        { metadata: { generation: 2 }, spec: { selector: {} }, status } as PodDisruptionBudget,
+      ];
+      expect(
+        isRefusalFinal({ set: setWith({}), pod: pods[0]!, isLeader: false, pods, budgets }),
+      ).toBe(isFinal);
+    },
+  );
 
   it('needs a ready member to take over if it leads', () => {
     const leader = { selector: { matchLabels: { role: 'primary' } } };
@@ -118,7 +121,7 @@ describe('stopping db-0', () => {
     expect(verdict({ leader, minAvailable: 0 }, [true, false]).obstacle).toContain('db-1');
   });
 
-  it('is refused if that would update it', () => {
+  it('is refused if the pod would be recreated at a newer revision', () => {
     const set = setWith({ updateStrategy: { type: 'OnDelete' } }, { updateRevision: 'new' });
     const at = (revision: string) =>
       memberOf(set, 0, {

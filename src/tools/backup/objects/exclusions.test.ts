@@ -14,6 +14,9 @@ test('paths are separated by commas or lines', () => {
   expect(['True', 'false', ''].flatMap(pathsOf)).toEqual([]);
 });
 
-test.each(['yes', '/', '/a/../b', '/*.log', "/it's", '/$HOME'])('%s is refused', (value) => {
-  expect(() => pathsOf(value)).toThrow('has the invalid path');
-});
+test.each(['yes', '/', '/a/../b', '/*.log', "/it's", '/$HOME'])(
+  'the invalid exclusion path %s is refused',
+  (value) => {
+    expect(() => pathsOf(value)).toThrow('has the invalid path');
+  },
+);

@@ -254,7 +254,7 @@ it("a member's own Service and the NetworkPolicies belong to the set, and follow
   ]);
 });
 
-it('Helm can take over a copy in another namespace', () => {
+it('a copy in another namespace gets that namespace in its Helm release annotation', () => {
   const annotations = { 'meta.helm.sh/release-namespace': namespace };
   const [copy] = inNamespace([{ ...set, metadata: { ...set.metadata, annotations } }], 'new');
   expect(copy?.metadata.annotations).toEqual({ 'meta.helm.sh/release-namespace': 'new' });

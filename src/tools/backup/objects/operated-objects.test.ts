@@ -46,13 +46,13 @@ const all = [
 const kept = namedObjects(all, { kind: 'Db', custom, namespace: 'default', name: 'shop' });
 const namesOf = (objects: KubernetesObject[]) => objects.map(({ metadata }) => metadata.name);
 
-test('an object comes with what it controls, and with what belongs to its sets', () => {
+test('the backup of a custom resource includes the objects that it controls, and those of its sets', () => {
   expect(namesOf(all.filter((one) => !kept.includes(one)))).toEqual(['shop-other']);
   expect([kept[0], ownerOfSets(kept)]).toEqual([owner, owner]);
   expect(ownerOfSets([...kept, object('StatefulSet', 'alone')])).toBeUndefined();
 });
 
-test('the claims of all its sets are copied at one moment', () => {
+test('the PVCs of all sets of a custom resource form one snapshot group', () => {
   expect(claimGroups(claims, kept)).toEqual([
     { selector: { matchLabels: { db: 'shop' } }, claims },
   ]);

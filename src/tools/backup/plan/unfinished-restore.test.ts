@@ -53,17 +53,20 @@ test.each([
   [[member(0)], [], 'not yet filled'],
   [[member(0, { 'filled-from': 'nightly' })], [claim(0)], 'may be incomplete'],
   [[], [claim(0, { incomplete: 'nightly' })], 'may be incomplete'],
-])('the marks of earlier versions suffice (%#)', (pods, claims, state) => {
-  expect(findUnfinished({ pods, claims }).map(unfinishedText)).toEqual([
-    expect.stringMatching(`of nightly .*${state}`),
-  ]);
-});
+])(
+  'an unfinished restore is detected from the annotations of earlier versions (%#)',
+  (pods, claims, state) => {
+    expect(findUnfinished({ pods, claims }).map(unfinishedText)).toEqual([
+      expect.stringMatching(`of nightly .*${state}`),
+    ]);
+  },
+);
 
 test.each([
   { source: '--other' },
   { set: 'namespace/other' },
   { flags: ['--image=other'] },
   { flags: 'other' },
-])('the record %j does not reach a printed command', (changes) => {
+])('the tampered restore record %j is not used in a suggested command', (changes) => {
   expect(commands([member(0, recorded(changes))], [claim(0)]).join()).not.toContain('other');
 });

@@ -39,11 +39,11 @@ test('keys that cannot be renewed are refused if they would end during the work'
   await expect(keys.require(50 * MINUTE_MS)).rejects.toThrow('expire in 35m');
 });
 
-test('a reading that outlasts the keys is not repeated', async () => {
+test('restic dump fails, and is not retried, if the credentials expire while it runs', async () => {
   await expect(stage({ minutes: [60] }).restic(['dump'])).rejects.toThrow('have expired');
 });
 
-test('a shared access signature shows its end', async () => {
+test('an expired Azure shared access signature is refused', async () => {
   const variables = { AZURE_ACCOUNT_SAS: '?sv=1&se=2020-01-01T00%3A00%3A00Z' };
   await expect(new HelperKeys(variables, async () => variables).require()).rejects.toThrow(
     'have expired',

@@ -31,7 +31,7 @@ function variablesFor(
   });
 }
 
-test('limited keys name the partition of the bucket, and come with their end', async () => {
+test('scoped STS credentials use the AWS partition of the bucket, and include their expiry time', async () => {
   const s3 = await startS3Server('bucket');
   const sts = await startStsServer(s3);
   onTestFinished(() => sts.stop().then(() => s3.stop()));
@@ -57,7 +57,7 @@ test('secrets are passed on only with --share-credentials, which overrides the S
   expect((await given(true)).variables).toMatchObject(own);
 });
 
-test('an identity cannot be shared, so the advice names the ServiceAccount', async () => {
+test('--share-credentials cannot share a workload identity, so the advice is to create the ServiceAccount', async () => {
   const { advice } = await variablesFor(
     'azure:c:/',
     { AZURE_CLIENT_ID: 'id' },
@@ -66,7 +66,7 @@ test('an identity cannot be shared, so the advice names the ServiceAccount', asy
   expect(advice).toContain('create the ServiceAccount ordinal-restic');
 });
 
-test('contents become temporary files, and a list of CA files becomes one content', async () => {
+test('inline CA contents become a temporary file, and a list of CA files is joined into one inline value', async () => {
   const pem = '-----BEGIN CERTIFICATE-----';
   const path = await withFiles({ RESTIC_CACERT: pem }, async ({ RESTIC_CACERT: file = '' }) => {
     expect(await withContents({ RESTIC_CACERT: `${file},${file}` })).toEqual({

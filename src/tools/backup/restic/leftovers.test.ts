@@ -12,7 +12,7 @@ const snapshot = (id: string, backup: string, more = {}) => ({
   ...more,
 });
 
-test('only snapshots that are ours, and that no backup can need, are forgotten', () => {
+test('only restic snapshots that Ordinal created, and that no backup can need, are forgotten', () => {
   const all = [
     snapshot('of a killed run', OLD),
     snapshot('of another location', OLD, { tags: ['ordinal=2', `backup=${OLD}`] }),

@@ -32,7 +32,7 @@ test.each([
 );
 
 test.each(['hunter2', 'hunter/2', '12/ab'])(
-  'the password %s in a location is refused unseen',
+  'a location that contains the password %s is refused without printing it',
   (word) => {
     expect(() => parseLocation(`restic:rest:https://me:${word}@host/`)).toThrow(
       /^the restic location contains credentials$/,

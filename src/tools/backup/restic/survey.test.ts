@@ -21,7 +21,7 @@ test('names become patterns that match at least their files', () => {
   });
 });
 
-test('every file is in doubt on tmpfs and NFS, and if too many are', () => {
+test('all files count as possibly changed on tmpfs and NFS, and if the list of doubtful files is too long', () => {
   const many = Array.from({ length: 2001 }, () => file('doubtful', './x//'));
   for (const output of [outputOf('1021994'), outputOf('6969'), outputOf('ef53', ...many)])
     expect(parseFileSurvey(output)).toMatchObject({ doubtful: undefined });

@@ -14,7 +14,7 @@ const stale = (...backups: DescribedBackup[]) =>
     scopes: ['shop.db'],
   });
 
-it('a recent backup of the set, or of a release that contains it, is enough', () => {
+it('a recent backup of the set, or of a release that contains it, passes the age check', () => {
   expect(stale(old, recent)).toEqual([]);
   const name = '20261221T020000.000Z-shop.release.shop';
   expect(stale(old, { name, info: { ...info, covers: ['shop.db'] } })).toEqual([]);
@@ -26,13 +26,13 @@ it.for<[string, Partial<DescribedBackup>]>([
   ['partial', { info: { ...info, leftOut: [{ what: 'a PVC', reason: 'lost' }] } }],
   ['replaced', { info: { ...info, previous: { replacedBy: old.name, isKept: true } } }],
   ['failed', { verifications: [{ scope: 'shop.db', time: '', failure: 'no rows' }] }],
-])('a %s backup does not count', ([, fault]) => {
+])('a %s backup does not count for the age check', ([, fault]) => {
   expect(stale(old, { ...recent, ...fault })).toEqual([
     'the last good backup of shop.db is 2d10h old',
   ]);
 });
 
-it('with --verified, backups that nobody verifies any more do not count', () => {
+it('with --verified, an old verified backup is reported even if a newer unverified one exists', () => {
   const passed = { ...old, verifications: [{ scope: 'shop.db', time: '' }] };
   const limit = { nowMs: Date.parse('2026-12-21T12:00:00Z'), maxAgeMs: 26 * HOUR_MS };
   expect(unverifiedBackups([passed, recent], { ...limit, scopes: ['shop.db'] })).toEqual([

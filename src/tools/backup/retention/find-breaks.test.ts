@@ -255,7 +255,7 @@ describe('there is no break after', () => {
     expectNoBreak();
   });
 
-  it('the first backup of a cluster that has run beside another', () => {
+  it('the first backup of a second cluster that shares the backup location', () => {
     backUp();
     system = 'second';
     for (const { claim } of volumes.values())
@@ -278,7 +278,7 @@ describe('a rebuilt cluster', () => {
       action: 'choose one of them',
     });
 
-  it("does not prefer its own empty backup, and recommends no other cluster's", () => {
+  it('does not silently restore its own empty backup, but lists the candidates without recommending one', () => {
     const production = backUp();
     refreshStaging(production);
     const staging = backUp();
@@ -294,7 +294,7 @@ describe('a rebuilt cluster', () => {
     );
   });
 
-  it('is compared with production, although a neighbour has the newest backup', () => {
+  it("is compared with production's backup, although a staging cluster has the newest backup", () => {
     const production = backUp();
     const own = new Map(replaceAll().map((one) => [one.claim.metadata.name!, one]));
     refreshStaging(production);
@@ -334,7 +334,7 @@ describe('a break', () => {
   beforeEach(() => void (good = backUp()));
   const stale = () => staleBackups(backups, { nowMs, maxAgeMs: HOUR_MS, scopes: ['shop.db'] });
 
-  it('is settled by a restore, and its backup stays until it is released', () => {
+  it('in the backup history is resolved by a restore, and the backup before it is kept until it is released', () => {
     replaceAll();
     backUp();
     expect(stale()).toEqual([expect.stringContaining(good)]);
@@ -344,7 +344,7 @@ describe('a break', () => {
     expect([held(), restore(), stale()]).toEqual([[good], [], []]);
   });
 
-  it('ends when its backup is released', () => {
+  it('in the backup history ends when the hold on the earlier backup is released', () => {
     replaceAll();
     backUp();
     change(good, { isReleased: true });
@@ -353,7 +353,7 @@ describe('a break', () => {
     expect(backups).toHaveLength(1);
   });
 
-  it('is seen across a partial backup, and holds the last complete one', () => {
+  it('in the backup history is detected across a partial backup, and the last complete backup is kept', () => {
     const partial = backUp({ unread: 'data-db-0' });
     replaceAll();
     backUp();
@@ -361,7 +361,7 @@ describe('a break', () => {
     expectRefusal(good);
   });
 
-  it('holds the last good backup if the one before it has failed its verification', () => {
+  it('in the backup history points to the last good backup if a later one has failed its verification', () => {
     const all = [...backups];
     const failed = backUp();
     backups = [...all, ...backups];
@@ -371,7 +371,7 @@ describe('a break', () => {
     expectRefusal(good);
   });
 
-  it('is seen from a wider backup, and concerns only its own application', () => {
+  it('in the backup history is detected by a namespace backup, and affects only the application that lost data', () => {
     replaceAll();
     backUp({ scope: 'shop.namespace.shop' });
     expectRefusal(good);
@@ -379,7 +379,7 @@ describe('a break', () => {
     expect(restore('shop.cache')).toEqual([]);
   });
 
-  it('is seen when an application returns after backups that lacked it', () => {
+  it('in the backup history is detected when an application returns with new PVCs after backups that lacked it', () => {
     const wide = { scope: 'shop.namespace.shop' };
     const last = backUp(wide);
     volumes.clear();
@@ -390,7 +390,7 @@ describe('a break', () => {
     expectRefusal(last);
   });
 
-  it('is not hidden by a later backup of a released version', () => {
+  it('in the backup history is not hidden by a later backup from an older Ordinal version', () => {
     replaceAll();
     backUp();
     backUp({ byReleasedVersion: true });
@@ -401,7 +401,7 @@ describe('a break', () => {
 describe('backups that record no volumes', () => {
   const old = { byReleasedVersion: true };
 
-  it('expire if the PVCs are older than they are', () => {
+  it('expire normally if the current PVCs were created before them', () => {
     backUp(old);
     backUp();
     expect(backups).toHaveLength(1);
@@ -411,7 +411,7 @@ describe('backups that record no volumes', () => {
     ['replaced', () => replaceAll(FULL)],
     ['emptied', () => resizeAll(0)],
     ['initialized again', () => volumes.forEach((one) => (one.databases = [nowMs / 1000 + 1]))],
-  ])('stay if the volumes were %s between two of them', ([, incident]) => {
+  ])('are kept if the volumes were %s between two of these backups', ([, incident]) => {
     const [first, second] = [backUp(old), backUp(old)];
     incident();
     backUp(old);
@@ -421,7 +421,7 @@ describe('backups that record no volumes', () => {
     expectRefusal(second);
   });
 
-  it('do not make a restore ask once one of them was restored', () => {
+  it('no longer block a restore after the last of them has been restored', () => {
     const [first, second] = [backUp(old), backUp(old)];
     replaceAll();
     restoreInPlace(second);
@@ -431,7 +431,7 @@ describe('backups that record no volumes', () => {
   });
 });
 
-it('--keep-within keeps all backups that are close to the newest', () => {
+it('--keep-within keeps all backups within that period of the newest backup', () => {
   const all = [0, 1, 2, 3].map(() => backUp({ byReleasedVersion: true }));
   const keepWithin = timeOfName(all[3]!) - timeOfName(all[1]!);
   expect(expiredBackups(backups, { keepWithin }).map(({ name }) => name)).toEqual([all[0]]);

@@ -11,28 +11,31 @@ const backupOf = (day: number, identity: ClusterIdentity): DescribedBackup => ({
 const here = { system: 'cluster', authority: 'ca' };
 const byHand = backupOf(20, { ...here, namespace: 'shop' });
 
-it('takes the newer backup of an account that could see only its namespace', () => {
+it('lastBackup() picks the newer backup, even if it was taken by an account limited to one namespace', () => {
   const nightly = backupOf(21, { namespace: 'shop', authority: 'ca' });
   expect(lastBackup([byHand, nightly], { here })).toEqual({ name: nightly.name, warnings: [] });
   const elsewhere = { system: 'new cluster', authority: 'new ca' };
   expect(lastBackup([byHand, nightly], { here: elsewhere })?.name).toBe(nightly.name);
 });
 
-it.for([19, 21])("prefers its own backup, and names another cluster's of day %i", (day) => {
-  const foreign = backupOf(day, { system: 'other' });
-  const all = day < 20 ? [foreign, byHand] : [byHand, foreign];
-  expect(lastBackup(all, { here })).toEqual({
-    name: byHand.name,
-    warnings: [expect.stringContaining(foreign.name)],
-  });
-});
+it.for([19, 21])(
+  "lastBackup() prefers this cluster's backup, and warns of another cluster's backup from day %i",
+  (day) => {
+    const foreign = backupOf(day, { system: 'other' });
+    const all = day < 20 ? [foreign, byHand] : [byHand, foreign];
+    expect(lastBackup(all, { here })).toEqual({
+      name: byHand.name,
+      warnings: [expect.stringContaining(foreign.name)],
+    });
+  },
+);
 
-it('refuses if a newer backup may be from this cluster', () => {
+it('lastBackup() refuses to choose if a newer backup may be from this cluster', () => {
   const nightly = backupOf(21, { account: 'unknown' });
   expect(() => lastBackup([byHand, nightly], { here })).toThrow(`${nightly.name} is newer`);
 });
 
-it('passes over a backup that has failed its verification, and says so', () => {
+it('lastBackup() skips a backup that has failed its verification, and reports that', () => {
   const verifications = [{ scope: 'shop.db', time: 'noon', failure: 'no rows' }];
   const failed = { ...backupOf(21, here), verifications };
   expect(lastBackup([byHand, failed], { here })).toEqual({

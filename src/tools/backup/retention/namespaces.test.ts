@@ -156,7 +156,7 @@ const story = fc
   .map((states) => Array.from({ length: 90 }, (_, night) => states[night] ?? states.at(-1)!));
 const policies = fc.constantFrom<RetentionPolicy>(DEFAULT, { keep: 1 }, { keep: 3, keepWeekly: 2 });
 
-test('a namespace keeps the restore points and gets the answers that it would get alone', async () => {
+test("other namespaces in the same backups do not affect a namespace's restore points or reported status", async () => {
   const property = fc.asyncProperty(story, story, story, policies, async (own, a, z, policy) => {
     const [alone, together] = [new Location(), new Location()];
     let lastComplete: string | undefined;
@@ -180,7 +180,7 @@ test('a namespace keeps the restore points and gets the answers that it would ge
 const DISTURBANCES = ['none', 'rehearsal', 'wrong clock', 'only a rehearsal'] as const;
 const KEPT_DAYS = 7;
 
-test('the last good days of a namespace remain, beside another cluster and a wrong clock', async () => {
+test("a namespace's last good daily backups are kept, despite another cluster's backups and a wrong clock", async () => {
   const night = fc.record({
     shop: fc.constantFrom<State>('healthy', 'verified', 'unread', 'failing', 'excluded'),
     other: fc.constantFrom(...STATES),
@@ -218,7 +218,7 @@ test('the last good days of a namespace remain, beside another cluster and a wro
   await fc.assert(property, { numRuns: process.env['FULL_RUN'] === 'true' ? 300 : 25 });
 });
 
-test('ten unreadable nights leave a namespace all its restore points', async () => {
+test('a namespace keeps all its restore points after ten nightly backups that could not read it', async () => {
   const [location, good] = [new Location(), [] as string[]];
   for (let night = 0; night < 20; night++) {
     const shop = night < 10 ? 'healthy' : 'unread';
@@ -228,21 +228,24 @@ test('ten unreadable nights leave a namespace all its restore points', async () 
   expect(location.withDataOf('shop')).toEqual(good.slice(-KEPT_DAYS));
 });
 
-test.for(STATES)('the storage stops growing beside a namespace that stays %s', async (state) => {
-  const location = new Location();
-  const counts = [];
-  for (let night = 0; night < 90; night++) {
-    await location.night(
-      { shop: 'verified', other: night < 10 ? 'verified' : state },
-      { keepDaily: 3 },
-    );
-    counts.push(location.backups.length);
-  }
-  expect(new Set(counts.slice(20)).size).toBe(1);
-  expect(counts.at(-1)).toBeLessThanOrEqual(6);
-});
+test.for(STATES)(
+  'the number of kept backups stops growing while another namespace stays %s',
+  async (state) => {
+    const location = new Location();
+    const counts = [];
+    for (let night = 0; night < 90; night++) {
+      await location.night(
+        { shop: 'verified', other: night < 10 ? 'verified' : state },
+        { keepDaily: 3 },
+      );
+      counts.push(location.backups.length);
+    }
+    expect(new Set(counts.slice(20)).size).toBe(1);
+    expect(counts.at(-1)).toBeLessThanOrEqual(6);
+  },
+);
 
-test('a deleted namespace is held, also if the PVCs could not be listed for a night', async () => {
+test('the last backup of a deleted namespace is kept, even if one later backup could not list PVCs', async () => {
   const location = new Location();
   const last = await location.night({ shop: 'changing', other: 'unread' }, { keep: 1 });
   for (const unlisted of [['persistentvolumeclaims'], ['API keda.sh/v1'], []])
@@ -251,7 +254,7 @@ test('a deleted namespace is held, also if the PVCs could not be listed for a ni
   expect(location.answersFor('shop').held).toEqual([last]);
 });
 
-test('a deletion that a released version has missed is held after the upgrade', async () => {
+test('the last backup of a deleted namespace is kept, even if an older Ordinal version missed the deletion', async () => {
   const location = new Location();
   const last = await location.night({ shop: 'healthy', other: 'healthy' }, { keep: 1 });
   await location.night({ shop: 'deleted', other: 'unread' }, { keep: 1 });
@@ -261,7 +264,7 @@ test('a deletion that a released version has missed is held after the upgrade', 
   expect(location.withDataOf('shop')).toEqual([last]);
 });
 
-test('the release for one namespace leaves the hold of another', async () => {
+test('a backup held for two deleted namespaces is kept until both holds are released', async () => {
   const location = new Location();
   const last = await location.night({ a: 'verified', b: 'healthy' }, { keep: 1 });
   const isKeptAfter = async (...releasedNamespaces: string[]) => {
@@ -290,7 +293,7 @@ test('only the namespace that has failed is restored from an older backup', asyn
   ]);
 });
 
-test('manual backups do not change what the check of a cluster judges', async () => {
+test("a manual backup of one set does not affect the age check of the cluster's backups", async () => {
   const location = new Location();
   await location.night({ shop: 'healthy', other: 'unread' }, DEFAULT);
   await location.night({ shop: 'healthy', other: 'excluded' }, DEFAULT);
@@ -307,7 +310,7 @@ test('manual backups do not change what the check of a cluster judges', async ()
   ]);
 });
 
-test('a namespace that never passes is reported after its turn', async () => {
+test('a namespace without a verified backup is reported only after its turn for verification has passed', async () => {
   const location = new Location();
   const answers = [];
   for (let night = 0; night < 5; night++) {
@@ -326,7 +329,7 @@ test.for<[string, string]>([
   ['API shop/v1', 'all shop.namespace.shop'],
   ['secrets outside shop', 'all blog.db'],
   ['a text of a later version', 'all shop.namespace.shop shop.db blog.db'],
-])('"%s" concerns %s', ([what, concerned]) => {
+])('the omission "%s" affects the backup scopes %s', ([what, concerned]) => {
   const volumes = [
     { claim: 'shop/data-db-0', scopes: ['shop.db', 'shop.namespace.shop'] },
     { claim: 'shop/uploads', scopes: ['shop.namespace.shop'] },

@@ -37,12 +37,12 @@ test('the last verified backup stays', async () => {
   expect(await deleted([...verified, backupOf(19), backupOf(20)])).toEqual([17, 19]);
 });
 
-test('a backup stays if it has been restored since the newest one', async () => {
+test('a backup is kept if it was restored after the newest backup was taken', async () => {
   const replaced = backupOf(21, { previous: { replacedBy: nameOf(18), isKept: false } });
   expect(await deleted([backupOf(18), backupOf(19), backupOf(20), replaced])).toEqual([19]);
 });
 
-test('the replaced data of one PVC expires when a good backup of its application follows', async () => {
+test("a PVC's pre-restore backup expires only after a later good backup that includes this PVC", async () => {
   const previous = { replacedBy: nameOf(10), isKept: false };
   const replaced = { ...backupOf(11, { previous }), name: nameOf(11).replace('db', 'pvc.share') };
   const volumes = [{ claim: 'shop/share', group: 'shop/share', scopes: ['shop.db'], ids: [] }];

@@ -26,7 +26,7 @@ test('a backup that has failed does not count as recent', () => {
   expect(staleBackups([on('1102'), on('1103', 'bad')], limits)).toHaveLength(1);
 });
 
-test('replaced data expires after seven days, and only behind a good backup of its cluster', () => {
+test('a pre-restore backup expires after seven days, and only if its cluster has a later good backup', () => {
   const here = { system: 'here' };
   const at = (day: string, more = {}) => ({
     name: `202603${day}T000000Z-shop.db`,
@@ -48,7 +48,7 @@ test('replaced data expires after seven days, and only behind a good backup of i
   expect(expired({ previous: { ...previous, isKept: true } })).toBe(0);
 });
 
-test('an application that keeps failing costs the cluster neither its history nor that data', () => {
+test("repeated partial backups expire normally, but the last backup with the missing PVC's data is kept", () => {
   const of = (day: string, info: object) => ({
     name: `2026${day}T020000.000Z-all`,
     info: info as BackupInfo,

@@ -139,7 +139,7 @@ it('a failed request to a bucket is retried, and a refusal is reported', async (
   await expect(place.list()).rejects.toThrow('SignatureDoesNotMatch');
 });
 
-it('a file that is no backup is not written over; others may not read one', async () => {
+it('a file that is not a backup is never overwritten, and a backup file has mode 0600', async () => {
   const path = join(root, 'thesis.tar');
   writeFileSync(path, 'years of work');
   await expect(write(fileLocation(path, Date.now), FIRST)).rejects.toThrow('is not a backup');

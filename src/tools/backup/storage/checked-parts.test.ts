@@ -42,13 +42,13 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-it('reads the parts in turns, also after retention has removed other links to them', async () => {
+it('each backup rereads the next reused parts in rotation, also after an earlier backup was removed', async () => {
   expect(await backUp(2)).toEqual({ read: [0, 1], written: [] });
   await place().remove(nameOf(1));
   expect(await backUp(3)).toEqual({ read: [2, 3], written: [] });
 });
 
-it('does not trust a part that is missing, or was written to with its old time', async () => {
+it('a part is written again if it is missing, or was modified without a change of its mtime', async () => {
   const script = `rm ${files[2]}; touch -r ${files[3]} time; echo x 1<>${files[3]}; touch -r time ${files[3]}`;
   execFileSync('sh', ['-ec', script], { cwd: join(root, nameOf(1)) });
   expect(await backUp(2)).toEqual({ read: [0, 1], written: [2, 3] });

@@ -11,14 +11,20 @@ it.for([
   [ofSystem('EDQUOT'), 'ORD_BACKUP_FULL'],
   [ofBucket('XMinioStorageFull'), 'ORD_S3'],
   [ofBucket('QuotaExceeded'), 'ORD_S3'],
-] as const)('names the target and how to free space: %s', ([error, code]) => {
-  expect(explainFullTarget(error, 'nas/nightly')).toMatchObject({
-    code,
-    message: expect.stringContaining('nas/nightly is full'),
-    action: expect.stringContaining('delete old backups'),
-  });
-});
+] as const)(
+  'an out-of-space error names the backup target and how to free space: %s',
+  ([error, code]) => {
+    expect(explainFullTarget(error, 'nas/nightly')).toMatchObject({
+      code,
+      message: expect.stringContaining('nas/nightly is full'),
+      action: expect.stringContaining('delete old backups'),
+    });
+  },
+);
 
-it.for([ofSystem('EACCES'), ofBucket('AccessDenied')])('passes on %s', (error) => {
-  expect(explainFullTarget(error, 'nas/nightly')).toBe(error);
-});
+it.for([ofSystem('EACCES'), ofBucket('AccessDenied')])(
+  'an error that is not about space is returned unchanged: %s',
+  (error) => {
+    expect(explainFullTarget(error, 'nas/nightly')).toBe(error);
+  },
+);

@@ -37,7 +37,7 @@ test.each([
   's3://bucket',
   'C:\\backups',
   'db-2026-03-01T02:30:00.tar',
-])('%s is a target', async (target) => {
+])('%s is accepted as a backup target', async (target) => {
   await expect(check(target)).resolves.toBeUndefined();
 });
 

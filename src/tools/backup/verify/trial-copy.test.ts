@@ -12,7 +12,7 @@ const set = (pod: object, spec: object = {}) =>
     spec: { replicas: 3, template: { spec: { containers: [], ...pod } }, ...spec },
   });
 
-test('the copy stays in its namespace and in its cluster', () => {
+test('the trial copy is confined to its own namespace and cluster', () => {
   const clusters = [
     { context: 'a', ordinals: '0' },
     { context: 'b', ordinals: '1-9' },
@@ -32,7 +32,7 @@ test('the copy stays in its namespace and in its cluster', () => {
   expect(JSON.stringify(copy)).not.toMatch(/clusters|hostPort|priority|LoadBalancer|externalIPs/);
 });
 
-test('what NetworkPolicies cannot confine is found, also in an override', () => {
+test('writable NFS volumes and hostNetwork are reported as isolation leaks, also in an override', () => {
   const mounting = (readOnly: boolean) => ({
     containers: [{ name: 'db', volumeMounts: [{ name: 'shared', readOnly }] }],
     volumes: [{ name: 'shared', nfs: { server: 'nas', path: '/' } }],

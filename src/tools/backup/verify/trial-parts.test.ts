@@ -56,7 +56,7 @@ const all = [
 const partsOf = (runIn?: string) =>
   verificationScopeOf(all, { kind: 'Namespace', namespace: 'shop', name: 'shop' }, runIn);
 
-test('the copy of a namespace has nothing that acts on its own, and names it', () => {
+test('the trial copy of a namespace omits objects that act on their own, and lists them as not started', () => {
   expect(partsOf()).toMatchObject({
     wanted: started,
     notStarted: acting.map(({ object }) => `${object.kind} ${nameOf(object)}`),
@@ -65,7 +65,7 @@ test('the copy of a namespace has nothing that acts on its own, and names it', (
   });
 });
 
-test('the command runs where the data is, or in the workload that is named', () => {
+test('the verification command runs in the workload that has the data, or in the one that the user names', () => {
   expect(partsOf().checked.map(nameOf)).toEqual(['db']);
   expect(partsOf('deploy/web').checked.map(nameOf)).toEqual(['web']);
   expect(() => partsOf('deploy/agent')).toThrow('names no workload');

@@ -6,7 +6,7 @@ import { LOGGED_CAUSES } from './log-signs.ts';
 import { versionOf } from './versions.ts';
 import { WORKLOAD_NAMES } from './workload-names.ts';
 
-test('each file is in the catalog, under its name', () => {
+test('each database file is registered in the catalog under its file name', () => {
   const files = ['databases', 'applications'].flatMap((one) =>
     readdirSync(new URL(one, import.meta.url)),
   );
@@ -47,7 +47,7 @@ test.each([
   ['mysql/mysql-router:8.0', ''],
   ['mongo-express:1', ''],
   ['hashicorp/vault-k8s:1.4', ''],
-])('%s is "%s"', (image, expected) => {
+])('the image %s is identified as "%s"', (image, expected) => {
   const entry = entryOf({ image });
   const facts = entry && [
     entry.name,

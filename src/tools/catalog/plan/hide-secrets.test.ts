@@ -53,7 +53,7 @@ test('secrets are found in values, containers and Secrets', () => {
   ).toEqual(['fifth', 'requirepass sixth6', 'sixth6']);
 });
 
-test('a value is in a Secret as a whole, as a part, or encoded', () => {
+test("isInSecretOf() finds a text that is a Secret's whole value, a part of it, or URL-encoded in it", () => {
   const isInSecret = isInSecretOf([
     secret({ a: 'ab', b: 'port: 5432\nurl: db/x%26y%26z-1\nowner: someone', c: 'true' }),
   ]);

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { agentCalls } from './agent-calls.ts';
 import { driver } from './drivers/http.ts';
 
-test('a read over HTTP tells its answer, without even the start of a long token', async () => {
+test('a failed HTTP read reports the response, with a long bearer token fully redacted', async () => {
   const server = createServer(({ headers }, response) => {
     response.writeHead(404).end(`nothing for ${headers.authorization}`);
   }).listen(0, '127.0.0.1');

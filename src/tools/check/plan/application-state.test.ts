@@ -16,9 +16,12 @@ test.for<[object, object, boolean]>([
   [{}, { updateStrategy: { type: 'OnDelete' } }, false],
   [{}, { paused: true }, false],
   [owned, {}, false],
-])('a set with %j and %j restarts by its template: %s', ([metadata, spec, expected]) => {
-  expect(restartsByTemplate({ kind: 'StatefulSet', metadata, spec } as AnySet)).toBe(expected);
-});
+])(
+  'restartsByTemplate() for a set with metadata %j and spec %j returns %s',
+  ([metadata, spec, expected]) => {
+    expect(restartsByTemplate({ kind: 'StatefulSet', metadata, spec } as AnySet)).toBe(expected);
+  },
+);
 
 test.for([
   [10, 0, 1],
@@ -26,7 +29,7 @@ test.for([
   [0, 0, 0],
   [600, 0, 0],
 ])(
-  'with minReadySeconds %i and %i available members, there are %i waits',
+  'with minReadySeconds %i and %i available members, %i reasons for not being ready are reported',
   ([minReadySeconds, availableReplicas, expected]) => {
     const conditions = [{ type: 'Ready', status: 'True' }];
     const members = [{ pod: { metadata: {}, status: { phase: 'Running', conditions } } }];

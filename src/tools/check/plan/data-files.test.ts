@@ -16,7 +16,7 @@ const outside = (files: WrittenFile[], notData: string[] = [], settings: string[
   }).map(({ path }) => path);
 
 test.each(['/srv/rows', '/var/lib/app/catalog', '/tmp/kafka-logs/meta.properties', '/x/dump.rdb'])(
-  'with empty PVCs, %s is data',
+  'if the PVCs are empty, %s is reported as data outside the PVCs',
   (path) => expect(outside([file(path)])).toEqual([path]),
 );
 
@@ -30,14 +30,16 @@ test.each([
   '/etc/app/generated',
   '/opt/app/redis.conf',
   '/home/app/.history',
-])('%s is not data', (path) => expect(outside([file(path)])).toEqual([]));
+])('%s is not reported as data outside the PVCs', (path) =>
+  expect(outside([file(path)])).toEqual([]),
+);
 
-test('empty files, programs and files of init containers are not data', () => {
+test('empty files, programs and files of init containers are not reported as data outside the PVCs', () => {
   const others = [{ size: 0 }, { mode: 0o755 }, { modifiedMs: 500 }];
   expect(outside(others.map((more) => file('/srv/rows', more)))).toEqual([]);
 });
 
-test('beside a PVC in use, only a file that looks like data or hides the PVC counts', () => {
+test('if a PVC is in use, a file outside it is reported only if it looks like data or shadows the PVC', () => {
   const files = [
     onClaim,
     file('/srv/notes'),
@@ -48,20 +50,20 @@ test('beside a PVC in use, only a file that looks like data or hides the PVC cou
   expect(outside(files)).toEqual(['/var/lib/app/data/1', '/pvc/inner/1']);
 });
 
-test('a log on the PVC does not excuse the files of a database elsewhere', () => {
+test('database files outside the PVC are still reported if the PVC contains only a log', () => {
   const log = file('/pvc/server.log', { storage: 'claim' });
   const files = [log, file('/tmp/dump.rdb'), file('/srv/notes')];
   expect(outside(files)).toEqual(['/tmp/dump.rdb']);
   expect(outside([...files, onClaim])).toEqual([]);
 });
 
-test('an empty PVC that the application is told to use is no evidence', () => {
+test('files outside an empty PVC are not reported if the application is configured to use that PVC', () => {
   const files = [file('/var/lib/app/instance-id')];
   expect(outside(files, [], ['server --dir=/pvc/db'])).toEqual([]);
   expect(outside(files, [], ['server --dir=/pvc2'])).toHaveLength(1);
 });
 
-test('--not-data takes folders and patterns, and other characters literally', () => {
+test('--not-data accepts folders and glob patterns, and treats other characters literally', () => {
   const files = ['/srv/a/rows', '/srv/ab/rows', '/x/a.db', '/x/a+db'].map((path) => file(path));
   expect(outside(files, ['/srv/a/', '*.db'])).toEqual(['/srv/ab/rows', '/x/a+db']);
 });

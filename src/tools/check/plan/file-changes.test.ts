@@ -11,7 +11,7 @@ const listing = (files: Record<string, [size: number, modifiedMs: number]>) =>
     }),
   }) as unknown as MemberFiles;
 
-test('the file that grows is damaged first, and then the largest other one that was written', () => {
+test('filesToDamage() picks the growing file first, and then the largest other file that was written', () => {
   const earlier = listing({ 'idle.db': [9000, 1], 'old.blk': [700, 1], 'index.db': [10, 1] });
   const now = listing({
     'idle.db': [9000, 1],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { logEvidence } from './log-evidence.ts';
 
-test('the evidence has the error that the lines of a shutdown follow', () => {
+test('the log excerpt includes an error even if many shutdown lines follow it', () => {
   const error = '12:00:01 E | etcdserver: the member has been permanently removed from the cluster';
   const shutdown = Array.from({ length: 30 }, (_, peer) => `12:00:02 I | stopped peer ${peer}`);
   const log = ['12:00:00 I | starting', error, ...shutdown, ''].join('\n');
@@ -19,7 +19,7 @@ test('an error that repeats does not displace an earlier one', () => {
   expect(logEvidence(log)).toEqual(['FATAL: removed', '12:00:08 error: cancelled', ...last]);
 });
 
-test("MongoDB's connections and its information about errors are no evidence", () => {
+test("the log excerpt omits MongoDB's connection lines and info-level lines that mention errors", () => {
   const line = (level: string, component: string, rest: string) =>
     `{"s":"${level}",  "c":"${component}",  ${rest}}`;
   const failure = line('F', 'STORAGE', '"msg":"Cannot open the journal"');

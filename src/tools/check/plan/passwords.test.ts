@@ -5,7 +5,7 @@ import { changedPasswords } from './passwords.ts';
 const secret = (name: string, data: object) => ({ metadata: { name }, data }) as Secret;
 const pod = { metadata: {}, spec: { containers: [{ envFrom: [{ secretRef: { name: 'db' } }] }] } };
 
-test('a changed password counts, but not a certificate, a new key or an unused Secret', () => {
+test('a changed password is reported, but not a changed certificate, a new key or an unused Secret', () => {
   const before = [secret('db', { password: 'a', 'tls.key': 'a' }), secret('ui', { password: 'a' })];
   const after = [
     secret('db', { password: 'b', 'tls.key': 'b', 'admin-password': 'b' }),

@@ -43,7 +43,7 @@ const reportOf = (...scenarios: ScenarioResult[]): CheckReport => {
   return { sets: [odd], stores, hasWorkload: true, scenarios, notes: [odd], seconds: 3 };
 };
 
-test("the application's text stays text in every report", () => {
+test("markup and terminal escapes in the application's output are escaped in every report format", () => {
   const report = reportOf(passed, failed, skipped);
   for (const markup of [htmlReport(report), junitReport(report)]) {
     expect(markup).toContain('&#60;b x=&#34;&#38;&#34;&#62;?[2J');

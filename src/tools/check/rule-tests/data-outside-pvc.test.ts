@@ -5,7 +5,7 @@ import { file, historyOf, listings } from './histories.fixture.ts';
 
 const events = listings({ files: [{ ...file('/srv/dump.rdb'), storage: 'emptyDir' }] });
 
-test('restart fails for the file of a database on an emptyDir', () => {
+test('the restart scenario fails if a database file is on an emptyDir', () => {
   expect(judge(historyOf(events, { name: 'restart' }), '').failures).toMatchObject([
     {
       reason: 'data-outside-pvc',
@@ -14,7 +14,7 @@ test('restart fails for the file of a database on an emptyDir', () => {
   ]);
 });
 
-test('another scenario does not fail for it, but does not pass either', () => {
+test('other scenarios are unverified, not failed, if a database file is outside the PVC', () => {
   expect(judge(historyOf(events), '').result).toBe('unverified');
   expect(expectedEvidenceGaps(historyOf(events))).toMatchObject([
     { nextStep: 'Mount the PVC where it keeps /srv/dump.rdb.' },

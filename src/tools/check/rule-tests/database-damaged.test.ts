@@ -31,12 +31,15 @@ test.each([
   ['abcde', '', 'failed', 0],
   ['abcde', 'x', 'failed', 0],
   ['abcde', 'vwxyz', 'failed', 0],
-])('a table with the rows "%s" and then "%s" has %s, with %i notes', (old, now, result, count) => {
-  const { result: found, notes } = verdict(state(old), state(now));
-  expect([found, notes.length]).toEqual([result, count]);
-});
+])(
+  'a table whose rows change from "%s" to "%s" gives the result %s, with %i notes',
+  (old, now, result, count) => {
+    const { result: found, notes } = verdict(state(old), state(now));
+    expect([found, notes.length]).toEqual([result, count]);
+  },
+);
 
-test('sessions may expire, and a migration may delete rows', () => {
+test('expired sessions and rows that a migration deletes do not count as damage', () => {
   expect(verdict(state('abc', 'UserSessions'), state('a', 'UserSessions')).result).toBe('passed');
   expect(verdict(state('abc'), state('a'), { isFromPrevious: true }).result).toBe('passed');
 });

@@ -37,7 +37,7 @@ test('a quick failover, and the restart of a single member, get no note about do
   expect(rollingRestart(28_000, layoutOf([group], [database])).notes).toEqual([]);
 });
 
-test('a long outage of a single server gets a note, and a shorter one if it was ready', () => {
+test("a single server's downtime gets a note if it is long, or if the pod was ready meanwhile", () => {
   expect(rollingRestart(99_000, layoutOf([group], [database])).notes).toEqual([
     expect.stringMatching(/for 98s around a restart of its only server\./),
   ]);
@@ -47,7 +47,7 @@ test('a long outage of a single server gets a note, and a shorter one if it was 
   ]);
 });
 
-test('--max-downtime makes it a failure, except in an outage by design', () => {
+test('downtime above --max-downtime fails the check, except in the stop-all scenario', () => {
   const limits = { maxDowntimeMs: 20_000 };
   expect(rollingRestart(28_000, { limits }).failures).toMatchObject([{ reason: 'downtime' }]);
   expect(rollingRestart(28_000, { limits, name: 'stop-all' }).failures).toEqual([]);

@@ -58,13 +58,13 @@ test.each<[string, History]>([
   expect(expectedEvidenceGaps(begun)).toMatchObject([{ cause: expect.stringContaining(cause) }]);
 });
 
-test('a pass on files alone says how to supply writes', () => {
+test('a pass that compared only files explains how to supply writes', () => {
   expect(nextStepLines(report(historyOf(listings({}))))).toEqual([
     expect.stringMatching(/statefulset\/db.*Supply writes/),
   ]);
 });
 
-test('--workload none is offered only if it would switch no comparison off', () => {
+test('--workload none is suggested only if it would not disable any comparison', () => {
   const advice = (history: History) => nextStepLines(report(history)).join('\n');
   expect(advice(historyOf(idle))).toContain('--workload none');
   const mixed = historyOf(listings({}), layoutOf([group, { ...web, hasDataOnEmptyDir: true }]));
@@ -75,7 +75,7 @@ test('--workload none is offered only if it would switch no comparison off', () 
   expect(advice(historyOf(idle, layoutOf([group], [database])))).not.toContain('--workload none');
 });
 
-test('a stateless group beside a store needs no evidence, and is named as not verified', () => {
+test('a stateless workload next to a store does not prevent a pass, and is listed as not verified', () => {
   const found = report(historyOf(listings({}), layoutOf([group, web])));
   expect(exitCodeOf(found)).toBe(0);
   expect(conclusionOf(found)).toMatch(
@@ -89,11 +89,11 @@ test('writes that have survived are no evidence if the application has no PVC at
   expect(outage([leader([1, 401])], layout)).toMatchObject({ result: 'unverified', lostWrites: 0 });
 });
 
-test('a run without any group cannot pass', () => {
+test('a run without any pod group cannot pass', () => {
   expect(judge(historyOf([], layoutOf([])), '').result).toBe('unverified');
 });
 
-test('one scenario without evidence is not made up for by another', () => {
+test('one scenario that verifies nothing gives exit code 2, even if another scenario verifies data', () => {
   const found = report(historyOf(listings({})), historyOf(idle, { name: 'crash' }));
   expect(found.stores).toMatchObject([
     { verified: 'nothing', detail: expect.stringContaining('(in crash)') },
@@ -127,7 +127,7 @@ test.each<[Partial<History>, number]>([
 
 const cut = { kind: 'step', atMs: 5, text: 'cut the power', fault: 'power-loss' } as const;
 
-test('files do not test a power loss, but still count in the other scenarios', () => {
+test('comparing files leaves a power loss unverified, but still verifies the other scenarios', () => {
   const power = historyOf([cut, ...listings({})]);
   const found = report(historyOf(listings({}), { name: 'crash' }), power);
   expect(found.scenarios).toMatchObject([{ result: 'passed' }, { result: 'unverified' }]);

@@ -11,7 +11,7 @@ test.each([
   ['nothing has changed', [file('/data/app.db'), file('/data/segments/0001')], []],
   ['a segment was rotated', [file('/data/app.db'), file('/data/segments/0002', 50)], []],
   ['a file is gone', [file('/data/segments/0001')], ['files-lost']],
-])('when %s, the files are judged', (_what, files, reasons) => {
+])('files-lost is reported only for a lost file: %s', (_what, files, reasons) => {
   expect(after({}, { files })).toEqual(reasons);
 });
 
@@ -28,7 +28,7 @@ test.each([
   expect(after(first, { files: [kept] })).toEqual(reasons);
 });
 
-test('the part of a divided PVC that is named tmp may be emptied', () => {
+test("files may disappear from a PVC's subPath that is named tmp", () => {
   const mounts = [
     { ...mount, subPath: 'data' },
     { ...mount, path: '/work', subPath: 'tmp' },
@@ -46,7 +46,7 @@ test.each([
   expect(after({ files: [kept, ...empty] }, { files: [kept] })).toEqual(reasons);
 });
 
-test('a history that only counts most files gives the same verdict', () => {
+test('a history with unchanged files summarized gives the same verdict as the full history', () => {
   const files = Array.from({ length: 3000 }, (_, n) => file(`/data/thumbnails/${n}`));
   const whole = historyOf(listings({ files: [...files, file('/data/zoo.jpg')] }, { files }));
   const folded = summarizeUnchangedFiles(whole);

@@ -21,6 +21,6 @@ test('a deleted pod that could not write its volume is shown, and the advice is 
   });
 });
 
-test('a denied access is no cause if the server does write its volume', () => {
+test('fsGroup is not advised for a permission error if the server can write to its volume', () => {
   expect(lossWith([file('/data/journal', 900)])?.fix).not.toContain('fsGroup');
 });

@@ -12,7 +12,7 @@ test('a write without an acknowledgement may be missing', () => {
   });
 });
 
-test('the last writes before a power failure are reported as a time, which --max-loss can accept', () => {
+test('writes lost just before a power failure are reported as a time span, which --max-loss can accept', () => {
   const reads = [leader([1, 220], [302, 401])];
   const { lostWrites, failures } = outage(reads);
   expect(lostWrites).toBe(80);
@@ -39,12 +39,12 @@ test.each<[IdRange[], string]>([
     ],
     '9 of 400 acknowledged writes were lost.',
   ],
-])('--max-loss does not accept that only %j is left', (ids, message) => {
+])('--max-loss does not accept a loss that leaves only the writes %j', (ids, message) => {
   const { failures } = outage([leader(...ids)], { limits: { maxLossMs: 60_000 } });
   expect(failures[0]?.message).toContain(message);
 });
 
-test('the loss of everything is not called a trade-off', () => {
+test('the advice for losing all writes does not present the loss as an acceptable trade-off', () => {
   expect(outage([leader([302, 401])]).failures[0]?.fix).toMatch(/appendfsync always\.$/);
 });
 
@@ -73,7 +73,7 @@ test.each([
   ['truncate', 'aof-load-truncated no'],
   ['flip-bit', 'db-0 has started on a damaged file'],
   ['old-disk', 'db-0 has returned with old data'],
-] as const)('--max-loss does not accept what %s has destroyed', (fault, advice) => {
+] as const)('--max-loss does not accept writes that were lost through %s', (fault, advice) => {
   const runs: WriteRun[] = [{ ids: [1, 300], startMs: 0, endMs: 2990, outcome: 'acknowledged' }];
   const events: HistoryEvent[] = [
     { kind: 'step', atMs: 3000, text: 'damage db-0', fault, members: ['db-0'] },
@@ -97,7 +97,7 @@ test.each<[IdRange[], string | undefined]>([
     ],
     undefined,
   ],
-])('an http entry that lists %j seems limited to: %s', (ids, limit) => {
+])('if an http read returns only %j, the advice suspects a page limit of: %s', (ids, limit) => {
   const layout = layoutOf([group], [{ ...database, workload: 'http' }]);
   const [failure] = outage([leader(...ids)], layout).failures;
   expect(failure?.reason).toBe('lost-writes');

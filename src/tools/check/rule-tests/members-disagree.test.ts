@@ -13,7 +13,7 @@ test('a replica that lacks writes fails, although the leader has them', () => {
 const behind: MemberRead = { member: 'db-1', role: 'follower', ids: [] };
 const differingAtFirst = [firstReads([leader([1, 50]), behind], [1, 40])];
 
-test('members that differed before any fault are reported as that, without their logs', () => {
+test('members that differed before any fault are reported as such, without their logs', () => {
   const logs = [{ member: 'db-1', lines: ['goodbye'] }];
   const first: HistoryEvent[] = [
     ...differingAtFirst,

@@ -54,7 +54,7 @@ test('a scale-down is blamed if it has cost a database its majority', () => {
   expect(afterUpgrade(gone, '', 'redis:8')?.fix).toBe('');
 });
 
-test('another user is blamed if the log shows that it cannot open the files', () => {
+test('a changed user ID is reported as the cause only if the log shows a permission error', () => {
   const changed: HistoryEvent = { kind: 'user', atMs: 1, group: group.object, from: 999, to: 1001 };
   expect(afterUpgrade([changed], 'open /data/rows: permission denied')).toMatchObject({
     fix: expect.stringMatching(/as user 1001, but its files belong to user 999/),

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { historyOf } from './histories.fixture.ts';
 
-test('a changed password is not explained by a pod that is still starting', () => {
+test('a password-regenerated failure omits the unrelated diagnosis of a pod that is still starting', () => {
   const events: HistoryEvent[] = [
     { kind: 'passwords', atMs: 100, changed: ['secret/db'] },
     { kind: 'diagnosis', atMs: 200, why: 'wait for the node', logs: [] },

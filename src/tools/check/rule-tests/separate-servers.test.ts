@@ -25,7 +25,7 @@ function leaders(sharedService?: string, more: Partial<History> = {}) {
   return historyOf(events, { ...layoutOf([group], databases), ...more });
 }
 
-test('leaders behind one Service that lack the writes of each other fail', () => {
+test("the check fails if leaders behind one Service lack each other's writes", () => {
   expect(judge(leaders('db'), '').failures).toMatchObject([
     {
       reason: 'separate-servers',
@@ -37,7 +37,7 @@ test('leaders behind one Service that lack the writes of each other fail', () =>
   ]);
 });
 
-test('they do not fail without such a Service, or if the user accepts it', () => {
+test('separate leaders do not fail the check without a shared Service, or if the user accepts them', () => {
   expect(reasonsOf(leaders())).toEqual([]);
   const accepted = [{ rule: 'separate-servers', reason: 'clients choose one' } as const];
   expect(reasonsOf(leaders('db', { limits: { accepted } }))).toEqual([]);
@@ -47,7 +47,7 @@ test.each<['peer' | 'follower', IdRange[], string[]]>([
   ['peer', [], ['separate-servers']],
   ['peer', [[1, 401]], []],
   ['follower', [], ['members-disagree']],
-])('a %s with the IDs %j gives %j', (role, ids, reasons) => {
+])('a %s that has the writes %j gives the failures %j', (role, ids, reasons) => {
   const reads: MemberRead[] = [
     { member: 'db-0', role: 'peer', ids: [[1, 401]] },
     { member: 'db-1', role, ids },

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../plan/history.ts';
 import { judge } from '../plan/judge.ts';
 import { group, historyOf } from './histories.fixture.ts';
 
-test('the advice for a server that is killed says how its database shuts down', () => {
+test('the advice for a server that ignores SIGTERM explains how to shut its database down', () => {
   const fixFor = (image: string) => {
     const stopped = {
       kind: 'stopped',

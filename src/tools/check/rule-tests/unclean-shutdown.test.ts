@@ -14,9 +14,12 @@ test.each([
   ['no member', [started('db-0', false)], []],
   ['each member', [started('db-0', true), started('db-1', true)], ['unclean-shutdown']],
   ['the leader', [started('db-0', true, true), started('db-1', false)], ['unclean-shutdown']],
-])('the crash recovery of %s is judged', (_who, events, reasons) => {
-  expect(reasonsOf(restart(...events))).toEqual(reasons);
-});
+])(
+  'unclean-shutdown is reported only if a member needed crash recovery: %s',
+  (_who, events, reasons) => {
+    expect(reasonsOf(restart(...events))).toEqual(reasons);
+  },
+);
 
 test('the crash recovery of a single follower passes with a note', () => {
   expect(judge(restart(started('db-0', false, true), started('db-1', true)), '')).toMatchObject({
@@ -25,7 +28,7 @@ test('the crash recovery of a single follower passes with a note', () => {
   });
 });
 
-test('a server that was killed after its grace period is reported only as that', () => {
+test('a server killed after its grace period is reported as sigterm-ignored, not as unclean-shutdown', () => {
   const late = { pod: 'db-0', group: group.object, graceSeconds: 30, killed: ['db'] };
   const history = restart({ kind: 'stopped', atMs: 5, ...late }, started('db-0', true));
   expect(reasonsOf(history)).toEqual(['sigterm-ignored']);

@@ -6,8 +6,17 @@ test.each([
   ['ok', []],
   ['none', [expect.stringContaining('a new client cannot write')]],
   ['brief', [expect.stringContaining('only for a moment')]],
-] as const)('a new client with the outcome %s is judged', (outcome, messages) => {
-  const check: HistoryEvent = { kind: 'write-check', atMs: 9, database: 'db', fromMs: 1, outcome };
-  const { failures } = outage([leader([1, 401])], {}, [check]);
-  expect(failures.map(({ message }) => message)).toEqual(messages);
-});
+] as const)(
+  'the check fails unless a new client can keep writing after the fault (outcome %s)',
+  (outcome, messages) => {
+    const check: HistoryEvent = {
+      kind: 'write-check',
+      atMs: 9,
+      database: 'db',
+      fromMs: 1,
+      outcome,
+    };
+    const { failures } = outage([leader([1, 401])], {}, [check]);
+    expect(failures.map(({ message }) => message)).toEqual(messages);
+  },
+);

@@ -23,13 +23,13 @@ function failingRunner(runsMax: number) {
 
 const search = { durationMs: 60_000, seed: 1 };
 
-test('shrinks a failure to one step, and repeats that', async () => {
+test('explore() shrinks a failing schedule to one step, and reproduces the failure with it', async () => {
   const { exploration } = await explore(failingRunner(Infinity), search, () => {});
   expect(exploration.failure).toMatchObject({ steps: [{}], reproduced: 4, repetitions: 4 });
   expect(exploration.failure?.foundSteps).toBeGreaterThan(1);
 });
 
-test('has reported the shortest failure so far when it is interrupted', async () => {
+test('an interrupted explore() has already reported the shortest failure found so far', async () => {
   const found: Explored[] = [];
   const searching = explore(failingRunner(2), search, (one) => found.push(one));
   await expect(searching).rejects.toThrow('interrupted');

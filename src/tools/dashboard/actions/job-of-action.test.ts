@@ -32,7 +32,7 @@ function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {
   return { lines: commands.map(commandText), note };
 }
 
-test('scaling down says when claims go with their members', () => {
+test('the scale-down action warns when PVCs are deleted with their members', () => {
   expect(jobOf(set, { type: 'scale', value: ' 1 ' })).toEqual({
     lines: ['kubectl scale ordinalset/db -n shop --replicas=1'],
     note: expect.stringContaining('PVCs are deleted'),
@@ -58,7 +58,7 @@ test('a path is passed as one argument, and never as an option', () => {
   ]);
 });
 
-test('only advice that is given now, needs no terminal and loses no data is run', () => {
+test('a suggested command runs only if it is still recommended, needs no terminal and loses no data', () => {
   const run = (value: string) => () => jobOf(set, { type: 'advice', value }).lines;
   const [safe = '', ...others] = advised.map(commandText);
   expect(run(safe)()).toEqual([safe]);

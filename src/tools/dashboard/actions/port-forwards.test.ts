@@ -35,7 +35,7 @@ test('a forwarded port ends with its pod', async () => {
   expect(isStopped()).toBe(true);
 });
 
-test("a failure has kubectl's words", async () => {
+test("a failed port forward reports kubectl's error message", async () => {
   const { opening } = forwardWith(async (_command, { onOutput }) => onOutput('pod not found\n'));
   await expect(opening).rejects.toThrow('pod not found');
 });

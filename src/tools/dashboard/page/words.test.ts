@@ -10,7 +10,7 @@ test('sizes are written in binary units', () => {
   ]);
 });
 
-test('the suggested size is half as much again, and at least 1Mi', () => {
+test('the suggested size is 1.5 times the current size, and at least 1Mi', () => {
   expect([1024, 64 * 2 ** 20, 2 ** 30].map(largerSize)).toEqual(['1Mi', '96Mi', '2Gi']);
 });
 

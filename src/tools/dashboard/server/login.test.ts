@@ -4,7 +4,7 @@ import { isOwnAddress, Login } from './login.ts';
 
 const tokenOf = (link: string) => link.split('token=')[1]!;
 
-test('a link opens once, and only while it is the newest', () => {
+test('a login link works only once, and only while it is the newest', () => {
   const login = new Login(seededRandom(1));
   const [older, newer] = [tokenOf(login.invite()), tokenOf(login.invite())];
   expect(login.redeem(older)).toBeUndefined();

@@ -23,7 +23,7 @@ const pod: Pod = {
   },
 };
 
-test('a log that breaks off resumes where it was: no line twice, in UTC, without colours', async () => {
+test('an interrupted log stream resumes without duplicate lines, in UTC and without colour codes', async () => {
   const clock = new ManualClock();
   const closing = new AbortController();
   const log = ['2026-01-01T13:00:00.5+01:00 \u001B[31mone\u001B[0m', '2026-01-01T12:00:00.75Z two'];

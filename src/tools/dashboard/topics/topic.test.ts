@@ -3,7 +3,7 @@ import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
 import { sendOnChange } from './topic.ts';
 
-test('a view is sent when it differs, after a change or a quiet while, until the page closes', async () => {
+test('a view is sent again only if it differs, after a change or a timer, until the page closes', async () => {
   const clock = new ManualClock();
   const listeners = new Set<() => void>();
   const onChange = (listener: () => void) => {

@@ -28,7 +28,7 @@ test.each([
   expect(claimView(claim, usageOf(disk)).fullInMs).toBe(fullInMs);
 });
 
-test('a volume is as full as its claim, or its file system, whichever has less room', () => {
+test("a volume's fill level is that of its PVC or its file system, whichever has less free space", () => {
   expect(claimView(claim, usageOf([250])).full).toBe(25);
   expect(claimView(claim, usageOf([250], 0)).full).toBe(100);
   expect(claimView(claim, usageOf([])).full).toBe(undefined);

@@ -3,7 +3,7 @@ import type { PersistentVolume } from '../../../core/api/generated/types.ts';
 import { volumeRows } from './volume-rows.ts';
 import { claimNamed, noUsage, workloadOf } from './workloads.fixture.ts';
 
-test('a volume is left behind when no pod uses it and no member is to get it', () => {
+test('a volume is shown as left behind if no pod uses it and it is not kept for a member', () => {
   const spec = { replicas: 2, ordinals: { offline: [1] } };
   const { set, pods, claims } = workloadOf(spec, { pods: [0], claims: [0, 1, 2] });
   const released: PersistentVolume = {

@@ -39,7 +39,7 @@ describe('a new claim template', () => {
       deleted: [],
     },
     { what: 'none while one is missing', pods: [0, 1].map(lacking), deleted: [] },
-  ])('has $what deleted', ({ pods, deleted }) => {
+  ])('gets advice on which pods to delete: $what', ({ pods, deleted }) => {
     const text = textAbout(set, { pods });
     expect(text).toContain('FailedUpdate');
     expect(deletionsIn(text)).toEqual(deleted);
@@ -108,13 +108,16 @@ describe('a crash', () => {
     { what: 'of a pod that has worked since', restartCount: 2 },
     { what: 'of a killed container', exitCode: 137 },
     { what: 'on a new volume', claimAge: 3600 },
-  ])('$what', ({ isNamed = false, ...changes }) => {
-    const { set, facts } = crashed(changes);
-    expect(said(set, facts)[0]).toContain('ContainerCrashes');
-    expect(textAbout(set, facts).includes('used by a newer version')).toBe(isNamed);
-  });
+  ])(
+    'is blamed on data from a newer version only after a downgrade: $what',
+    ({ isNamed = false, ...changes }) => {
+      const { set, facts } = crashed(changes);
+      expect(said(set, facts)[0]).toContain('ContainerCrashes');
+      expect(textAbout(set, facts).includes('used by a newer version')).toBe(isNamed);
+    },
+  );
 
-  it("the restore names the operator's object, which may have several sets", () => {
+  it("gets restore advice that names the operator's custom resource, which may have several sets", () => {
     const { set, facts } = crashed({});
     const owner = { apiVersion: 'a.io/v1', kind: 'Ring', name: 'shop', uid: '1', controller: true };
     const annotations = dataRecordAnnotations({});
@@ -145,14 +148,14 @@ describe('members whose probes fail', () => {
     return [waits.map(({ reason }) => reason), notes.length];
   };
 
-  it('get advice on DNS if they use such a name, and otherwise only a note', () => {
+  it("get DNS advice if they use a peer's DNS name that is not published, and otherwise only a note", () => {
     expect(explain('no host web-0.peers')).toEqual([['PeersUnresolvable'], 0]);
     expect(explain('not yet')).toEqual([[], 1]);
     expect(explain('no host web-0.peers', { publishNotReadyAddresses: true })).toEqual([[], 0]);
   });
 });
 
-it('a blocked drain has no working pod deleted', () => {
+it('the advice for a blocked drain never deletes a working pod', () => {
   const set = observed(buildSet());
   const textFor = (desiredHealthy: number, last: 'ready' | 'unready') => {
     const budget = build<PodDisruptionBudget>('PodDisruptionBudget', 'web', {

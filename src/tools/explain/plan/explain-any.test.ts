@@ -23,7 +23,7 @@ describe('a pod', () => {
     );
   });
 
-  test('whose probe asks at another port says which the container names', () => {
+  test('whose probe checks an undeclared port is explained with the ports that the container declares', () => {
     const pod = podNamed('a', { container: { ports, readinessProbe: probe }, status: {} });
     const text = (said: string) =>
       textAbout(pod, {
@@ -35,7 +35,7 @@ describe('a pod', () => {
     expect(text('HTTP probe failed with statuscode: 500')).not.toContain('8080');
   });
 
-  test('that its liveness probe stops has not crashed', () => {
+  test('that is killed by its liveness probe is not reported as crashed', () => {
     const status = { state: { terminated: { exitCode: 137 } } };
     const pod = podNamed('a', { container: { ports, livenessProbe: probe }, status });
     const events = [
@@ -80,7 +80,7 @@ describe('a pod', () => {
     expect(verdictOn(since(600))).toBe('well');
   });
 
-  test('names the one of its volumes that is full', () => {
+  test('with several volumes is explained with the volume that is full', () => {
     const names = ['data', 'wal'];
     const spec = {
       volumes: names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
@@ -119,7 +119,7 @@ describe('a node', () => {
     expect(verdictOn(object, { pods })).toBe(verdict);
   });
 
-  test('that is cordoned names the budget that holds its drain', () => {
+  test('that is cordoned is explained with the PDB that blocks its drain', () => {
     const cordoned = buildNode('a', { spec: { unschedulable: true } });
     const budget = (namespace: string) =>
       build<types.PodDisruptionBudget>('PodDisruptionBudget', 'all', {
@@ -166,7 +166,7 @@ test.each([
     { status: established, metadata: { deletionTimestamp: secondsAgo(9) } },
   ],
   ['degraded: WebhookFails', { status: established, spec: { conversion } }],
-])('a definition is %s', (verdict, parts) => {
+])('a CRD is %s', (verdict, parts) => {
   const own = 'spec' in parts ? parts.spec : {};
   const spec = { names: { kind: 'Foo' }, versions: [{ name: 'v1', served: true }], ...own };
   expect(

@@ -8,17 +8,17 @@ const entry = (name: string) => ({ rule: 'pvc-deleted', object: name, reason: 'a
 const isUnused = (one: Acceptance, findings: Finding[], isUpgrade = false) =>
   unusedEntries([one], { findings, objects: [object], isUpgrade }).length > 0;
 
-test('an entry with a mistyped object is reported while its rule has an open finding', () => {
+test('an accept entry with a mistyped object is reported as unused while its rule has an open finding', () => {
   expect(isUnused(entry('pvc/dtaa'), [finding])).toBe(true);
   expect(isUnused(entry('pvc/data'), [finding])).toBe(false);
   expect(isUnused(entry('pvc/old'), [{ ...finding, accepted: 'a cache' }])).toBe(false);
 });
 
-test('only an upgrade shows that an entry about upgrades is unused', () => {
+test('an accept entry for an upgrade rule is reported as unused only when an upgrade is linted', () => {
   expect([true, false].map((one) => isUnused(entry('pvc/old'), [], one))).toEqual([true, false]);
 });
 
-test('an entry that audit may need is reported only if lint has seen its object', () => {
+test('an accept entry that audit may need is reported as unused only if lint has seen its object', () => {
   const standing = (name: string) => ({
     ...entry(name),
     rule: 'pvc-deleted-on-uninstall' as const,

@@ -63,10 +63,13 @@ test.for<[WantedChange, string[][]]>([
   [{ object, change: 'persistence' }, [['web.storage.enabled=true']]],
   [{ object, change: 'persistence', path: '/elsewhere/rows' }, []],
   [{ object, change: 'replicas', value: 3 }, []],
-])('for %j, rendering confirms %j', async ([wanted, settings], context) => {
-  const { source, tools } = workshop(context);
-  expect(Object.values(await findSettings(source, [wanted], tools))).toEqual(settings);
-});
+])(
+  'for the wanted change %j, findSettings() returns the chart values %j',
+  async ([wanted, settings], context) => {
+    const { source, tools } = workshop(context);
+    expect(Object.values(await findSettings(source, [wanted], tools))).toEqual(settings);
+  },
+);
 
 test('lint names the values that give a strategy which the API server accepts', async (context) => {
   const { source, tools } = workshop(context, ['web.storage.enabled=true']);

@@ -23,7 +23,7 @@ data:
   values: {{ toJson .Values | quote }}
 `;
 
-test('each side has its own values, and both have the capabilities of a cluster', async (context) => {
+test('each chart version is rendered with its own values, and both with the same cluster capabilities', async (context) => {
   const { chart, write, tools } = chartWorkshop(context);
   const factsOf = async (flags: ApplicationFlags) => {
     const { change } = await lint({ chart: chart('db', FACTS), ...flags }, tools);

@@ -15,7 +15,7 @@ test('a --set that the chart puts into a Secret is not printed, whatever its key
   expect(JSON.stringify(report)).not.toContain('Tq7example');
 });
 
-test('a message does not quote a secret, but keeps a name that is a password too', () => {
+test('a message redacts a secret, but keeps an object name that is also used as a password', () => {
   const auth = object('v1 Secret', 'auth', {
     stringData: { password: 'postgres', token: 'tq7example', pwd: 'upgrade' },
   });

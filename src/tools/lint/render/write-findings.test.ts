@@ -20,7 +20,7 @@ test('the upgrade is printed only if the commands resolve all errors', () => {
   expect(lintText(partly)).toContain('resolve pvc-deleted (persistentvolumeclaim/b), but not');
 });
 
-test('the way back returns the volume before the rollback, and names what that deletes', () => {
+test('the rollback steps reassign the volume before helm rollback, and name the PVCs that it deletes', () => {
   const current = [deployment('db'), claim('db'), claim('extra')];
   const { rollback = [] } = reportOf({ previous: [set('db')], current });
   expect(rollback.flatMap(({ commands }) => commands).join('\n')).toMatch(
@@ -29,7 +29,7 @@ test('the way back returns the volume before the rollback, and names what that d
   expect(rollback.at(-1)?.how).toContain('That deletes extra, with');
 });
 
-test('unchanged warnings are folded into the line that says what was examined', () => {
+test('warnings that the upgrade does not change are only counted in the summary line', () => {
   const job = hook(workload('batch/v1 Job', 'migrate', {}), 'pre-upgrade');
   const previous = [
     claim('a'),
@@ -76,7 +76,7 @@ test.each<[PrintedCommandFlags, string | undefined]>([
   );
 });
 
-test('the way back deletes the hooks on the new PVC, and takes no PVC for empty', () => {
+test('the rollback steps delete hook Jobs that mount the new PVC, and never assume that a PVC is empty', () => {
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-new-0' } }];
   const job = hook(workload('batch/v1 Job', 'migrate', { pod: { volumes } }), 'post-upgrade');
   const report = reportOf({ previous: [set('db')], current: [set('new'), job] });
@@ -94,7 +94,7 @@ test('the rollback always names a revision, since the one before the last may ha
   expect(known).not.toMatch(/revision/i);
 });
 
-test('a larger new PVC is to be expanded later, and has no way back without a way forward', () => {
+test('a larger new PVC gets advice to expand it later, and no rollback steps without upgrade steps', () => {
   const larger = claim('new', { resources: { requests: { storage: '5Gi' } } });
   const previous = [deployment('db'), claim('db')];
   const report = reportOf({ previous, current: [deployment('new'), larger] });
@@ -103,14 +103,14 @@ test('a larger new PVC is to be expanded later, and has no way back without a wa
   expect(report.rollback).toBeUndefined();
 });
 
-test('keeping a renamed custom resource is an alternative to keeping its name', () => {
+test('the fix for a renamed custom resource offers to keep the old name, or to keep the old resource', () => {
   const cluster = (name: string) => [object('postgresql.cnpg.io/v1 Cluster', name)];
   expect(reportOf({ previous: cluster('a'), current: cluster('b') }).findings[0]?.fix).toMatch(
     /^Keep the name a\.\nOr keep .* copy its data .*:\nkubectl annotate/,
   );
 });
 
-test('no command for an application in a repository lacks that application', () => {
+test('commands printed for an application in a repository always select it with --app', () => {
   const result = lintObjects({ release: 'db', previous: [set('db')], current: [set('new')] });
   const findings = result.findings.map((one) => ({ ...one, scenarios: ['upgrade' as const] }));
   const report = writeFindings({ ...result, findings }, { app: 'db', since: 'v1', offline: true });

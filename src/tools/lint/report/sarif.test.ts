@@ -29,7 +29,7 @@ test('the identity of a result depends on neither its line nor the other results
   expect(moved.partialFingerprints).toEqual(second.partialFingerprints);
 });
 
-test('an accepted finding is a note without commands, and a name is no link', () => {
+test('an accepted finding is a SARIF note without commands, and link syntax in names is escaped', () => {
   expect(resultsOf([], 1)).toMatchObject([
     { level: 'note', message: { text: 'pvc/\\[x\\](y): It is deleted.\nAccepted: A cache.' } },
   ]);

@@ -51,14 +51,14 @@ test('a PVC that moves between two applications may be pruned first', () => {
   ]);
 });
 
-test('a PVC that another application has always had too may stay', () => {
+test('removing a PVC that another application also declares gives a warning, not an error', () => {
   const other = context(kustomization('b', [data]));
   expect(verdicts([kustomization('a', [data]), other], [kustomization('a', []), other])).toEqual([
     'warning pvc-deleted persistentvolumeclaim/data',
   ]);
 });
 
-test('a folder that no tool declares may move, but its overlays do not stand in for each other', () => {
+test('renaming a plain folder gives no finding, but a PVC removed from one overlay is still reported', () => {
   expect(verdicts([plain('old', [data])], [plain('new', [data])])).toEqual([]);
   const prod = plain('prod', [data]);
   expect(verdicts([plain('test', [data]), prod], [plain('test', []), prod])).toEqual(DELETED);
@@ -84,7 +84,7 @@ test('applications of other clusters do not take a PVC over', () => {
   expect(found?.message).toMatch(/^This PVC leaves/);
 });
 
-test('existingClaim names a new PVC outside the chart', () => {
+test("pointing a chart's existingClaim at a new PVC outside the chart gives data-left-behind", () => {
   const version = (name: string, claims: string[]) =>
     family(
       kustomization(
@@ -119,7 +119,7 @@ test('the set of a renamed application is compared with its predecessor', () => 
   ]);
 });
 
-test('a Namespace takes the PVCs of unchanged applications with it', () => {
+test('deleting a Namespace is reported as deleting the PVCs of unchanged applications in it', () => {
   const other = context(
     helmRelease('db', [annotated(data, { 'helm.sh/resource-policy': 'keep' })]),
   );
@@ -133,7 +133,7 @@ test('a Namespace takes the PVCs of unchanged applications with it', () => {
   ]);
 });
 
-test('an application without data may take its own Namespace along', () => {
+test('removing an application without data together with its Namespace gives only a warning', () => {
   const web = deployment('web', { pod: { volumes: [] } });
   expect(verdicts([kustomization('web', [unplaced('v1 Namespace', 'shop'), web])], [])).toEqual([
     'warning namespace-deleted namespace/shop',
@@ -152,14 +152,17 @@ test('the data of a retained PersistentVolume outlives its PVC', () => {
 test.for([
   ['Retain', 'Delete'],
   ['Delete', 'Retain'],
-])('a PVC that leaves while its volume goes from %s to %s may lose its data', ([from, to]) => {
-  const volume = (persistentVolumeReclaimPolicy?: string) => ({
-    ...unplaced('v1 PersistentVolume', 'nas'),
-    spec: { persistentVolumeReclaimPolicy },
-  });
-  const previous = [kustomization('db', [volume(from), claim('data', { volumeName: 'nas' })])];
-  expect(verdicts(previous, [kustomization('db', [volume(to)])])).toEqual(DELETED);
-});
+])(
+  "a removed PVC whose volume's reclaim policy changes from %s to %s may lose its data",
+  ([from, to]) => {
+    const volume = (persistentVolumeReclaimPolicy?: string) => ({
+      ...unplaced('v1 PersistentVolume', 'nas'),
+      spec: { persistentVolumeReclaimPolicy },
+    });
+    const previous = [kustomization('db', [volume(from), claim('data', { volumeName: 'nas' })])];
+    expect(verdicts(previous, [kustomization('db', [volume(to)])])).toEqual(DELETED);
+  },
+);
 
 test('an unchanged application gets no findings of its own, and is not counted', () => {
   const both = [
@@ -172,7 +175,7 @@ test('an unchanged application gets no findings of its own, and is not counted',
   });
 });
 
-test('applications that declare each other end the search', () => {
+test('lint terminates if two applications declare each other', () => {
   const [a, b] = [kustomization('a', [data]), kustomization('b', [])];
   const circle = [
     { ...a, objects: [data, b.declaration!], parent: b.id },
@@ -190,7 +193,7 @@ test('an unrelated new application is not taken for the successor of a removed o
   ]);
 });
 
-test('a Secret may make way for an ExternalSecret', () => {
+test("replacing a database's Secret with an ExternalSecret gives a warning instead of an error", () => {
   const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
   const previous = [kustomization('db', [db, secret('one')])];
   const external = kustomization('secrets', [
@@ -204,7 +207,7 @@ test('a Secret may make way for an ExternalSecret', () => {
   ]);
 });
 
-test('the password of a stateless application has nothing to do with another namespace', () => {
+test("a stateless application's changed password is reported only if a database is in its namespace", () => {
   const web = workload('apps/v1 Deployment', 'web', {
     container: { volumeMounts: [], ...secretAs('ADMIN_PASSWORD') },
   });

@@ -25,7 +25,7 @@ test.for([
   },
 );
 
-test('without automatic pruning, the deletion waits for a person', () => {
+test('without automatic pruning, a removed PVC is reported only as a possible deletion', () => {
   for (const syncPolicy of [
     {},
     { automated: {} },
@@ -54,7 +54,7 @@ test('a renamed Application deletes its PVC only with the finalizer', () => {
   expect(verdicts([withFinalizer(argo('db', [data]))], [argo('store', [data])])).toEqual(DELETED);
 });
 
-test('the Application that takes a PVC over cannot change what is immutable', () => {
+test("an Application that takes over a PVC cannot change the PVC's immutable fields", () => {
   const faster = claim('data', { accessModes: ['ReadWriteMany'] });
   expect(verdicts([argo('db', [data])], [argo('store', [faster])])).toEqual([
     'error upgrade-rejected persistentvolumeclaim/data',
@@ -102,7 +102,7 @@ test('an Application is deleted only if its parent prunes it', () => {
   expect(removing(argo('root', [settings]), { ...child, declaration })).toEqual([]);
 });
 
-test('a deletion that waits for a person does not hide what the new Application does', () => {
+test('a pending manual prune of the old Application does not hide findings about the renamed one', () => {
   const root = argo('root', [settings], { syncPolicy: { automated: {} } });
   const renaming = (old: typeof data, next = old) =>
     verdicts(family(root, withFinalizer(argo('db', [old]))), family(root, argo('store', [next])));

@@ -49,7 +49,7 @@ test.for([
   },
 );
 
-test('a mark against deletion that Flux does not apply is an error', () => {
+test('adding prune: disabled is an error if Flux would not apply the change', () => {
   const marking = (marks: Record<string, string>, spec = {}) =>
     verdicts(
       [kustomization('db', [annotated(data, marks)], spec)],
@@ -89,7 +89,7 @@ test('a renamed Kustomization uninstalls a HelmRelease that itself stays the sam
   ]);
 });
 
-test('force turns a rejected change into a deletion, and IfNotPresent into nothing', () => {
+test('an immutable change deletes the PVC with force, and is skipped with ssa: IfNotPresent', () => {
   const change = (marks: Record<string, string>, spec = {}) =>
     verdicts(
       [kustomization('db', [data])],
@@ -101,7 +101,7 @@ test('force turns a rejected change into a deletion, and IfNotPresent into nothi
   expect(change({ [`${GROUP}/ssa`]: 'IfNotPresent' })).toEqual([]);
 });
 
-test('a forced set keeps its PVCs unless its retention policy deletes them', () => {
+test('a set that Flux recreates with force keeps its PVCs, unless its retention policy deletes them', () => {
   const change = (whenDeleted: string) => {
     const [old, next] = ['a', 'b'].map((serviceName) => {
       const spec = { serviceName, persistentVolumeClaimRetentionPolicy: { whenDeleted } };
@@ -170,7 +170,7 @@ test('a HelmRelease adopts a PVC that a Kustomization leaves behind', () => {
   expect(verdicts([old, helmRelease('db', [])], next)).toEqual([]);
 });
 
-test('a ResourceSet always prunes, and has its own marks', () => {
+test("a ResourceSet prunes a removed PVC, unless the PVC has the Flux Operator's prune annotation", () => {
   const declaration = object('fluxcd.controlplane.io/v1 ResourceSet', 'claims');
   const generating = (...objects: (typeof data)[]) => [
     { ...kustomization('claims', objects), declaration },

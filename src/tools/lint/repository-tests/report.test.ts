@@ -22,7 +22,7 @@ const manifest = (name: string, size: string) =>
 const sized = (name: string, storage: string) =>
   claim(name, { resources: { requests: { storage } } });
 
-test('a deletion is prevented by one commit before the change', () => {
+test('the fix for a PVC deletion is to protect the PVC in a separate commit before the change', () => {
   const report = lintApplications({
     previous: [
       withFiles(kustomization('db', [data]), {
@@ -61,7 +61,7 @@ test.for([
   expect(lintText(report).includes('in commonAnnotations')).toBe(isCommon);
 });
 
-test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (end) => {
+test.for(['\n', '\r\n'])('a finding points at the changed line of its own object', (end) => {
   const version = (a: string, b: string) => [
     withFiles(argo('db', [sized('a', a), sized('b', b)]), {
       'pvcs.yaml': `${manifest('a', a)}---\n${manifest('b', b)}`.replaceAll('\n', end),
@@ -73,7 +73,7 @@ test.for(['\n', '\r\n'])('a finding is at the changed line of its own object', (
   ]);
 });
 
-test('a new major version is at the line with its tag', () => {
+test('a major-version finding points at the line with the image tag', () => {
   const env = [{ name: 'PGDATA', value: '/data' }];
   const version = (other: string, tag: string) => [
     withFiles(helmRelease('db', [set('db', { container: { image: `postgres:${tag}`, env } })]), {
@@ -85,21 +85,24 @@ test('a new major version is at the line with its tag', () => {
   ]);
 });
 
-test.for([argo, kustomization, helmRelease])('no fix is a command (%#)', (declare) => {
-  const version = (name: string, serviceName: string) => [
-    declare('db', [claim(name), set('db', { spec: { serviceName } }), set(name)]),
-  ];
-  const found = newFindings(version('a', 'a'), version('b', 'b'));
-  expect(found.map(({ rule }) => rule)).toEqual([
-    'pvc-deleted',
-    'data-left-behind',
-    'upgrade-rejected',
-  ]);
-  for (const { fix, steps } of found) {
-    expect(fix).toMatch(/^(?![^]*(helm upgrade|kubectl))[^]+\.$/);
-    expect(steps.flatMap(({ commands }) => commands)).toEqual([]);
-  }
-});
+test.for([argo, kustomization, helmRelease])(
+  'fixes for a GitOps repository contain no helm or kubectl commands (%#)',
+  (declare) => {
+    const version = (name: string, serviceName: string) => [
+      declare('db', [claim(name), set('db', { spec: { serviceName } }), set(name)]),
+    ];
+    const found = newFindings(version('a', 'a'), version('b', 'b'));
+    expect(found.map(({ rule }) => rule)).toEqual([
+      'pvc-deleted',
+      'data-left-behind',
+      'upgrade-rejected',
+    ]);
+    for (const { fix, steps } of found) {
+      expect(fix).toMatch(/^(?![^]*(helm upgrade|kubectl))[^]+\.$/);
+      expect(steps.flatMap(({ commands }) => commands)).toEqual([]);
+    }
+  },
+);
 
 test('an application that was not rendered is named in each format, and does not pass', () => {
   const [db, web] = [helmRelease('db', [data]), argo('web', [])];
@@ -122,7 +125,7 @@ test('an application that was not rendered is named in each format, and does not
   expect([accepting('db'), accepting('web')]).toEqual([0, 2]);
 });
 
-test('the rest of an application with a gap is judged, but it does not count as examined', () => {
+test('a partly rendered application gets findings for its rendered objects, but counts as not examined', () => {
   const version = (...objects: (typeof data)[]) => [{ ...argo('db', objects), gap: 'No chart.' }];
   expect(lintApplications({ previous: version(data), current: version() })).toMatchObject({
     findings: [{ severity: 'error' }],
@@ -130,7 +133,7 @@ test('the rest of an application with a gap is judged, but it does not count as 
   });
 });
 
-test('the children of a parent that was not rendered are not taken for removed', () => {
+test('the children of a parent that was not rendered are not treated as removed', () => {
   const root = kustomization('root', []);
   const report = lintApplications({
     previous: family(root, kustomization('db', [data])),
@@ -151,7 +154,7 @@ test('an invalid object keeps only its own application from being examined', () 
   ]);
 });
 
-test('an invalid object that does not change keeps nothing from being examined', () => {
+test('an unchanged invalid object does not prevent any application from being examined', () => {
   const version = (...objects: (typeof data)[]) => [
     argo('db', [sized('other', 'big'), ...objects]),
   ];
@@ -167,7 +170,7 @@ test('a finding is accepted only for the named application', () => {
   expect([open('db'), open('web')]).toEqual([0, 1]);
 });
 
-test('without a base, the standing warnings of all applications are reported', () => {
+test('without a base revision, all applications are checked for risks that need no upgrade', () => {
   const current = [kustomization('db', [data]), argo('web', [claim('files')])];
   const report = lintApplications({ current });
   expect(report.findings).toMatchObject([
@@ -223,7 +226,7 @@ test.for([
   [{ rule: 'no-readiness-probe' }, false],
   [{ rule: 'pvc-deleted-on-uninstall', application: 'db' }, false],
   [{ rule: 'pvc-deleted', application: 'private' }, false],
-] as const)('the entry %j is reported as unused: %s', ([entry, isUnused]) => {
+] as const)('whether the accept entry %j is reported as unused: %s', ([entry, isUnused]) => {
   const all = [kustomization('db', [data]), failed(kustomization('private', []))];
   const accepted = [{ ...entry, reason: 'It is meant.' }];
   const { unusedEntries = [] } = lintApplications({ previous: all, current: all }, { accepted });

@@ -18,18 +18,21 @@ test.for([
   ['flux', 'a', 'b', ['warning']],
   ['helmfile', 'a', 'b', ['error']],
   ['helmfile', undefined, 'b', ['warning']],
-] as const)('%s moves an application from %s to %s', ([deployer, from, to, expected]) => {
-  const at = (destination?: string, objects = [set('db')]) => [
-    { ...argo('db', objects), deployer, destination },
-  ];
-  expect(verdicts(at(from), at(to))).toEqual(
-    expected.map((one) => `${one} data-left-behind statefulset/db`),
-  );
-  const stateless = [object('v1 ConfigMap', 'db')];
-  expect(verdicts(at(from, stateless), at(to, stateless))).toEqual([]);
-});
+] as const)(
+  'changing %s is reported as moving an application from %s to %s',
+  ([deployer, from, to, expected]) => {
+    const at = (destination?: string, objects = [set('db')]) => [
+      { ...argo('db', objects), deployer, destination },
+    ];
+    expect(verdicts(at(from), at(to))).toEqual(
+      expected.map((one) => `${one} data-left-behind statefulset/db`),
+    );
+    const stateless = [object('v1 ConfigMap', 'db')];
+    expect(verdicts(at(from, stateless), at(to, stateless))).toEqual([]);
+  },
+);
 
-test('only Argo CD deletes what was removed before pruning was switched on', () => {
+test('when pruning is switched on, only Argo CD deletes objects that were removed earlier', () => {
   const [manual, pruning] = [[argo('db', [], { syncPolicy: {} })], [argo('db', [])]];
   expect(verdicts(manual, pruning)).toEqual(['warning pvc-deleted application/db']);
   expect(verdicts(pruning, manual)).toEqual([]);
@@ -38,7 +41,7 @@ test('only Argo CD deletes what was removed before pruning was switched on', () 
   );
 });
 
-test('no way around a rejection is offered while the set would lose its data', () => {
+test('Force=true is not suggested for a rejected upgrade while the set would lose its data', () => {
   const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
   const without = set('db', { spec: { volumeClaimTemplates: [] }, pod });
   const { fix } =
@@ -49,20 +52,20 @@ test('no way around a rejection is offered while the set would lose its data', (
   expect(fix).not.toContain('Force=true');
 });
 
-test('the advice to mark a PVC names the version that Flux waits for', () => {
+test('the advice to protect a PVC in a Flux chart also says to raise the chart version', () => {
   const versioned = { file: 'chart/Chart.yaml', version: '1.0.0', content: '' };
   const [finding] = newFindings([helmRelease('db', [claim('data')], {}, { versioned })], []);
   expect(finding?.fix).toContain('raise the version in chart/Chart.yaml');
 });
 
-test('a change of the namespace names both', () => {
+test('the finding for a changed namespace names the old and the new namespace', () => {
   const moved = { ...set('db'), metadata: { name: 'db', namespace: 'docs' } };
   expect(newFindings([argo('db', [set('db')])], [argo('db', [moved])])[0]?.message).toMatch(
     /data-db-0 in the namespace docs\. The data is in data-db-0 in the namespace shop/,
   );
 });
 
-test('a broken base comes with the next step', () => {
+test('an application that fails to build in the base revision gets advice to fetch the git history', () => {
   const previous = [{ ...argo('db', []), failure: 'db does not exist' }];
   const { applications } = lintApplications({ previous, current: [argo('db', [])] });
   expect(applications?.[0]?.reason).toContain('fetch its history');
@@ -74,7 +77,7 @@ test('a base that only lacks a download gets no advice about the history', () =>
   expect(applications?.[0]?.reason).toBe('In the base revision: db is not in the cache');
 });
 
-test('a Secret that moves and changes needs its old value, and no mark', () => {
+test('the fix for a Secret that moves to another application and changes is to keep its old value', () => {
   const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
   const [finding] = newFindings(
     [kustomization('db', [db, secret('old')])],

@@ -33,7 +33,7 @@ test.for([
   },
 );
 
-test('a PVC with an unknown name may be the new one, but is deleted if there is none', () => {
+test('a removed PVC with an unresolved name is a warning if a new PVC may be the same, else an error', () => {
   expect(newFindings(version(claim('unknown-one')), version(claim('data')))).toMatchObject([
     { severity: 'warning', message: expect.stringMatching(/depends on the variable one/) },
   ]);
@@ -42,7 +42,7 @@ test('a PVC with an unknown name may be the new one, but is deleted if there is 
   ]);
 });
 
-test('a password that is encrypted anew may be the same', () => {
+test('a re-encrypted password gives only a warning, because its value may be unchanged', () => {
   const db = set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } });
   const auth = (value: string) => object('v1 Secret', 'auth', { data: { value: btoa(value) } });
   expect(verdicts(version(db, auth('unknown-one')), version(db, auth('unknown-two')))).toEqual([
@@ -50,7 +50,7 @@ test('a password that is encrypted anew may be the same', () => {
   ]);
 });
 
-test("unknown values may override a chart's default, but not what the change sets", () => {
+test('unreadable values downgrade an error from a chart default to a warning, but not one from a set value', () => {
   const release = (size: string, text: string) => [
     withFiles(
       { ...helmRelease('db', [sized(size)]), unknown: [{ name: 'the values in secret/db' }] },

@@ -106,22 +106,25 @@ const CASES: [string, before: Contents, change: Contents, isAtRisk: boolean][] =
   ['a removed generator', SET, { 'db.yaml': null }, true],
 ];
 
-test.for(CASES)('%s', async ([, before, change, isAtRisk], context) => {
-  const { edit, lint } = repositoryWorkshop(context, before, ['kustomize', 'helmfile']);
-  edit(change);
-  const { revisions } = await lint({ offline: true });
-  const entry = {
-    application: 'helmfile.yaml' in before ? 'default/db' : 'db',
-    reason: 'It is meant.',
-  };
-  const open = (options: Parameters<typeof lintApplications>[1]) =>
-    lintApplications(revisions, options).applications?.filter(
-      ({ examined, accepted }) => !examined && accepted === undefined,
-    );
-  expect(open({})).toHaveLength(1);
-  expect(open({ acceptedUnexamined: [entry] })).toHaveLength(isAtRisk ? 1 : 0);
-  expect(open({ accepted: [{ rule: 'pvc-deleted', ...entry }] })).toHaveLength(isAtRisk ? 0 : 1);
-});
+test.for(CASES)(
+  'accepting an unexamined application requires a pvc-deleted entry only if data is at risk: %s',
+  async ([, before, change, isAtRisk], context) => {
+    const { edit, lint } = repositoryWorkshop(context, before, ['kustomize', 'helmfile']);
+    edit(change);
+    const { revisions } = await lint({ offline: true });
+    const entry = {
+      application: 'helmfile.yaml' in before ? 'default/db' : 'db',
+      reason: 'It is meant.',
+    };
+    const open = (options: Parameters<typeof lintApplications>[1]) =>
+      lintApplications(revisions, options).applications?.filter(
+        ({ examined, accepted }) => !examined && accepted === undefined,
+      );
+    expect(open({})).toHaveLength(1);
+    expect(open({ acceptedUnexamined: [entry] })).toHaveLength(isAtRisk ? 1 : 0);
+    expect(open({ accepted: [{ rule: 'pvc-deleted', ...entry }] })).toHaveLength(isAtRisk ? 0 : 1);
+  },
+);
 
 test('a repaired kustomization is reported with its fault, not with its chart', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, inflating(['pvc.yaml']));

@@ -15,7 +15,7 @@ const fromRepository = (spec: object) => ({
   },
 });
 
-test('Flux deploys a mark in a chart only with a new version, or with the strategy Revision', async (context) => {
+test("Flux applies a chart's keep annotation only with a new chart version or reconcileStrategy Revision", async (context) => {
   const files = { ...chartAt('chart'), 'db.yaml': helmRelease('db') };
   const { edit, lint } = repositoryWorkshop(context, files, ['helm']);
   const annotations = { 'helm.sh/resource-policy': 'keep' };
@@ -55,7 +55,7 @@ test("valuesFiles take the place of the chart's own values", async (context) => 
   expect(await errorsWith('chart/prod.yaml')).toEqual(['pvc-deleted shop/data']);
 });
 
-test('known values decide a finding, and unknown ones that change are named', async (context) => {
+test('a change of readable values gives a finding, and a change of unreadable values gives value-ignored', async (context) => {
   const metadata = (name: string) => ({ name, namespace: 'shop' });
   const settings = (text: string, name = 'db') => ({
     'values.yaml': {
@@ -94,7 +94,7 @@ test('known values decide a finding, and unknown ones that change are named', as
   expect((await lint()).warnings).toContain('value-ignored shop/db');
 });
 
-test('a release goes to another cluster with its Kustomization', async (context) => {
+test('a HelmRelease moves to another cluster together with its Kustomization', async (context) => {
   const { edit, lint } = repositoryWorkshop(
     context,
     {
@@ -131,7 +131,7 @@ test('a generator that switches to another branch is not examined', async (conte
   expect((await lint()).reasons).toEqual([expect.stringContaining('the branch dev')]);
 });
 
-test('a switch to a repository that is no remote is not examined', async (context) => {
+test('an application that switches to a repository that is not a git remote is not examined', async (context) => {
   const from = (repoURL: string) => ({
     'argo/db.yaml': argo('db', { source: { repoURL, path: 'db' } }),
   });

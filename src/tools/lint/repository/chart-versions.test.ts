@@ -54,7 +54,7 @@ const umbrella = (version: string, repository: string) => ({
   },
 });
 
-test('a dependency in charts/ counts, whatever version Chart.yaml asks for', async (context) => {
+test('a dependency vendored in charts/ is used, whatever version Chart.yaml asks for', async (context) => {
   const asking = (version: string) => umbrella(version, 'https://charts.example.com');
   const files = { ...asking('1.0.0'), ...chartAt('shop/charts/db') };
   const { edit, lint } = repositoryWorkshop(context, files, ['helm']);
@@ -65,7 +65,7 @@ test('a dependency in charts/ counts, whatever version Chart.yaml asks for', asy
   });
 });
 
-test('a Chart.lock that does not fit Chart.yaml is named', async (context) => {
+test('a Chart.lock that does not match Chart.yaml is reported', async (context) => {
   const at = (version: string) => ({
     ...umbrella(version, 'file://../db'),
     ...chartAt('db', { version }),
@@ -82,7 +82,7 @@ test('a Chart.lock that does not fit Chart.yaml is named', async (context) => {
   expect((await lint()).reasons).toEqual([]);
 });
 
-test('an OCIRepository means its digest, and a tag stands in only if that changes too', async (context) => {
+test('an OCIRepository is resolved by its digest, and by its tag only if the tag changes too', async (context) => {
   const repository = 'oci://registry.example.com/charts';
   const pinned = (ref: object) => ({
     'db.yaml': [

@@ -59,7 +59,7 @@ test.for(['flux', 'argo'] as const)('a large parent of %s is built once', async 
   expect(runs()).toBe(1);
 });
 
-test('the build is kept until a file, the program or the kept file changes', async (context) => {
+test('a cached build is reused until an input file, the program or the cache file changes', async (context) => {
   const { commit, read, root, runs, write } = countingWorkshop(context, largeParent(TOOLS.flux));
   const builds = async () => {
     const before = runs();
@@ -93,7 +93,7 @@ const SWITCHED_OFF = {
   ),
 };
 
-test('a wrong guess is built, and its failure is ignored', async (context) => {
+test('a failed speculative build of a folder that is not deployed is ignored', async (context) => {
   const { edit, lint, runs } = countingWorkshop(context, {
     ...largeParent(TOOLS.flux),
     ...SWITCHED_OFF,
@@ -103,7 +103,7 @@ test('a wrong guess is built, and its failure is ignored', async (context) => {
   expect(runs()).toBe(2);
 });
 
-test('nothing is downloaded and no plugin runs for a guess', async (context) => {
+test('a speculative build downloads nothing and runs no plugin', async (context) => {
   const workshop = repositoryWorkshop(context, SWITCHED_OFF);
   const { url, requests } = await chartServer(workshop, context);
   const ran = join(workshop.root, 'ran');

@@ -53,7 +53,7 @@ test.for(BREAKS)('the repair of %s passes unless it is dangerous', async (row, c
   expect((await lint()).errors).toEqual([expect.stringMatching(/^upgrade-rejected \w+\/wiki$/)]);
 });
 
-test('what was merged while an application was broken counts only for that one', async (context) => {
+test('commits merged while an application was broken are linted only for that application', async (context) => {
   const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
   commit(listing('pvc.yaml', 'forgotten.yaml'));
   commit({ ...SMALLER, 'db/pvc.yaml': pvc('db', '1Gi') });
@@ -61,7 +61,7 @@ test('what was merged while an application was broken counts only for that one',
   expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/wiki'], reasons: [] });
 });
 
-test('the children of a broken parent were still deployed from their own files', async (context) => {
+test('the children of a broken parent are compared with the base revision, not with an older commit', async (context) => {
   const { commit, edit, lint } = repositoryWorkshop(context, FLUX);
   commit(parent('forgotten.yaml'));
   commit({ 'db/more.yaml': pvc('more'), ...SMALLER });
@@ -88,7 +88,7 @@ test('an application that was never built is new, and a removed one loses its PV
   expect(await lint()).toMatchObject({ errors: ['pvc-deleted default/wiki'], reasons: [] });
 });
 
-test('a base that only lint cannot render was deployed, so no older commit stands in', async (context) => {
+test('if only lint cannot render the base revision, it does not fall back to an older commit', async (context) => {
   const { commit, edit, lint } = repositoryWorkshop(context, ARGO);
   commit({ 'wiki/more.jsonnet': '{}' });
   edit({ 'wiki/more.jsonnet': null });

@@ -89,7 +89,7 @@ test('a plain chart has an installation for each of its values files', async (co
   });
 });
 
-test('manifests beside a declaration are an application, whichever file comes first', async (context) => {
+test('manifests next to a HelmRelease are linted as one application, in any file order', async (context) => {
   const files = {
     ...chartAt('chart'),
     'db/a.yaml': pvc('a'),
@@ -100,7 +100,7 @@ test('manifests beside a declaration are an application, whichever file comes fi
   expect(await lint()).toMatchObject({ errors: ['upgrade-rejected default/b'], examined: ['db'] });
 });
 
-test('check gets a release as a chart, or as manifests with the objects beside it', async (context) => {
+test('sourcesOfApplication() returns a release as a chart, or as manifests if it has sibling objects', async (context) => {
   const { edit, read } = repositoryWorkshop(context, {
     ...chartAt('chart'),
     'cluster/all.yaml': [fluxFolder('db', 'db'), fluxFolder('wiki', 'wiki')],

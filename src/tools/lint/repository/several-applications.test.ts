@@ -52,7 +52,7 @@ const FILES = {
   ...password('old'),
 };
 
-test('a database is judged with the Secret and the PVC of other applications', async (context) => {
+test('a database is linted together with the Secret and the PVC that other applications declare', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, FILES);
   edit(password('new'));
   expect(await lint()).toMatchObject({
@@ -65,7 +65,7 @@ test('a database is judged with the Secret and the PVC of other applications', a
   expect((await lint()).errors).toEqual(['data-left-behind store/db']);
 });
 
-test('a release is judged with a Secret that its chart names after it', async (context) => {
+test("a changed Secret is reported for a release whose chart derives the Secret's name from the release", async (context) => {
   const files = {
     ...FILES,
     'db/db.yaml': helmRelease('db'),
@@ -114,7 +114,7 @@ test('a copied declaration does not pass if the original cannot be rendered', as
   expect((await lint()).reasons).toEqual([expect.stringContaining('missing.yaml')]);
 });
 
-test('an application whose source does not have it is not examined', async (context) => {
+test('an application that is hidden by .sourceignore, or whose source is missing, is not examined', async (context) => {
   const listed = { 'db/kustomization.yaml': 'resources: [db.yaml]' };
   const { edit, lint } = repositoryWorkshop(context, { ...FILES, ...listed });
   edit({ '.sourceignore': '/db/' });
@@ -203,7 +203,7 @@ test('a duplicate or a leftover Application in a folder is reported', async (con
   expect((await lint()).errors).toEqual(['pvc-deleted argocd/root']);
 });
 
-test('a renamed Kustomization takes along what is two levels below it', async (context) => {
+test('renaming a Kustomization also affects the objects two levels below it', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, {
     'cluster/root.yaml': fluxFolder('flux-system', './cluster'),
     'cluster/apps.yaml': fluxFolder('apps', './apps'),
@@ -215,7 +215,7 @@ test('a renamed Kustomization takes along what is two levels below it', async (c
   expect((await lint()).errors).toEqual(['pvc-deleted shop/data']);
 });
 
-test('a PVC grows in a StorageClass of an unchanged application', async (context) => {
+test('a PVC expansion is checked against a StorageClass that an unchanged application declares', async (context) => {
   const claim = (size: string) => ({
     'files/pvc.yaml': pvc('files', size, { storageClassName: 'slow' }),
   });

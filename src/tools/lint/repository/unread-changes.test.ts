@@ -21,22 +21,25 @@ const SUBMODULES: [string, declaration: object, isRead: boolean][] = [
   ['below a flat directory', folder('apps'), false],
 ];
 
-test.for(SUBMODULES)('the update of a submodule %s is named', async (row, context) => {
-  const [, declaration, isRead] = row;
-  const files = { 'cluster/db.yaml': declaration, 'apps/pvc.yaml': pvc('db') };
-  const { git, cwd, lint } = repositoryWorkshop(context, files);
-  const pointAt = (digit: string) =>
-    git('update-index', '--add', '--cacheinfo', `160000,${digit.repeat(40)},apps/team`);
-  mkdirSync(join(cwd, 'apps/team'));
-  pointAt('1');
-  git('commit', '--quiet', '--message=add');
-  pointAt('2');
-  expect(await lint({ offline: true })).toMatchObject(
-    isRead
-      ? { reasons: [expect.stringContaining('git submodule')], unread: [] }
-      : { reasons: [], unread: ['apps/team'] },
-  );
-});
+test.for(SUBMODULES)(
+  'an updated submodule %s is reported as not examined or as unread',
+  async (row, context) => {
+    const [, declaration, isRead] = row;
+    const files = { 'cluster/db.yaml': declaration, 'apps/pvc.yaml': pvc('db') };
+    const { git, cwd, lint } = repositoryWorkshop(context, files);
+    const pointAt = (digit: string) =>
+      git('update-index', '--add', '--cacheinfo', `160000,${digit.repeat(40)},apps/team`);
+    mkdirSync(join(cwd, 'apps/team'));
+    pointAt('1');
+    git('commit', '--quiet', '--message=add');
+    pointAt('2');
+    expect(await lint({ offline: true })).toMatchObject(
+      isRead
+        ? { reasons: [expect.stringContaining('git submodule')], unread: [] }
+        : { reasons: [], unread: ['apps/team'] },
+    );
+  },
+);
 
 const DECLARATION = `apiVersion: argoproj.io/v1alpha1
 kind: Application
@@ -52,7 +55,7 @@ test.for([
   ['argoproj.io', 'argoproj.oi'],
   ['{ name: db }', '{ name: db'],
 ] as const)(
-  'a declaration with %s as %s is one application that is not examined',
+  'a declaration in which %s is mistyped as %s is reported once as not examined',
   async (row, context) => {
     const files = { 'argo/db.yaml': DECLARATION, 'db/pvc.yaml': pvc('db') };
     const { edit, lint } = repositoryWorkshop(context, files, []);
@@ -61,14 +64,14 @@ test.for([
   },
 );
 
-test('a declaration that is commented out is removed', async (context) => {
+test('an application whose declaration is commented out counts as removed', async (context) => {
   const files = { 'argo/db.yaml': DECLARATION, 'db/pvc.yaml': pvc('db') };
   const { edit, lint } = repositoryWorkshop(context, files, []);
   edit({ 'argo/db.yaml': DECLARATION.replaceAll(/^/gm, '# ') });
   expect(await lint()).toMatchObject({ reasons: [], examined: ['argocd/db'] });
 });
 
-test('a chart that declares copies of itself is stopped', async (context) => {
+test('lint stops expanding a chart that declares copies of itself', async (context) => {
   const copy = argo('{{ $.Release.Name }}{{ . }}', { source: { repoURL: OWN_URL, path: 'chart' } });
   const { lint } = repositoryWorkshop(context, {
     'root.yaml': folder('chart'),
@@ -78,7 +81,7 @@ test('a chart that declares copies of itself is stopped', async (context) => {
   expect((await lint()).reasons).toEqual([expect.stringContaining('declares copies of itself')]);
 });
 
-test('a change of a mode is a change that affects no application', async (context) => {
+test('a changed file mode affects no application', async (context) => {
   const files = { 'db/pvc.yaml': pvc('db'), 'run.sh': 'true' };
   const { cwd, commit, lint } = repositoryWorkshop(context, files, []);
   chmodSync(join(cwd, 'run.sh'), 0o755);
@@ -107,13 +110,16 @@ test.for<[string, Contents, Contents, number]>([
     { 'prod/wiki/forgotten.yaml': '[' },
     1,
   ],
-])('a kustomization that cannot be built: %s', async ([, files, change, count], context) => {
-  const { edit, lint } = repositoryWorkshop(context, { ...OVERLAYS, ...files });
-  edit(change);
-  expect((await lint()).reasons).toHaveLength(count);
-});
+])(
+  'a kustomization that cannot be built is reported only if the change may affect it: %s',
+  async ([, files, change, count], context) => {
+    const { edit, lint } = repositoryWorkshop(context, { ...OVERLAYS, ...files });
+    edit(change);
+    expect((await lint()).reasons).toHaveLength(count);
+  },
+);
 
-test('a folder to which only a patched path leads is no application of its own', async (context) => {
+test('a folder that is referenced only by a patched path is not treated as a separate application', async (context) => {
   const postBuild = { substitute: { SIZE: '5Gi' } };
   const patch = JSON.stringify([{ op: 'replace', path: '/spec/path', value: './apps' }]);
   const { edit, lint } = repositoryWorkshop(context, {

@@ -30,7 +30,7 @@ const parentWith = (resource: string, patch: object) => ({
   'other/pvc.yaml': pvc('other'),
 });
 
-test('a parent without its remote part is named, and still patches its child', async (context) => {
+test('a parent with an uncached remote resource is reported as not examined, and still patches its child', async (context) => {
   const files = parentWith('https://example.invalid/crds.yaml', patching('prune', true));
   const { edit, lint } = repositoryWorkshop(context, files);
   edit({ 'other/pvc.yaml': pvc('other', '6Gi') });
@@ -42,7 +42,7 @@ test('a parent without its remote part is named, and still patches its child', a
   });
 });
 
-test('a broken parent is named if its patch refers to a changed object', async (context) => {
+test('a broken parent is reported as not examined if its patch refers to a changed object', async (context) => {
   const settings = (size: string) => ({
     'other/settings.yaml': {
       apiVersion: 'v1',
@@ -60,7 +60,7 @@ test('a broken parent is named if its patch refers to a changed object', async (
   expect((await lint()).reasons).toEqual(['apps/missing.yaml does not exist']);
 });
 
-test('a broken parent is named if a manifest changes that nothing reads', async (context) => {
+test('a broken parent is reported as not examined if a manifest changes that no application reads', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, {
     ...parentWith('missing.yaml', patching('components', ['part'])),
     'db/part/kustomization.yaml': { kind: 'Component', resources: ['pvc.yaml'] },
@@ -94,7 +94,7 @@ test.for([
   ['chart', CHART, 'broken'],
   ['generator', GENERATOR, 'plugin'],
 ] as const)(
-  'a %s that may declare a changed folder is named',
+  'an unrenderable %s that may declare a changed folder is reported as not examined',
   async ([, files, cause], context) => {
     const { commit, edit, lint } = repositoryWorkshop(context, { ...DB, ...files });
     const resized = (size: string) => ({ 'db/pvcs.yaml': [pvc('data', size), pvc('logs')] });
@@ -113,7 +113,7 @@ const setOf = (source: object) => ({
   },
 });
 
-test('a generator is named if its template changes, or a folder that it names', async (context) => {
+test('a plugin generator is reported as not examined if its template, or a folder that it names, changes', async (context) => {
   const source = { repoURL: OWN_URL, path: 'db' };
   const files = { ...DB, ...setOf(source), 'db.yaml': argo('db', { source }) };
   const { commit, edit, lint } = repositoryWorkshop(context, files);
@@ -124,13 +124,13 @@ test('a generator is named if its template changes, or a folder that it names', 
   expect((await lint()).reasons).toEqual([expect.stringContaining('plugin')]);
 });
 
-test('the options file is no file that a generator may read', async (context) => {
+test('a change of the options file does not cause a generator to be reported as not examined', async (context) => {
   const { edit, lint } = repositoryWorkshop(context, GENERATOR);
   edit({ 'ordinal-check.yaml': 'offline: true' });
   expect(await lint()).toMatchObject({ reasons: [], unread: [] });
 });
 
-test('many children of a broken parent are one entry of the text', async (context) => {
+test('the text report has one entry for all children of a broken parent', async (context) => {
   const children = ['a', 'b', 'c', 'd'].map((name) => fluxFolder(name, './db'));
   const { edit, lint } = repositoryWorkshop(context, {
     ...DB,
@@ -150,7 +150,7 @@ test.for([
   ['a download', { resources: ['release.yaml', 'https://example.invalid/crds.yaml'] }],
   ['a plugin', { generators: ['{apiVersion: example.com/v1, kind: A, metadata: {name: a}}'] }],
 ] as const)(
-  'a release gets its values from a parent that lacks %s',
+  'a release still gets its values from a parent that cannot be fully built without %s',
   async ([, fields], context) => {
     const values = (size: string) => ({ 'db/values.yaml': `size: ${size}` });
     const { edit, lint } = repositoryWorkshop(context, {
@@ -170,7 +170,7 @@ test.for([
   },
 );
 
-test('a set is named if the repository has none of its clusters', async (context) => {
+test('an ApplicationSet is reported as not examined if the repository declares none of its clusters', async (context) => {
   const template = argo('db-{{name}}', { source: { repoURL: OWN_URL, path: 'db' } });
   const set = (clusters: object) => ({
     'root.yaml': { ...GENERATOR['root.yaml'], spec: { generators: [{ clusters }], template } },

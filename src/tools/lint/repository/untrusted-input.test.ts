@@ -11,7 +11,7 @@ import {
   type Contents,
 } from './repositories.fixture.ts';
 
-test('no reference and no link leads out of the repository', async (context) => {
+test('lint follows no reference or symbolic link out of the repository', async (context) => {
   const { edit, lint, write, root, cwd } = repositoryWorkshop(context, {});
   const file = write('outside/pvc.yaml', JSON.stringify(pvc('outside')));
   write('outside/kustomization.yaml', 'resources: [pvc.yaml]');

@@ -52,7 +52,7 @@ function vaultOn(volume: object, mountPath = '/data') {
   return [set('vault', { container, pod: { volumes: [{ name: 'v', ...volume }] } })];
 }
 
-test('the path of the backend is the data directory for all rules', () => {
+test("all rules treat the storage backend's path as the data directory", () => {
   const [previous, current = []] = ['/srv', '/mnt'].map((path) => vaultOn({ hostPath: { path } }));
   expect(found({ previous, current })).toMatch(
     /^error: .*in \/srv on its node, but will use \/mnt/,

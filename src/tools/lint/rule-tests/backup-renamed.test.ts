@@ -10,7 +10,7 @@ const source = (name: string, mover: object, sourcePVC = 'data') => ({
 const kopia = (name: string, fields = {}) => source(name, { kopia: fields });
 const restic = (name: string, repository: string) => source(name, { restic: { repository } });
 
-test('Kopia names backups after their source, and restic after its repository', () => {
+test('a renamed Kopia source or a changed restic repository gives a warning', () => {
   expect(found({ previous: [kopia('a')], current: [kopia('b')] })).toMatch(
     /^warning: .*as b@shop, and no longer as a@shop/,
   );

@@ -4,12 +4,12 @@ import { annotated, linesOf, unplaced } from '../manifests.fixture.ts';
 const found = linesOf('crd-deleted');
 const crd = unplaced('apiextensions.k8s.io/v1 CustomResourceDefinition', 'stores.example.com');
 
-test('a CRD is deleted when it leaves the templates, also for crds/', () => {
+test('a CRD that is removed from the templates is an error, even if it moves to crds/', () => {
   expect(found({ previous: [crd], current: [] })).toMatch(/^error: .*annotate .*policy=keep/);
   expect(found({ previous: [crd], current: [], crds: [crd] })).toMatch(/^error: .*moves to crds/);
 });
 
-test('Helm leaves a CRD of crds/, and one that is kept', () => {
+test('removing a CRD of crds/, or one with the keep annotation, gives no finding', () => {
   expect(found({ previous: [], previousCrds: [crd], current: [] })).toBe('');
   const kept = annotated(crd, { 'helm.sh/resource-policy': 'keep' });
   expect(found({ previous: [kept], current: [] })).toBe('');

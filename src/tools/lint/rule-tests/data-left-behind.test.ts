@@ -6,7 +6,7 @@ const found = linesOf('data-left-behind');
 const between = (old: object, next: object) =>
   found({ previous: [set('db', { container: old })], current: [set('db', { container: next })] });
 
-test('a renamed set and a change of kind get the old volume', () => {
+test('the fix for a renamed set or a changed workload kind reassigns the old volume', () => {
   const previous = [set('db')];
   expect(found({ previous, current: [set('new')] })).toMatch(
     /^error: .*reassign pvc\/data-db-0 --to data-new-0 -n/,
@@ -36,13 +36,13 @@ test('switching persistence off is an error, because the data is left behind', (
   );
 });
 
-test('a variable that is not about data does not decide for another image', () => {
+test('a moved mount is only a warning if the image changes too, despite a path in an unrelated variable', () => {
   const env = [{ name: 'INSTANCE_ID_PATH', value: '/data/instance' }];
   expect(between({ env }, { env, ...mountAt('/other') })).toMatch(/^error: /);
   expect(between({ env }, { env, ...mountAt('/other'), image: 'other:1' })).toMatch(/^warning: /);
 });
 
-test('of the workloads that share a PVC, each is followed by the one with its subPath or image', () => {
+test('workloads that share a PVC are matched with their successors by subPath or image', () => {
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }];
   const part = (name: string, subPath: string) =>
     deployment(name, {
@@ -54,7 +54,7 @@ test('of the workloads that share a PVC, each is followed by the one with its su
   expect(found({ previous, current })).toMatch(/^error: [^\n]*data-scanner-0[^\n]*$/);
 });
 
-test('no command rests on a guessed successor', () => {
+test('no commands are suggested if the successor of a workload is only a guess', () => {
   const sets = (...names: string[]) => names.map((name) => set(name));
   expect(found({ previous: sets('a', 'b'), current: sets('c', 'd') })).not.toContain('reassign');
   expect(found({ previous: sets('a-x', 'a-y'), current: sets('b-y', 'b-x') })).toContain(
@@ -92,7 +92,7 @@ test('no command removes a PVC that a hook of the upgrade mounts', () => {
   expect(withHook('pre-install')).toContain('; reassign');
 });
 
-test('a subPathExpr follows its variables', () => {
+test('a subPathExpr is compared after its variables are expanded', () => {
   const of = (variable: object) => ({
     ...mountAt('/data', { subPathExpr: '$(V)' }),
     env: [{ name: 'V', ...variable }],
@@ -104,7 +104,7 @@ test('a subPathExpr follows its variables', () => {
   expect(between(of({ value: 'db-0' }), ofPod)).toMatch(/^warning: /);
 });
 
-test('other ordinals exchange PVCs, which mere scaling does not', () => {
+test('a changed ordinals.start that swaps PVCs is an error, but plain scaling is not', () => {
   const to = (replicas: number, start: number) =>
     found({
       previous: [set('db', { spec: { replicas: 2 } })],
@@ -121,16 +121,19 @@ test.each([
   ['postgres:16', '/var/lib/postgresql/data', '-D '],
   ['postgres:16', '/var/lib/postgresql/data', '-c data_directory='],
   ['redis:7.2', '/data', '--dir '],
-])('an option takes the place of the default of %s', (image, directory, option) => {
-  const plain = { image, ...mountAt(directory) };
-  const at = (path: string) => ({ ...plain, args: `${option}${path}`.split(' ') });
-  expect(between(plain, at(`${directory}/x`))).toMatch(/^error: .*at \/x on the volume/);
-  expect(between(at(`${directory}/x`), plain)).toMatch(/^error: /);
-  expect(between(plain, at('/tmp'))).toMatch(/^error: .*outside the volume/);
-  expect(between(plain, at(directory))).toBe('');
-});
+])(
+  'a command-line option overrides the default data directory of %s',
+  (image, directory, option) => {
+    const plain = { image, ...mountAt(directory) };
+    const at = (path: string) => ({ ...plain, args: `${option}${path}`.split(' ') });
+    expect(between(plain, at(`${directory}/x`))).toMatch(/^error: .*at \/x on the volume/);
+    expect(between(at(`${directory}/x`), plain)).toMatch(/^error: /);
+    expect(between(plain, at('/tmp'))).toMatch(/^error: .*outside the volume/);
+    expect(between(plain, at(directory))).toBe('');
+  },
+);
 
-test('the options of other directories and programs move no data', () => {
+test('options for other directories or other programs are not treated as moving the data', () => {
   const mysql = { image: 'mysql:8.0', ...mountAt('/var/lib/mysql') };
   expect(between(mysql, { ...mysql, args: ['--innodb-data-home-dir=/other'] })).toBe('');
   const postgres = { image: 'postgres:16', ...mountAt('/var/lib/postgresql/data') };

@@ -77,7 +77,7 @@ test.each([
   ['bitnami/postgresql:17', 'POSTGRESQL_INITDB_WAL_DIR', ''],
   ['bitnami/etcd:3.5', 'ETCD_WAL_DIR', ''],
   ['zookeeper:3.9', 'ZOO_DATA_LOG_DIR', ''],
-])('%s needs the log that %s moves', (image, name, start) => {
+])('%s gets a warning if %s moves its write-ahead log off the PVC', (image, name, start) => {
   const at = (path: string) => withVariable(image, name, `${start}${path}`);
   expect(at('/fast/wal')).toMatch(/^warning: .* log in \/fast\/wal, on an emptyDir/);
   expect(at('/wal')).toMatch(/own file system/);
@@ -85,7 +85,7 @@ test.each([
   expect(at('')).toBe('');
 });
 
-test('backups of a PVC lack the files beside it', () => {
+test('the warning about data outside the PVC says that backups of the PVC lack it', () => {
   expect(withVariable('postgres:17', 'PGDATA', '/fast')).toMatch(/backups of the PVC lack them/);
 });
 
@@ -178,7 +178,7 @@ test('an upgrade that replaces a pod with data beside its PVC gets a new warning
   expect(after(mountAt('/var/lib/postgresql/data'))).toContain('before they are replaced');
 });
 
-test('the upgrade that gives a database its PVC warns of the data that it has so far', () => {
+test('an upgrade from an emptyDir to a PVC gets advice to dump the existing data first', () => {
   const container = { image: 'postgres:17', ...mountAt('/var/lib/postgresql/data') };
   const pod = { volumes: [{ name: 'data', emptyDir: {} }] };
   const previous = [workload('apps/v1 StatefulSet', 'db', { container, pod })];

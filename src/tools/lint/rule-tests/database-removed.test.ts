@@ -28,7 +28,7 @@ test.each([
   expect(found({ previous: [...store(image), using(value)], current: [web()] })).toMatch(expected);
 });
 
-test('the address may be in a Secret, and a client that leaves too does not count', () => {
+test('a removed database is an error if a remaining client had its address in a Secret', () => {
   const previous = [
     ...store('postgres:16'),
     secret('postgres://app:x@db/app'),
@@ -38,7 +38,7 @@ test('the address may be in a Secret, and a client that leaves too does not coun
   expect(found({ previous, current: [] })).toBe('');
 });
 
-test('an operator deletes the PVCs always, with a finalizer, or never', () => {
+test('the PVCs of a removed custom resource are deleted always, with a finalizer, or never, by operator', () => {
   const removed = (...previous: ReturnType<typeof object>[]) =>
     found({ previous, current: [web()] });
   const cluster = object('postgresql.cnpg.io/v1 Cluster', 'db');
@@ -55,7 +55,7 @@ test('an operator deletes the PVCs always, with a finalizer, or never', () => {
   );
 });
 
-test('a custom resource with another name is a new database', () => {
+test('renaming a custom resource is an error, because it creates a new database', () => {
   const tenant = (name: string) => [object('minio.min.io/v2 Tenant', name)];
   expect(found({ previous: tenant('prod'), current: tenant('myminio') })).toMatch(
     /^error: .*tenant\/myminio is a new database/,
@@ -68,7 +68,7 @@ test('other rules do not repeat the finding', () => {
   expect(linesOf('data-left-behind')({ previous, current: [] })).toMatch(/^warning/);
 });
 
-test('a custom resource that is kept leaves its data behind when another takes its place', () => {
+test('replacing a kept custom resource with another one is reported as leaving its data behind', () => {
   const cluster = (name: string, spec = {}) =>
     annotated(object('postgresql.cnpg.io/v1 Cluster', name, { spec }), {
       'helm.sh/resource-policy': 'keep',

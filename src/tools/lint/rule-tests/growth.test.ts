@@ -31,14 +31,14 @@ test('a PVC may grow if its class allows expansion, even only from this upgrade 
   expect(growing({ ...ON_DISK, volumeName: 'nas' }, [disk(true)])).toBe('');
 });
 
-test('a class that the manifests lack gives a warning only if it is likely to be fixed', () => {
+test('expanding a PVC of an unknown class gives a warning only if the volume is unlikely to be expandable', () => {
   expect(growing(ON_DISK)).toBe('');
   expect(growing({ storageClassName: 'local-path' })).toMatch(/^warning: .*local-path usually/);
   expect(growing({ ...ON_DISK, volumeName: 'nas' })).toMatch(/^warning: .*static volume nas/);
   expect(growing({})).toMatch(/^warning: .*default storage class/);
 });
 
-test('the default class of the manifests decides for a PVC that names none, but proves nothing', () => {
+test("a PVC without a class is checked against the manifests' default class, which gives at most a warning", () => {
   const asDefault = (one: KubernetesObject) =>
     annotated(one, { 'storageclass.kubernetes.io/is-default-class': 'true' });
   expect(growing({}, [asDefault(disk(true))])).toBe('');

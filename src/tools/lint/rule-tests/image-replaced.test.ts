@@ -27,7 +27,7 @@ test.each([
   expect(found({ previous: of(from), current: of(to) })).toMatch(expected);
 });
 
-test('a new script that moves the files makes it a warning', () => {
+test('a replaced image is only a warning if a new script moves the files', () => {
   const initContainers = [
     { name: 'move', command: ['sh', '-c', 'mv /data/data/* /data'], ...mountAt('/data') },
   ];

@@ -92,7 +92,7 @@ test.each([
   expect(text.split(':')[0]).toBe(severity);
 });
 
-test('an application that migrates a database needs no PVC, and is reported once', () => {
+test('an application that skips a required version is reported once, even without a PVC', () => {
   const of = (tag: string) =>
     ['server', 'worker'].map((name) =>
       workload('apps/v1 Deployment', name, { container: { image: `goauthentik/server:${tag}` } }),
@@ -102,7 +102,7 @@ test('an application that migrates a database needs no PVC, and is reported once
   );
 });
 
-test('a previous version without a PVC may have been rendered with the wrong values', () => {
+test('a major upgrade is only a warning if the previous version was rendered without a PVC', () => {
   const previous = [
     set('db', { container: { image: 'postgres:11' }, spec: { volumeClaimTemplates: [] } }),
   ];
@@ -165,7 +165,7 @@ test.each([
   },
 );
 
-test('an operator that is told to convert or prepare the data makes it a warning', () => {
+test('a major upgrade is only a warning if the operator is configured to convert or prepare the data', () => {
   const upgrade = object('postgres-operator.crunchydata.com/v1beta1 PGUpgrade', 'to-18');
   expect(
     found({ previous: [resource('crunchy', '17'), upgrade], current: [resource('crunchy', '18')] }),

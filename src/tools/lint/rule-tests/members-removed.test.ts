@@ -19,14 +19,14 @@ test.each([
   expect(shrink({ image }, from, to)).toMatch(expected);
 });
 
-test('settings tell whether members vote, and a hook may let them leave', () => {
+test('scaling down voting members is an error, and only a warning if a preStop hook removes the member', () => {
   const env = [{ name: 'KAFKA_PROCESS_ROLES', value: 'broker,controller' }];
   expect(shrink({ image: 'kafka:3.7', env }, 3, 1)).toMatch(/^error/);
   const lifecycle = { preStop: { exec: { command: ['sh', '-c', 'etcdctl member remove $ID'] } } };
   expect(shrink({ image: 'etcd:3.5', lifecycle }, 3, 1)).toMatch(/^warning: .*unless its preStop/);
 });
 
-test('a set that an autoscaler takes over does not shrink', () => {
+test('a set whose replicas an autoscaler takes over is not reported as scaled down', () => {
   const spec = { scaleTargetRef: { kind: 'StatefulSet', name: 'db' }, maxReplicas: 5 };
   const current = [set('db'), object('autoscaling/v2 HorizontalPodAutoscaler', 'db', { spec })];
   expect(found({ previous: [set('db', { spec: { replicas: 3 } })], current })).toBe('');

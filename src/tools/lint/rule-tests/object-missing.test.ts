@@ -21,7 +21,7 @@ test('a needed object that is rendered only for an installation is an error in a
   );
 });
 
-test('a deleted object is still needed, unless an operator may create it', () => {
+test('deleting an object that pods still need is an error, and a warning if an operator may create it', () => {
   const previous = [user, secret('a')];
   expect(found({ previous, current: [user] })).toMatch(/^error: .*annotate secret\/auth/);
   const external = object('example.com/v1 ExternalSecret', 'vault', { spec: { target: 'auth' } });

@@ -22,7 +22,7 @@ test.each([
   expect(change('postgresql.cnpg.io/v1 Cluster', old, { storage })).toMatch(expected);
 });
 
-test('the items of lists are compared by their names', () => {
+test('the storage of list items is compared by item name', () => {
   const type = 'postgres-operator.crunchydata.com/v1beta1 PostgresCluster';
   const [a, b] = [
     { name: 'a', dataVolumeClaimSpec: claim('1Gi') },

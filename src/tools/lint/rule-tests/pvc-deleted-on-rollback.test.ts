@@ -3,7 +3,7 @@ import { annotated, claim, linesOf, set } from '../manifests.fixture.ts';
 
 const found = linesOf('pvc-deleted-on-rollback');
 
-test('a new set takes over a kept PVC, and deletes it when it is rolled back', () => {
+test('a new set that takes over a kept PVC is reported if a rollback would delete that PVC', () => {
   const previous = [annotated(claim('data-db-0'), { 'helm.sh/resource-policy': 'keep' })];
   const of = (whenDeleted: string) => [
     set('db', { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } } }),

@@ -11,7 +11,7 @@ test('Helm deletes the PVCs of a release, unless they are kept', () => {
   expect(found({ current: [claim('db')], release: undefined })).toBe('');
 });
 
-test('a custom resource takes its PVCs along if its operator deletes them', () => {
+test('uninstalling a custom resource is reported if its operator deletes the PVCs', () => {
   const of = (one: ReturnType<typeof object>) =>
     linesOf('pvc-deleted-on-uninstall')({ current: [one] });
   const cluster = object('postgresql.cnpg.io/v1 Cluster', 'pg');

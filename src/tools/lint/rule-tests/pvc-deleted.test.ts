@@ -62,13 +62,13 @@ test('only the exact annotation keeps a PVC, and no annotation keeps a hook', ()
   }
 });
 
-test('a PVC that becomes an install hook leaves the release', () => {
+test('a PVC that becomes an install hook is treated as removed from the release', () => {
   expect(found({ previous: [claim('db')], current: [hook(claim('db'), 'pre-install')] })).toMatch(
     /^error: This PVC becomes a hook.*resource-policy=keep/,
   );
 });
 
-test('a PVC that becomes a hook loses its annotation with Helm 4, and is in the way with Helm 3', () => {
+test('a PVC that becomes a hook is an error, with commands to keep it for Helm 4 but not for Helm 3', () => {
   const kept = annotated(claim('db'), { 'helm.sh/resource-policy': 'keep' });
   const becoming = (event: string) => [
     annotated(claim('db'), { 'helm.sh/hook': event, 'helm.sh/hook-delete-policy': 'hook-failed' }),
@@ -80,7 +80,7 @@ test('a PVC that becomes a hook loses its annotation with Helm 4, and is in the 
   expect(found({ ...renders, helmVersion: [3, 19] })).toMatch(/^error: [^;]*$/);
 });
 
-test('in manifests, the marks of Argo CD and Flux keep a PVC, and that of Helm only may', () => {
+test("in plain manifests, Argo CD and Flux annotations protect a PVC, and Helm's still gives a warning", () => {
   const removing = (marks: object) => {
     const { metadata } = claim('db');
     const previous = [{ ...claim('db'), metadata: { ...metadata, ...marks } }];

@@ -10,7 +10,7 @@ const changed = (...objects: ReturnType<typeof set>[]) =>
     upgraded: [...objects, secret('third')],
   });
 
-test('the password of a database changes, and no value is shown', () => {
+test('a changed database password is an error, and the message shows no secret value', () => {
   const text = changed(
     set('db', { container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') } }),
   );
@@ -18,14 +18,14 @@ test('the password of a database changes, and no value is shown', () => {
   expect(text).not.toMatch(/first|second|third/);
 });
 
-test('an encryption key matters even without a PVC, and the password of a mail server never', () => {
+test('a changed encryption key is an error even without a PVC, and a changed SMTP password is not reported', () => {
   const using = (name: string) =>
     workload('apps/v1 Deployment', 'app', { container: secretAs(name) });
   expect(changed(using('APP_ENCRYPTION_KEY'))).toMatch(/^error: /);
   expect(changed(set('db'), using('SMTP_PASSWORD'))).toBe('');
 });
 
-test('a generated secret key may encrypt what is in a database outside the application', () => {
+test('a regenerated secret key gives a warning if the application uses an external database', () => {
   const using = (...more: object[]) =>
     workload('apps/v1 Deployment', 'app', {
       container: { env: [...secretAs('APP_SECRET_KEY').env, ...more] },
@@ -42,7 +42,7 @@ test('the key of a client is not blamed on an unrelated workload with a PVC', ()
   expect(changed(alerts, database, app)).toMatch(/^warning: .*data of statefulset\/db/);
 });
 
-test('a Job stores a password, but Redis does not', () => {
+test('a changed password that a setup Job uses is an error, but only a warning for Redis', () => {
   const job = workload('batch/v1 Job', 'setup', { container: secretAs('DB_PASSWORD') });
   expect(changed(set('db'), annotated(job, { 'helm.sh/hook': 'post-install' }))).toMatch(
     /^error: .*statefulset\/db/,
@@ -51,7 +51,7 @@ test('a Job stores a password, but Redis does not', () => {
   expect(changed(redis, job)).toMatch(/^warning: /);
 });
 
-test("a client that is pointed to its database's Secret changes no password", () => {
+test("a client that switches to its database's Secret is not reported as changing a password", () => {
   const database = set('db', {
     container: { image: 'postgres:17', ...secretAs('POSTGRES_PASSWORD') },
   });

@@ -71,7 +71,7 @@ test.each([
   [['spec', 'containers', 1, 'volumeMounts'], 13],
   [['spec', 'containers', 1, 'volumeMounts', 0, 'mountpath'], 14],
   [['spec', 'absent'], undefined],
-])('%j is at line %s', (path, line) => {
+])('fieldLocation() finds the field %j at line %s', (path, line) => {
   const files = [{ path: 'pod.yaml', text: TEXT }];
   expect(fieldLocation({ object: object('v1 Pod', 'db'), path }, files)?.line).toBe(line);
 });

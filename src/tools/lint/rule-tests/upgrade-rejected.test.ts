@@ -13,7 +13,7 @@ import {
 
 const found = linesOf('upgrade-rejected');
 
-test('an immutable field of a set changes, and the set is recreated around its pods', () => {
+test('the fix for a changed immutable field recreates the set without deleting its pods', () => {
   const current = [set('db', { spec: { podManagementPolicy: 'Parallel' } })];
   expect(found({ previous: [set('db')], current })).toMatch(
     /^error: .*podManagementPolicy.*--cascade=orphan/,
@@ -31,7 +31,7 @@ test('a default that is spelled out is no change', () => {
   expect(found({ previous: [set('db')], current: [set('db', { spec })] })).toBe('');
 });
 
-test('other kinds are judged too, and a PVC is never to be deleted', () => {
+test('immutable changes to Services and PVCs are reported, and the fix never deletes a PVC', () => {
   const service = (spec: object) => [
     object('v1 Service', 'db', { spec: { ports: [{ port: 1 }], ...spec } }),
   ];
@@ -45,7 +45,7 @@ test('other kinds are judged too, and a PVC is never to be deleted', () => {
   expect(found({ previous: unnamed, current: named })).toMatch(/^warning: .*default storage class/);
 });
 
-test('the default of a rolling update is in the way of Recreate, unless it is set to null', () => {
+test('switching a Deployment to Recreate gives a warning, unless rollingUpdate is set to null', () => {
   const to = (strategy: object) =>
     found({ previous: [deployment('db')], current: [deployment('db', { spec: { strategy } })] });
   expect(to({ type: 'Recreate' })).toMatch(/^warning: .*patch deployment\/db/);
@@ -63,7 +63,7 @@ test.each([
   expect(found({ previous: [set('db')], current }).split(':')[0]).toBe(severity);
 });
 
-test('a hook that becomes an object of the release is handed over and kept', () => {
+test("the fix for a hook that becomes a regular object adds Helm's ownership metadata and keep annotation", () => {
   const previous = [hook(claim('db'), 'pre-install')];
   expect(found({ previous, current: [claim('db')] })).toMatch(
     /^error: .*as a hook.*resource-policy=keep meta.helm.sh\/release-name=db.*managed-by=Helm/,

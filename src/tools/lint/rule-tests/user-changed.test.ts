@@ -53,7 +53,7 @@ test('an init container can change the owner only as root', () => {
   expect(upgrade({})).toMatch(/^error: .*runAsUser 1001, but its files belong to user 999/);
 });
 
-test('fsGroup may not make up for a chown that is removed', () => {
+test('replacing a chown init container with fsGroup gives a warning, unless the IDs are the same', () => {
   const upgrade = (owner: string) => {
     const initContainers = [
       { name: 'own', command: ['chown', '-R', owner, '/data'], ...mountAt('/data') },

@@ -10,7 +10,7 @@ test('the values that only one chart reads are named', () => {
   );
 });
 
-test('a previous version that is in doubt gives no commands', () => {
+test('no commands are suggested if the previous version may have been rendered with the wrong values', () => {
   expect(
     linesOf('pvc-deleted')({ previous: [claim('db')], current: [], unreadValues: renamed }),
   ).toMatch(/^error: [^;]*$/);

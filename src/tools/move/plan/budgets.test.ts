@@ -17,7 +17,7 @@ function countsWith(budgets: PodDisruptionBudget[], own: OverriddenFields = {}) 
   return budgetCountsFor(counted, { app: 'web' });
 }
 
-test('without a budget one member moves at a time', () => {
+test('without a PDB, one member moves at a time', () => {
   expect(countsWith([])).toMatchObject([{ needed: 2, ready: 1, most: 3 }]);
 });
 
@@ -27,7 +27,7 @@ test('a member without a pod counts as unavailable', () => {
   ]);
 });
 
-test("the set's quorum and the users' budgets all count, but not the move's own budget", () => {
+test("a move respects the set's quorum and the users' PDBs, but not the PDB that it creates itself", () => {
   const budgets = [
     budget({ minAvailable: '100%' }),
     budget({ maxUnavailable: 0 }, drainBudgetNameOf(set)),

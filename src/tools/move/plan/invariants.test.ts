@@ -18,7 +18,7 @@ function check(step: Step, { home = [], away = [] }: { home?: Pod[]; away?: Pod[
 
 const transfer = { from: 'home', ordinals: [2] } as const;
 
-test('a member starts at the target only when the source neither runs nor wants it', () => {
+test('a member starts at the target only when the source has no pod for it and would not create one', () => {
   const start = (ordinals: number[]): Step => ({
     type: 'shape',
     side: 'away',
@@ -33,7 +33,7 @@ test('no set may delete PVCs during a move', () => {
   expect(check({ type: 'shape', side: 'home', shape: { replicas: 1 } })).toThrow('are retained');
 });
 
-test('the last pass needs a stopped source, and every pass an unused target', () => {
+test('the final copy needs the source pod stopped, and every copy needs the target to have no pod', () => {
   const copy = (isLast: boolean): Step => ({ type: 'copy', transfer, isLast });
   expect(check(copy(false), { home: [pod(2)] })).not.toThrow();
   expect(check(copy(true), { home: [pod(2)] })).toThrow('has stopped at the source');

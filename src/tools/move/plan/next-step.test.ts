@@ -80,7 +80,7 @@ test('a source that somebody has scaled up again is scaled down, and the stray p
   expect(stepOf(stray)).toMatchObject({ type: 'delete-pod', side: 'home', pod: pods[2] });
 });
 
-test('the record keeps a member that has run in both clusters', () => {
+test('the move record notes a member that was started in both clusters', () => {
   const pods = [pod(0), pod(1), { ...pod(2), spec: { containers: [], nodeName: 'n' } }];
   const warning = expect.stringContaining('web-2 was started in both clusters');
   for (const scaled of [{}, { set: setWith({ replicas: 3 }) }]) {
@@ -98,7 +98,7 @@ test('a ReadWriteOncePod PVC is copied only after its member has stopped', () =>
   expect(stepOf(viewOf({ stopped }, { home: { claims } }), 'away', 'none').type).toBe('open-copy');
 });
 
-test('a copy is opened again for a PVC that has been bound in the meantime', () => {
+test('the copy is restarted to include a PVC that has been bound in the meantime', () => {
   const withLogs = (phase: string, record: Partial<MoveRecord> = {}) => {
     const claims = [claim('data-web-2'), { ...claim('logs'), status: { phase } }];
     return viewOf({ shared: ['logs'], ...record }, { home: { claims } });
@@ -131,7 +131,7 @@ test('the user is warned of a PVC that was deleted before its last copy', () => 
   });
 });
 
-test('a budget counts the pods of both clusters, also those of other sets', () => {
+test('a PDB counts the pods of both clusters, including those of other sets', () => {
   const budgets = [budget({ maxUnavailable: '25%' }), budget({}, 'web-ordinal-move')];
   const withOther = (other: Pod) =>
     viewOf({ atHome: 2 }, { home: { budgets, pods: [pod(0), pod(1), other] }, away: { budgets } });
@@ -143,7 +143,7 @@ test('a budget counts the pods of both clusters, also those of other sets', () =
   });
 });
 
-test('drains are held on both sides before a member of a set with a budget stops', () => {
+test('node drains are blocked in both clusters before a member of a set with a PDB is stopped', () => {
   const budgets = [budget({ maxUnavailable: 1 })];
   expect(stepOf(viewOf({}, { home: { budgets } }))).toEqual({ type: 'hold-drains', side: 'home' });
   const held = [...budgets, budget({}, 'web-ordinal-move')];
@@ -156,7 +156,7 @@ test('a member that is unready at the target blocks the move, but not --back', (
   expect(stepOf(view, 'home')).toMatchObject({ type: 'stop', transfer: { from: 'away' } });
 });
 
-test('the name of a stopped member is taken before the last pass, and freed for its return', () => {
+test("a placeholder pod reserves a stopped member's name before the final copy, and is deleted on return", () => {
   const open = viewOf({ stopped }, { home: { placeholders: [] } });
   expect(stepOf(open)).toEqual({ type: 'create-placeholder', side: 'home', ordinal: 2 });
   const refused = nextStep(open, 'away', { copy: 'close', copiedClaims, refusedPlaceholders: [2] });

@@ -56,7 +56,7 @@ test.each<[string, Changes, MoveSettings?]>([
   ['no StorageClass slow', {}, { storageClass: 'slow' }],
   ['no member may stop', tight],
   ['its own leader', { objects: [role] }],
-])('refused: %s', (message, changes, settings) => {
+])('a move is refused: %s', (message, changes, settings) => {
   expect(messagesOf(changes, settings)).toEqual([expect.stringContaining(message)]);
 });
 
@@ -70,7 +70,7 @@ test.each<[string, Changes, MoveSettings?]>([
   ],
   ['a tight budget with --at-once', tight, { isAtOnce: true }],
   ['a role to elect with --one-by-one', { objects: [role] }, { isAtOnce: false }],
-])('not refused: %s', (_, changes, settings) => {
+])('a move is not refused: %s', (_, changes, settings) => {
   expect(messagesOf(changes, settings)).toEqual([]);
 });
 
@@ -81,7 +81,7 @@ test('old PVCs that a scale-up at the target would use are reported', () => {
   ]);
 });
 
-test('what stays behind is reported', () => {
+test('PVCs that belong to no member are reported as not moved', () => {
   const claims = ['data-web-2', 'data-web-3', 'data-other-3'].map((name) => claim(name));
   expect(moveWarningsOf(surveyOf({ source: { claims } }), {})).toEqual([
     'these PVCs belong to no member and are not moved: data-web-3',

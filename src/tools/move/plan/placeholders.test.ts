@@ -22,7 +22,7 @@ test("a placeholder has the member's name, but never runs, mounts nothing and jo
   expect(placeholder.spec?.containers).toEqual([{ name: 'db', image: 'db:1' }]);
 });
 
-test("the gate comes and goes without touching the user's gates", () => {
+test("the move's scheduling gate is added and removed without changing the user's gates", () => {
   const gatesIn = (patch: object) => (patch as { template?: { spec: object } }).template?.spec;
   expect(gatesIn(schedulingGatePatch(withGates('own'), true))).toEqual({
     schedulingGates: [{ name: 'own' }, { name: 'ordinal.dev/moved' }],

@@ -24,11 +24,11 @@ test.each(['StatefulSet', 'OrdinalSet'])(
   },
 );
 
-test('an OrdinalSet keeps its replicas, so that no member leaves, and updates nothing', () => {
+test('a move pauses an OrdinalSet and keeps its replicas, so that no leave hook or update runs', () => {
   expect(specForRunning('OrdinalSet', own, [5])).toMatchObject({ replicas: 3, paused: true });
 });
 
-test("the user's fields come back exactly as they were", () => {
+test('the fields that a move overrides are restored exactly', () => {
   const shape = specForRunning('OrdinalSet', own, [5]);
   const during = patched(setWith(own), overriddenFieldsPatch(setWith(own), shape));
   expect(hasOverriddenFields(during, shape)).toBe(true);

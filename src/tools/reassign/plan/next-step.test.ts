@@ -21,7 +21,7 @@ test('finished pods are to be deleted, and running ones to be stopped', () => {
   });
 });
 
-test('a PVC with the new name is not taken for the empty one', () => {
+test('reassign refuses if a PVC with the new name already exists, because it may contain data', () => {
   expect(stepWith({ next: { metadata: { name: 'new' } } })).toMatchObject({
     problem: 'PVC new already exists, and may have the only copy of your data',
   });

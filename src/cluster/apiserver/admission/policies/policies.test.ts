@@ -156,7 +156,7 @@ describe('validating admission policies', () => {
     expect((await create('m')).code).toBe(201);
   });
 
-  it('API-931: a binding may warn instead', async () => {
+  it('API-931: a binding with the action Warn admits the request with a warning', async () => {
     await policy(
       { validations: [{ expression: 'false', message: 'better not' }] },
       { validationActions: ['Warn', 'Audit'] },
@@ -170,7 +170,7 @@ describe('validating admission policies', () => {
     });
   });
 
-  it('API-931: variables have types, and may fail without harm', async () => {
+  it('API-931: a variable that fails denies a request only if it is needed, and unknown variables are refused', async () => {
     const variables = [
       { name: 'ok', expression: "object.metadata.name == 'a'" },
       { name: 'bad', expression: "object.data.none == 'x'" },
@@ -184,7 +184,7 @@ describe('validating admission policies', () => {
     await expect(policy(wrong, {}, 'q')).rejects.toThrow("undefined field 'other'");
   });
 
-  it('API-931: all expressions of a policy have one budget', async () => {
+  it('API-931: all expressions of a policy share one cost budget', async () => {
     const data = Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`k${index}`, 'v']));
     const expression = 'object.data.all(a, object.data.all(b, a != b || a == b))';
     await policy({ validations: Array.from({ length: 20 }, () => ({ expression })) });
@@ -247,7 +247,7 @@ describe('validating admission policies', () => {
     });
   });
 
-  it('API-931: messages can’t ask the authorizer', async () => {
+  it('API-931: a messageExpression that uses the authorizer is refused', async () => {
     const messageExpression = "string(authorizer.path('/x').check('get').allowed())";
     const status = await api.fails(`POST ${GROUP}/validatingadmissionpolicies`, {
       metadata: { name: 'p' },

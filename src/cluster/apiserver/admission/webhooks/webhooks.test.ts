@@ -166,7 +166,7 @@ describe('validating webhooks', () => {
     expect((await createMap()).code).toBe(201);
   });
 
-  it('API-930: Equivalent matches other versions of a resource, in that version', async () => {
+  it('API-930: matchPolicy Equivalent matches other versions, and sends the version that the rule names', async () => {
     await serve(() => ({ allowed: true }));
     const rules = [
       { ...onMaps, apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'] },
@@ -427,7 +427,7 @@ describe('failing webhooks', () => {
 describe('mutating webhooks', () => {
   const label = (key: string) => ({ op: 'add', path: `/metadata/labels/${key}`, value: 'x' });
 
-  it('API-930: change the object in order of their names; defaults follow', async () => {
+  it('API-930: are called in the order of their names, before the server sets the uid', async () => {
     await serve(({ object }, path) =>
       path === '/a'
         ? patchWith({ op: 'add', path: '/metadata/labels', value: { a: 'x' } })

@@ -104,7 +104,7 @@ describe('API-207: metrics.k8s.io', () => {
     expect(message).toBe('nodemetrics.metrics.k8s.io "silent" not found');
   });
 
-  it('can be read only, and is not served without nodes', async () => {
+  it('is read-only, and is not served in a cluster without nodes', async () => {
     expect((await api.fails(`DELETE ${METRICS}/nodes/n`)).code).toBe(405);
     expect((await api.fails(`GET ${METRICS}/namespaces/default/nodes`)).code).toBe(404);
     expect((await api.fails(`GET ${METRICS}/services`)).code).toBe(404);

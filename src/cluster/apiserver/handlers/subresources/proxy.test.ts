@@ -146,7 +146,7 @@ describe('proxy of pods', () => {
     }
   });
 
-  test('API-708: redirects stay behind the proxy; its root is a folder', async () => {
+  test('API-708: rewrites redirects to the proxy path, and redirects /proxy to /proxy/', async () => {
     const base = `${PODS}/p:${port}/proxy`;
     const redirect = async (to: string) => {
       const response = await send(`GET ${base}/to/${to}`, { host: 'api.example' });
@@ -195,7 +195,7 @@ describe('proxy of pages', () => {
         reply.end(gzipSync(page));
       },
     ],
-  ])('API-708: links of a page stay behind the proxy: %s', async (_what, answer) => {
+  ])('API-708: rewrites the links of an HTML page to the proxy path: %s', async (_what, answer) => {
     const listener: RequestListener = (request, reply) => {
       reply.setHeader('content-type', 'text/html; charset=utf-8');
       answer(request, reply);
@@ -203,7 +203,7 @@ describe('proxy of pages', () => {
     expect(await proxied(createServer(listener), 'http')).toBe(expected);
   });
 
-  test('API-708: pods are asked over TLS if the path says so', async () => {
+  test('API-708: connects to the pod over TLS if the path has the scheme https', async () => {
     const { certificate: cert, key } = makeAuthority(Date.now(), 'pod');
     const server = createSecureServer({ cert, key }, (_, reply) => void reply.end('secure'));
     expect(await proxied(server, 'https')).toBe('secure');
@@ -221,7 +221,7 @@ describe('proxy of pages', () => {
     expect(await send(`GET ${target}`)).toMatchObject(answer);
   });
 
-  test('API-708: without a path it is the root', async () => {
+  test('API-708: a request without a path is forwarded to /', async () => {
     const server = createServer(({ method, url }, reply) => void reply.end(`${method} ${url}`));
     expect(await proxied(server, 'http', 'DELETE')).toBe('DELETE /');
   });
@@ -285,7 +285,7 @@ describe('proxy of nodes', () => {
     expect(await ask(logs)).toEqual([200, 'log of c']);
   });
 
-  test('API-708: everything else is refused', async () => {
+  test('API-708: refuses unknown paths, methods, nodes and ports', async () => {
     expect(await ask(`${NODE}/proxy/nothing`)).toEqual([404, '404 page not found\n']);
     expect((await ask(`${NODE}/proxy/pods`, 'POST'))[0]).toBe(405);
     const codeOf = async (line: string) => (await api.fails(line)).code;

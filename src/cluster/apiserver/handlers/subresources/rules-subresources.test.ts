@@ -75,7 +75,7 @@ describe('eviction', () => {
     expect(metadata.deletionGracePeriodSeconds).toBe(30);
   });
 
-  test('API-703: grace, preconditions and a dry run are those of a delete', async () => {
+  test('API-703: honours gracePeriodSeconds, preconditions and dryRun as a delete does', async () => {
     await runningPod('p');
     expect((await evict('p', { preconditions: { uid: 'another' } })).code).toBe(409);
     expect((await evict('p', { dryRun: ['All'] })).code).toBe(201);
@@ -131,7 +131,7 @@ describe('resize', () => {
     expect(code).toBe(422);
   });
 
-  test('API-706: the main path does not take resources', async () => {
+  test('API-706: changing resources without the resize subresource is 422', async () => {
     await pod('p', { containers: [container({ resources: resources('1') })] });
     const { code } = await api.call(`PATCH ${PODS}/p`, {
       body: { spec: { containers: [container({ resources: resources('2') })] } },
@@ -167,7 +167,7 @@ describe('finalize and proxy', () => {
     return [body.code, body.contentType, await text(body.stream)];
   }
 
-  test('API-708: proxy goes through to a pod, by number or name of the port', async () => {
+  test('API-708: proxy forwards to a pod, with the port given by number or by name', async () => {
     const ports = [{ name: 'http', containerPort: web }];
     await runningPod('p', { containers: [container({ ports })] });
     const base = `${PODS}/p`;
@@ -185,7 +185,7 @@ describe('finalize and proxy', () => {
     expect(await through(`${base}/proxy/missing`)).toEqual([404, 'text/x-test', 'GET /missing']);
   });
 
-  test('API-708: proxy of a Service goes to a pod that is ready', async () => {
+  test('API-708: the proxy of a Service forwards to a ready pod', async () => {
     await runningPod('p');
     const services = '/api/v1/namespaces/default/services';
     await api.ok(`POST ${services}`, {

@@ -63,7 +63,7 @@ function pod(spec: object = {}, labels: Record<string, string> = {}): Promise<Po
 }
 
 describe('status', () => {
-  it('API-701: takes only the status; the main endpoint never does', async () => {
+  it('API-701: the subresource writes only the status, and the main resource ignores it', async () => {
     const object = await pod();
     const main = await api.ok<Pod>(`PATCH ${PODS}/p`, { status: { phase: 'Running' } });
     expect(main).toEqual(object);
@@ -120,7 +120,7 @@ describe('scale', () => {
     );
   });
 
-  it('API-305, API-920: the same number and a dry run write nothing', async () => {
+  it('API-305, API-920: neither unchanged replicas nor a dry run writes to the store', async () => {
     const { revision } = api.store;
     await api.ok(`PATCH ${SETS}/web/scale`, { spec: { replicas: 3 } });
     const shown = await api.ok<Scale>(`PATCH ${SETS}/web/scale?dryRun=All`, {
@@ -134,7 +134,7 @@ describe('scale', () => {
 describe('binding', () => {
   const bind = (name: string) => ({ metadata: { name: 'p' }, target: { kind: 'Node', name } });
 
-  it('API-704: sets the node once and says so in a condition', async () => {
+  it('API-704: sets nodeName and the condition PodScheduled, and refuses a second binding', async () => {
     await pod();
     expect(await api.call(`POST ${PODS}/p/binding`, { body: bind('n1') })).toMatchObject({
       code: 201,
@@ -149,7 +149,7 @@ describe('binding', () => {
     );
   });
 
-  it('API-704: a gated pod is not bound', async () => {
+  it('API-704: a pod with scheduling gates is not bound', async () => {
     await pod({ schedulingGates: [{ name: 'g' }] });
     expect(await api.fails(`POST ${PODS}/p/binding`, bind('n1'))).toMatchObject({ code: 409 });
   });
@@ -181,7 +181,7 @@ describe('eviction', () => {
 
   const numbers = { currentHealthy: 1, desiredHealthy: 1, expectedPods: 1, disruptionsAllowed: 0 };
 
-  it('SS-965, SS-966: uses up one disruption and marks the pod', async () => {
+  it("SS-965, SS-966: decrements the PDB's disruptionsAllowed, and sets DisruptionTarget on the pod", async () => {
     await running('True');
     await budget({ ...numbers, currentHealthy: 3, disruptionsAllowed: 2 });
     expect((await evict()).code).toBe(201);
@@ -215,7 +215,7 @@ describe('eviction', () => {
     });
   });
 
-  it('SS-965: a budget not yet observed is 429 with a time to wait', async () => {
+  it("SS-965: is 429 with retryAfterSeconds if the PDB's observedGeneration is stale", async () => {
     await running('True');
     await budget({ ...numbers, observedGeneration: 0, disruptionsAllowed: 5 });
     expect(await evict()).toMatchObject({
@@ -224,7 +224,7 @@ describe('eviction', () => {
     });
   });
 
-  it('SS-963: two budgets are 500', async () => {
+  it('SS-963: is 500 for a pod that two PDBs select', async () => {
     await running('True');
     await budget({ ...numbers, disruptionsAllowed: 1 });
     await budget({ ...numbers, disruptionsAllowed: 1 }, {}, 'pdb2');
@@ -243,28 +243,34 @@ describe('eviction', () => {
     ['not healthy enough', {}, { currentHealthy: 1, desiredHealthy: 2 }, 429],
     ['nobody is needed', {}, { currentHealthy: 0, desiredHealthy: 0 }, 429],
     ['always allowed', { unhealthyPodEvictionPolicy: 'AlwaysAllow' }, { desiredHealthy: 2 }, 201],
-  ])('SS-964: an unready pod, %s', async (_, spec, status, code) => {
-    await running('False');
-    await budget({ ...numbers, ...status }, spec);
-    expect((await evict()).code).toBe(code);
-  });
+  ])(
+    "SS-964: of an unready pod depends on the PDB's health and policy: %s",
+    async (_, spec, status, code) => {
+      await running('False');
+      await budget({ ...numbers, ...status }, spec);
+      expect((await evict()).code).toBe(code);
+    },
+  );
 
-  it('SS-962: a pod that does not run needs no budget', async () => {
+  it('SS-962: a Pending pod is evicted even if its PDB allows no disruption', async () => {
     await pod({}, labels);
     await budget(numbers);
     expect((await evict()).code).toBe(201);
     expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
   });
 
-  it.each(['Succeeded', 'Failed'])('SS-962: a pod of phase %s needs none', async (phase) => {
-    await running('True');
-    await api.ok(`PATCH ${PODS}/p/status`, { status: { phase } });
-    await budget(numbers);
-    expect((await evict()).code).toBe(201);
-    expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
-  });
+  it.each(['Succeeded', 'Failed'])(
+    'SS-962: a pod in the phase %s is evicted even if its PDB allows no disruption',
+    async (phase) => {
+      await running('True');
+      await api.ok(`PATCH ${PODS}/p/status`, { status: { phase } });
+      await budget(numbers);
+      expect((await evict()).code).toBe(201);
+      expect(await api.fails(`GET ${PODS}/p`)).toMatchObject({ code: 404 });
+    },
+  );
 
-  it('SS-962: a terminating pod needs none; its disruption is not counted', async () => {
+  it('SS-962: a terminating pod is evicted despite its PDB, and is not added to disruptedPods', async () => {
     await running('True');
     await api.ok(`DELETE ${PODS}/p`);
     await budget(numbers);
@@ -273,14 +279,14 @@ describe('eviction', () => {
     expect(status?.disruptedPods).toBeUndefined();
   });
 
-  it('SS-963: without a budget a pod is deleted; budgets of other pods do not count', async () => {
+  it('SS-963: a pod is evicted if no PDB selects it', async () => {
     await running('True');
     await budget(numbers, { selector: { matchLabels: { app: 'other' } } });
     expect((await evict()).code).toBe(201);
     expect((await api.ok<Pod>(`GET ${PODS}/p`)).metadata.deletionTimestamp).toBeDefined();
   });
 
-  it('SS-966: a dry run answers the same and changes nothing', async () => {
+  it('SS-966: a dry run gives the same response and changes nothing', async () => {
     await running('True');
     await budget({ ...numbers, currentHealthy: 3, disruptionsAllowed: 2 });
     const { revision } = api.store;
@@ -326,7 +332,7 @@ describe('log, exec, attach, port-forward', () => {
     });
   }
 
-  it('API-720: the log of the only container, with its options', async () => {
+  it('API-720: a log request defaults to the only container, and passes its options to the node', async () => {
     await pod({ nodeName: 'n1' });
     const response = await send(`${PODS}/p/log?follow=true&tailLines=5&sinceSeconds=10`);
     expect(response).toMatchObject({ kind: 'stream', contentType: 'text/plain' });
@@ -350,7 +356,7 @@ describe('log, exec, attach, port-forward', () => {
     expect(await send(`${PODS}/p/log`)).toMatchObject({ kind: 'plain', code: 204 });
   });
 
-  it('API-720: the container must be clear', async () => {
+  it('API-720: a log request with an ambiguous or unknown container, or a negative tailLines, is refused', async () => {
     const second = { name: 'd', image: 'reg.example/app:1' };
     await pod({ containers: [container, second], initContainers: [{ ...container, name: 'i' }] });
     expect((await api.fails(`GET ${PODS}/p/log`)).message).toBe(
@@ -365,7 +371,7 @@ describe('log, exec, attach, port-forward', () => {
     );
   });
 
-  it('API-730: exec goes to the node of the pod', async () => {
+  it("API-730: exec is forwarded to the pod's node", async () => {
     await pod({ nodeName: 'n1' });
     const response = await send(
       `${PODS}/p/exec?command=sh&command=-c&stdin=true&stdout=true&stderr=1`,
@@ -465,7 +471,7 @@ describe('tokens', () => {
     });
   });
 
-  it('API-707: a missing account or pod is 404, a short life 422', async () => {
+  it('API-707: a missing ServiceAccount or pod is 404, and a too short expirationSeconds is 422', async () => {
     const missing = 'POST /api/v1/namespaces/default/serviceaccounts/none/token';
     expect(await api.fails(missing, {})).toMatchObject({ code: 404 });
     const boundObjectRef = { kind: 'Pod', name: 'none' };

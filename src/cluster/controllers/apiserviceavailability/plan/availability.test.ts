@@ -50,7 +50,7 @@ test.each([
   expect(unreachableCondition(registration, { service: found, slices })).toEqual(verdict);
 });
 
-test('nothing prevents the discovery check of a Service with endpoints, or an ExternalName', () => {
+test('a Service with endpoints, or of the type ExternalName, goes on to the discovery check', () => {
   expect(unreachableCondition(registration, { service, slices: [sliceOf(true)] })).toBeUndefined();
   const outside = serviceOf({ type: 'ExternalName', externalName: 'example.com' });
   expect(unreachableCondition(registration, { service: outside, slices: [] })).toBeUndefined();

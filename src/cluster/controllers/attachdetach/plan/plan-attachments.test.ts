@@ -58,7 +58,7 @@ function plan(view: Partial<VolumeView>) {
 
 const NOTHING = { attach: [], detach: [], mounted: [], refused: [] };
 
-test('a volume is attached to the node of its pod, if its driver wants that', () => {
+test('a volume is attached to the node of its pod if its driver requires attachment', () => {
   expect(plan({ pods: [pod('a')] })).toEqual({ ...NOTHING, attach: ['a'] });
   expect(plan({ pods: [pod('a')], attachments: [attachment('a')] })).toEqual(NOTHING);
   expect(plan({ pods: [pod(''), pod('a', 'Succeeded')] })).toEqual(NOTHING);

@@ -22,7 +22,7 @@ const gathering = (name: string, labels: string[], rules: PolicyRule[] = []): Cl
   },
 });
 
-it('API-1105: gathers the rules of all selectors in order of names, each once', () => {
+it('API-1105: aggregates the rules of all selected roles in name order, without duplicates', () => {
   const all = [
     role('b', ['view'], [rule('pods'), rule('services')]),
     role('a', ['view', 'edit'], [rule('secrets')]),
@@ -33,13 +33,13 @@ it('API-1105: gathers the rules of all selectors in order of names, each once', 
   expect(gatherRules(gathering('all', ['view', 'edit']), all)).toEqual(wanted);
 });
 
-it('API-1105: never gathers its own rules, and drops what no other role grants', () => {
+it('API-1105: an aggregated role ignores its own rules, and loses those that no selected role has', () => {
   const self = { ...gathering('self', ['view'], [rule('pods')]) };
   self.metadata = { ...self.metadata, labels: { view: 'true' } };
   expect(gatherRules(self, [self])).toEqual([]);
 });
 
-it('API-1105: leaves roles alone that gather nothing or have the rules already', () => {
+it('API-1105: a role without an aggregationRule, or with up-to-date rules, is not changed', () => {
   const source = role('source', ['view'], [rule('pods')]);
   expect(gatherRules(source, [source])).toBeUndefined();
   expect(gatherRules(gathering('x', ['view'], [rule('pods')]), [source])).toBeUndefined();

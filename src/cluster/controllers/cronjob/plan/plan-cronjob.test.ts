@@ -42,7 +42,7 @@ test('a due schedule creates a Job that is named after the scheduled time', () =
   expect(plan.nextInMs).toBe(570_100);
 });
 
-test('a start happens once, and none while it is suspended', () => {
+test('no Job is started twice for one scheduled time, or while the CronJob is suspended', () => {
   const started = cronJobOf({}, { lastScheduleTime: '2026-01-01T12:00:00Z' });
   expect(planCronJob(started, [], NOW_MS).start).toBeUndefined();
   expect(planCronJob(cronJobOf({ suspend: true }), [], NOW_MS)).toMatchObject({

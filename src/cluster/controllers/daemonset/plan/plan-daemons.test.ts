@@ -88,7 +88,7 @@ test('an update replaces one pod at a time, and an unready old pod first', () =>
   expect(decide(setOf(), three, waiting).remove).toEqual([]);
 });
 
-test('with a surge the new pod comes first', () => {
+test('with maxSurge, the old pod is deleted only after the new pod is ready', () => {
   const surge = setOf({ maxSurge: 1, maxUnavailable: 0 });
   const old = { hash: 'old' };
   const pods = [podOn('a', old), podOn('b', old), podOn('c', old)];
@@ -98,7 +98,7 @@ test('with a surge the new pod comes first', () => {
   expect(decide(surge, three, [...pods, podOn('a')]).remove).toEqual(['a-old']);
 });
 
-test('a failed pod is replaced, after a while if it fails again', () => {
+test('a failed pod is deleted for replacement, but not during its back-off', () => {
   const pods = [podOn('a', { phase: 'Failed' })];
   const [first] = three;
   const nodes = first ? [first] : [];

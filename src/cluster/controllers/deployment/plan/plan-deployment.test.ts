@@ -18,7 +18,7 @@ test('a new deployment has one replica set, of its size, with revision 1', () =>
   });
 });
 
-test('a rolling update goes beyond the size by maxSurge only', () => {
+test('a rolling update exceeds the desired replicas by at most maxSurge', () => {
   const world = new World(rolling(1, 0));
   world.roll();
   world.useImage('two');
@@ -32,7 +32,7 @@ test('a rolling update goes beyond the size by maxSurge only', () => {
   ]);
 });
 
-test('a rolling update without surge goes below the size by maxUnavailable only', () => {
+test('a rolling update without surge makes at most maxUnavailable pods unavailable', () => {
   const world = new World(rolling(0, 1));
   world.roll();
   world.useImage('two');
@@ -93,7 +93,7 @@ test('scaling during an update ignores the proportions if too few ready pods wou
   expect(world.sizes(), 'in proportion it would be 2 and 2').toEqual({ one: 3, two: 1 });
 });
 
-test('a pause holds the update, not the scaling, and does not count against the deadline', () => {
+test('a paused Deployment scales but does not roll out, and the pause does not count for its deadline', () => {
   const world = new World();
   world.roll();
   world.change({ paused: true });
@@ -123,7 +123,7 @@ test('going back to an earlier template uses its replica set, as the newest revi
   });
 });
 
-test('a rollout without progress fails at its deadline, and is looked at then', () => {
+test('a rollout without progress is checked again at its deadline, and gets ProgressDeadlineExceeded', () => {
   const world = new World({ progressDeadlineSeconds: 10 });
   world.step();
   const { recheckMs = 0 } = world.step();
@@ -136,7 +136,7 @@ test('a rollout without progress fails at its deadline, and is looked at then', 
   expect(world.progress()).toBe('ProgressDeadlineExceeded');
 });
 
-test('a revision may be larger than a number is exact for', () => {
+test('a revision above Number.MAX_SAFE_INTEGER is incremented exactly', () => {
   const world = new World();
   world.roll();
   const annotations = { 'deployment.kubernetes.io/revision': '3546343826724305832' };

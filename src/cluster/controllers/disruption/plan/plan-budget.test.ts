@@ -53,14 +53,17 @@ describe('numbers', () => {
     [{ maxUnavailable: '50%' }, '+', 0, [1, 0, 0, 0]],
     [{ minAvailable: 0 }, '', 0, [0, 0, 0, 0]],
     [{}, '++', 2, [2, 0, 0, 0]],
-  ])('SS-967: %j, pods %s, scale %i: healthy, desired, expected, allowed %j', (...row) => {
-    const [spec, pods, scale, numbers] = row;
-    const { status } = plan(spec, pods, { scale });
-    const { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed } = status ?? {};
-    expect([currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed]).toEqual(numbers);
-  });
+  ])(
+    'SS-967: a PDB with %j, pods %s and scale %i has the healthy, desired, expected, allowed counts %j',
+    (...row) => {
+      const [spec, pods, scale, numbers] = row;
+      const { status } = plan(spec, pods, { scale });
+      const { currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed } = status ?? {};
+      expect([currentHealthy, desiredHealthy, expectedPods, disruptionsAllowed]).toEqual(numbers);
+    },
+  );
 
-  it('SS-967: a number of available pods counts pods, all else asks their controllers', () => {
+  it("SS-967: maxUnavailable and percentages need the controllers' scale, an integer minAvailable does not", () => {
     const asks = [{ minAvailable: 1 }, { minAvailable: '1%' }, { maxUnavailable: 1 }, {}];
     expect(asks.map((spec) => needsScale(budget(spec)))).toEqual([false, true, true, false]);
   });
@@ -69,7 +72,7 @@ describe('numbers', () => {
 describe('granted evictions', () => {
   const secondsAgo = (seconds: number) => formatTime(NOW_MS - seconds * 1000);
 
-  it('SS-967: count as gone for two minutes', () => {
+  it('SS-967: make their pods count as unhealthy for two minutes', () => {
     const disruptedPods = {
       p0: secondsAgo(30),
       p1: secondsAgo(119),

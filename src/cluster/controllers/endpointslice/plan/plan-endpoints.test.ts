@@ -50,7 +50,7 @@ it('a port may be that of a sidecar, which is an init container', () => {
   expect(subsets([http], withInit())).toEqual([]);
 });
 
-it('the order of ports is that of a recorded server, whatever the order of the Service', () => {
+it('the ports of Endpoints are ordered as in Kubernetes, whatever their order in the Service', () => {
   const first = { name: 'a', port: 80 };
   const second = { name: 'b', port: 53, targetPort: 5353, protocol: 'UDP' };
   const expected = ['10.0.0.1: b 5353/UDP,a 80/TCP'];

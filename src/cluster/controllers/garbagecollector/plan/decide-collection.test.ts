@@ -21,7 +21,7 @@ function decideIn({ states, ...rest }: Situation) {
 }
 
 describe('decideCollection()', () => {
-  it('SS-607: a living owner keeps the object, dead references go', () => {
+  it('SS-607: an object with an existing owner is kept, and references to deleted owners are removed', () => {
     expect(decide(['living'])).toEqual({ type: 'keep' });
     expect(decide(['absent', 'living'])).toEqual({ type: 'release', uids: ['u0'] });
     expect(decide(['waiting', 'living'])).toEqual({ type: 'release', uids: ['u0'] });
@@ -31,12 +31,12 @@ describe('decideCollection()', () => {
     expect(decide(['absent', 'absent'])).toEqual({ type: 'delete', propagation: 'Background' });
   });
 
-  it('SS-608: below a foreground deletion, foreground only with dependents of its own', () => {
+  it('SS-608: under foreground deletion, a dependent is deleted in the foreground only if it has dependents', () => {
     expect(decide(['waiting'], true)).toEqual({ type: 'delete', propagation: 'Foreground' });
     expect(decide(['waiting'], false)).toEqual({ type: 'delete', propagation: 'Background' });
   });
 
-  it('SS-608: a circle of waiting objects is opened', () => {
+  it('SS-608: a cycle of foreground deletions is broken by unblocking the owner references', () => {
     const states: OwnerState[] = ['waiting'];
     const circle = { states, hasDependents: true, finalizers: [], hasWaitingDependent: true };
     expect(decideIn(circle)).toEqual({
@@ -53,7 +53,7 @@ describe('decideCollection()', () => {
     });
   });
 
-  it('an owner of an unknown kind, or none, leaves everything as it is', () => {
+  it('an object with an owner of an unknown kind, or without owners, is kept', () => {
     expect(decide(['unknown', 'absent'])).toEqual({ type: 'keep' });
     expect(decide([])).toEqual({ type: 'keep' });
   });

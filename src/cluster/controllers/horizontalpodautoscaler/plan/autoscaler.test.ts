@@ -87,7 +87,7 @@ function limit(
   return [replicas, ...conditions.map(({ reason }) => reason)];
 }
 
-test('growth is bounded, and shrinking waits for five minutes of less use', () => {
+test('scaling up is rate-limited, and scaling down waits for the stabilization window', () => {
   const ready = 'ReadyForNewScale';
   expect(limit({ current: 3, proposed: 5 })).toEqual([5, ready, 'DesiredWithinRange']);
   expect(limit({ current: 3, proposed: 9 })).toEqual([6, ready, 'ScaleUpLimit']);
@@ -118,7 +118,7 @@ test('scaling policies limit a change by the changes within their period', () =>
   expect(limit({ current: 5, proposed: 2 }, { behavior: never })[0]).toBe(5);
 });
 
-test('the metric that asks for most decides; one that cannot be computed prevents scaling down', () => {
+test('the metric with the highest replica count wins, and a failed metric prevents scaling down', () => {
   const status = { type: 'Resource' };
   const answers = [
     { replicas: 3, name: 'cpu', status },

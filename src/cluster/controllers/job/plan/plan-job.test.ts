@@ -71,7 +71,7 @@ function decide(job: Job, pods: Pod[]) {
 
 const INDEX = 'batch.kubernetes.io/job-completion-index';
 
-test('indexes are kept as intervals', () => {
+test('completed indexes are stored as intervals', () => {
   const set = unionOf(parseIndexSet('0,2-3,9', 9), indexSetOf([1, 5, 6]));
   expect(formatIndexSet(set)).toBe('0-3,5,6');
   expect(firstMissing(set, { count: 3, completions: 9 })).toEqual([4, 7, 8]);
@@ -85,7 +85,7 @@ test('the number of running pods is the missing completions, at most the paralle
   expect(decide(jobOf(), surplus).remove).toHaveLength(1);
 });
 
-test('without a number of completions no pod follows the first success', () => {
+test('a Job without spec.completions creates no more pods after the first success', () => {
   const job = jobOf({ completions: undefined });
   const pods = [podOf('a', 'Succeeded'), podOf('b', 'Running')];
   expect(decide(job, pods)).toMatchObject({ create: 0, remove: [] });
@@ -101,7 +101,7 @@ test('a failed pod is replaced after a delay that doubles with each failure', ()
   });
 });
 
-test('pods that ended with their node are no failures', () => {
+test('pods that the kubelet has terminated with DisruptionTarget do not count as failures', () => {
   const disruption = { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet' };
   const pods = ['a', 'b'].map((name) => {
     const pod = podOf(name, 'Failed', { exitCode: 137 });
@@ -112,7 +112,7 @@ test('pods that ended with their node are no failures', () => {
   expect(viewJob(job, pods, NOW_MS).failed).toBe(0);
 });
 
-test('limits of failures and of time end the job', () => {
+test('a Job fails when it exceeds backoffLimit or activeDeadlineSeconds', () => {
   const failed = ['a', 'b'].map((name) => podOf(name, 'Failed'));
   expect(decide(jobOf({ backoffLimit: 1 }), failed).outcome).toBe('BackoffLimitExceeded');
   expect(decide(jobOf({ backoffLimit: 2 }), failed).outcome).toBeUndefined();
@@ -134,7 +134,7 @@ test('a failure policy ignores failures, or ends the job', () => {
   );
 });
 
-test('indexes fail for themselves, each after its own limit', () => {
+test('backoffLimitPerIndex limits the retries of each index separately', () => {
   const job = jobOf({ ...indexed, backoffLimitPerIndex: 1, backoffLimit: 2 ** 31 - 1 });
   const pods = [
     podOf('a', 'Failed', { index: 0, failures: 0, endedSeconds: 30 }),

@@ -35,13 +35,13 @@ describe('NoSchedule taints', () => {
     ],
     [{ Ready: 'True', NetworkUnavailable: 'True' }, ['network-unavailable']],
     [{ Ready: 'True', MemoryPressure: 'False', DiskPressure: 'Unknown' }, []],
-  ])('SS-941: conditions %j give %j', (conditions, expected) => {
+  ])('SS-941: the node conditions %j give the taints %j', (conditions, expected) => {
     const { add, remove } = planNoSchedule(node(conditions));
     expect(names(add)).toEqual(expected.map((name) => `${name}:NoSchedule`));
     expect(remove).toEqual([]);
   });
 
-  it('SS-941: a cordoned node has one', () => {
+  it('SS-941: a cordoned node gets the unschedulable taint', () => {
     const { add } = planNoSchedule(node({ Ready: 'True' }, { unschedulable: true }));
     expect(names(add)).toEqual(['unschedulable:NoSchedule']);
   });
@@ -72,7 +72,7 @@ describe('NoExecute taints', () => {
 });
 
 describe('the changed list', () => {
-  it('keeps the order, and says when a taint was added', () => {
+  it('keeps the order of the taints, and sets timeAdded on a new taint', () => {
     const before = node({}, { taints: [taint('a'), taint('b')] });
     const change = { add: [taint('b'), taint('c')], remove: [taint('a'), taint('d')] };
     expect(changedTaints(before, change, NOW)).toEqual([

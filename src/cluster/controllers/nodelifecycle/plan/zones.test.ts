@@ -34,7 +34,7 @@ describe('rates of eviction', () => {
     return { turn, rates: Object.fromEntries(rates) };
   };
 
-  it('SS-941: a small zone that is half gone stops, a large one continues slowly', () => {
+  it('SS-941: if most nodes of a zone are down, eviction stops in a small zone and slows in a large one', () => {
     expect(plan([['a', 'Normal']], [['a', nodes(2, 3)]]).rates).toEqual({ a: 0 });
     expect(plan([['a', 'Normal']], [['a', nodes(20, 31)]]).rates).toEqual({ a: 0.01 });
     expect(plan([['a', 'PartialDisruption']], [['a', nodes(4, 1)]]).rates).toEqual({ a: 0.1 });
@@ -82,7 +82,7 @@ describe('rates of eviction', () => {
     expect(plan(full, zones)).toEqual({ turn: 'leave', rates: { a: 0.1, b: 0.1 } });
   });
 
-  it('a cluster without nodes is no disruption', () => {
+  it('a cluster without nodes does not count as disrupted', () => {
     expect(plan([], [])).toEqual({ turn: undefined, rates: {} });
     expect(plan([['a', 'Normal']], [])).toEqual({ turn: undefined, rates: {} });
   });
@@ -97,7 +97,7 @@ describe('zones by labels', () => {
     expect(zoneOf(labelled({ 'topology.kubernetes.io/zone': 'z' }))).not.toBe('');
   });
 
-  it('a node may be left out', () => {
+  it('a node with the label exclude-disruption does not count in its zone', () => {
     expect(isExcluded(labelled({ 'node.kubernetes.io/exclude-disruption': '' }))).toBe(true);
     expect(isExcluded(labelled({}))).toBe(false);
   });

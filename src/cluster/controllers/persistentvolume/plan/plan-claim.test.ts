@@ -21,7 +21,7 @@ const chosen = (...classes: StorageClass[]) => {
   return found && nameOf(found);
 };
 
-it('SS-866: the newest default class wins, of equally new ones the first by name', () => {
+it('SS-866: the newest default StorageClass is chosen, and the first by name if they are equally old', () => {
   const old = buildClass('a', 1, 'true');
   const newer = buildClass('c', 2, 'true');
   const alike = buildClass('b', 2, 'true');

@@ -31,11 +31,11 @@ const together = (labels: Record<string, string>): Partial<PodSpec> => ({
 });
 
 describe('which nodes fit', () => {
-  it('says when there are no nodes', () => {
+  it('reports "no nodes available" if the cluster has no nodes', () => {
     expect(place(buildPod('p'), [])).toBe('no nodes available to schedule pods');
   });
 
-  it('counts the reasons in the words of Kubernetes, sorted', () => {
+  it('the failure message counts and sorts the reasons as Kubernetes does', () => {
     const taint = { key: 'dedicated', value: 'db', effect: 'NoSchedule' };
     const nodes = [
       buildNode('a', { spec: { taints: [taint] } }),
@@ -67,7 +67,7 @@ describe('which nodes fit', () => {
     expect(place(buildPod('p'), [[full, [buildPod('q')]]])).toBe(message);
   });
 
-  it('counts what pods on the node have asked for, exactly up to its end', () => {
+  it('a pod fits if the requests on the node add up to exactly its allocatable resources', () => {
     const others = Array.from({ length: 9 }, (_, index) =>
       buildPod(`q${index}`, { requests: { cpu: '0.4' } }),
     );
@@ -77,7 +77,7 @@ describe('which nodes fit', () => {
     expect(place(tooBig, [[buildNode('a'), others]])).toContain('1 Insufficient cpu');
   });
 
-  it('takes the largest init container if that is more than the containers', () => {
+  it('uses the request of the largest init container if it exceeds the sum of the containers', () => {
     const resources = { requests: { cpu: '5' } };
     const spec = { initContainers: [{ name: 'i', image: 'app:1', resources }] };
     expect(place(buildPod('p', { spec }), [buildNode('a')])).toContain('Insufficient cpu');
@@ -89,7 +89,7 @@ describe('which nodes fit', () => {
     ['any value', { key: 'k', operator: 'Exists' }, true],
     ['everything', { operator: 'Exists' }, true],
     ['another effect', { key: 'k', operator: 'Exists', effect: 'NoExecute' }, false],
-  ])('a taint that is %s', (_, toleration, fits) => {
+  ])('a tainted node fits only if the toleration matches: %s', (_, toleration, fits) => {
     const node = buildNode('a', {
       spec: { taints: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] },
     });
@@ -104,7 +104,7 @@ describe('which nodes fit', () => {
     expect(place(pod, [buildNode('a', { spec: { unschedulable: true } })])).toBe('a');
   });
 
-  it('keeps to nodeSelector and required node affinity, by labels, fields and order', () => {
+  it('honours nodeSelector and required node affinity, with matchExpressions and matchFields', () => {
     const nodes = [
       buildNode('a', { labels: { size: '1' } }),
       buildNode('b', { labels: { size: '5' } }),
@@ -128,7 +128,7 @@ describe('which nodes fit', () => {
     );
   });
 
-  it('gives a host port to one pod a node, unless addresses differ', () => {
+  it('only one pod per node can use a hostPort, unless their hostIPs differ', () => {
     const withPort = (name: string, hostIP?: string) => {
       const port = { containerPort: 80, hostPort: 80, ...(hostIP ? { hostIP } : {}) };
       return buildPod(name, { spec: { containers: [{ name: 'c', image: 'a', ports: [port] }] } });
@@ -159,7 +159,7 @@ describe('pods among each other', () => {
     );
   });
 
-  it('anti-affinity of pods that are there holds for newcomers without any', () => {
+  it('the anti-affinity of an existing pod also keeps away new pods that have no anti-affinity', () => {
     const guard = buildPod('guard', { spec: away('kubernetes.io/hostname', labels) });
     expect(place(buildPod('web-0', { labels }), [[buildNode('a'), [guard]]])).toBe(
       "0/1 nodes are available: 1 node(s) didn't satisfy existing pods anti-affinity rules.",
@@ -167,7 +167,7 @@ describe('pods among each other', () => {
     expect(place(buildPod('other'), [[buildNode('a'), [guard]]])).toBe('a');
   });
 
-  it('required affinity follows the others; the first of its group goes anywhere', () => {
+  it('required affinity places a pod near matching pods, and the first self-matching pod in any zone', () => {
     const east = buildNode('a', { labels: { zone: 'east' } });
     const west = buildNode('b', { labels: { zone: 'west' } });
     const nowhere = buildNode('c');
@@ -181,7 +181,7 @@ describe('pods among each other', () => {
     );
   });
 
-  it('topologySpreadConstraints hold the skew', () => {
+  it('topologySpreadConstraints refuse a node that would exceed maxSkew', () => {
     const constraint = {
       maxSkew: 1,
       topologyKey: 'zone',

@@ -63,7 +63,7 @@ describe('the requested resources of a node', () => {
   });
 });
 
-it('SS-875: knows who uses a claim', () => {
+it('SS-875: tracks which pods use a PVC, until they are deleted', () => {
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }];
   state.setPod(on(buildPod('p', { spec: { volumes } }), 'a'));
   expect(state.isUsedByOther('shop/c', 'shop/p')).toBe(false);

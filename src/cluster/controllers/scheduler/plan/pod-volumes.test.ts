@@ -91,7 +91,7 @@ describe('PVCs that make a pod unschedulable on every node', () => {
       bound,
       'persistentvolumeclaim "data-web-0" bound to non-existent persistentvolume "pv"',
     ],
-  ])('SS-873: a claim that is %s', (_, claim, reason) => {
+  ])('SS-873: a PVC that is %s is reported in the scheduling message', (_, claim, reason) => {
     expect(message(claim)).toBe(`0/2 nodes are available: ${reason}.`);
   });
 
@@ -101,7 +101,7 @@ describe('PVCs that make a pod unschedulable on every node', () => {
     );
   });
 
-  it('SS-875: ReadWriteOncePod is for one pod in the whole cluster', () => {
+  it('SS-875: a ReadWriteOncePod PVC can be used by only one pod in the cluster', () => {
     const claim = buildClaim({ spec: { accessModes: ['ReadWriteOncePod'] } });
     expect(message(claim, { isUsedByOther: () => true })).toContain('ReadWriteOncePod');
     expect(decide(claim).node).toBeDefined();
@@ -109,14 +109,14 @@ describe('PVCs that make a pod unschedulable on every node', () => {
 });
 
 describe('volumes choose nodes', () => {
-  it('a bound volume takes the pod to its node', () => {
+  it('a pod with a bound PVC is scheduled to the node of its volume', () => {
     expect(decide(bound, { volume: () => buildVolume('pv', 'b') }).node?.name).toBe('b');
     expect(message(bound, { volume: () => buildVolume('pv', 'elsewhere') })).toBe(
       "0/2 nodes are available: 2 node(s) didn't match PersistentVolume's node affinity.",
     );
   });
 
-  it('SS-864: a waiting claim takes a volume of the node, the smallest that suffices', () => {
+  it('SS-864: a WaitForFirstConsumer PVC gets the smallest sufficient volume on the node', () => {
     const all = [buildVolume('large', 'b', '9Gi'), buildVolume('small', 'b', '2Gi')];
     const decision = decide(buildClaim(), {
       storageClass: () => localClass('kubernetes.io/no-provisioner'),
@@ -127,7 +127,7 @@ describe('volumes choose nodes', () => {
     expect(reserved.map(({ volume }) => nameOf(volume))).toEqual(['small']);
   });
 
-  it('leaves a volume that was promised to another claim', () => {
+  it('a volume that is reserved for another PVC is not used', () => {
     const view = {
       storageClass: () => localClass('kubernetes.io/no-provisioner'),
       volumesOf: () => [buildVolume('pv', 'b')],
@@ -140,7 +140,7 @@ describe('volumes choose nodes', () => {
     ).toBeDefined();
   });
 
-  it('SS-864: a claim whose node was selected stays with it', () => {
+  it("SS-864: a pod is scheduled to the node in its PVC's selected-node annotation", () => {
     const annotations = { 'volume.kubernetes.io/selected-node': 'b' };
     const decision = decide(buildClaim({ metadata: { annotations } }));
     expect(decision.node?.name).toBe('b');

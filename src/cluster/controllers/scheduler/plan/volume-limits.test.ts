@@ -40,7 +40,7 @@ const cluster = (limit: number) =>
     drivers: () => new Map([[DRIVER, limit]]),
   });
 
-test('a node takes no more volumes than its driver says, each counted once', () => {
+test("a node takes no more volumes than its CSI driver's limit, and a shared volume counts once", () => {
   const choose = (limit: number, ...claims: string[]) =>
     chooseNode(podFacts(user('new', ...claims)), cluster(limit));
   expect(choose(3, 'b').node?.name).toBe('full');
@@ -51,7 +51,7 @@ test('a node takes no more volumes than its driver says, each counted once', () 
   expect(choose(2).node?.name).toBe('full');
 });
 
-test('of several nodes a pod gets one that has its driver, if any has', () => {
+test('a pod is scheduled to a node with its CSI driver, if any node has that driver', () => {
   const waiting = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'late' } };
   const late = {
     apiVersion: 'storage.k8s.io/v1',

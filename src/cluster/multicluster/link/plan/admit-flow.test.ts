@@ -26,9 +26,12 @@ test.each([
   ['any port behind a headless one', { clusterIP: 'None' }, { port: 81 }, 'admitted'],
   ['a port of its node', { clusterIP: 'None', hostNetwork: true }, { port: 10_250 }, 'unknown'],
   ['an address that is not that of the pod', { podIP: '10.244.0.8' }, {}, 'unknown'],
-])('%s', (_what, endpoint, asked, admission) => {
-  expect(admitFlow({ ...flow, ...asked }, [endpointOf(endpoint)], [])).toBe(admission);
-});
+])(
+  'a connection from a linked cluster is admitted only to exported ports: %s',
+  (_what, endpoint, asked, admission) => {
+    expect(admitFlow({ ...flow, ...asked }, [endpointOf(endpoint)], [])).toBe(admission);
+  },
+);
 
 test('NetworkPolicies match a remote pod by its NAT address, where they are enforced', () => {
   const under = (from: object, annotations = {}) => {

@@ -143,7 +143,7 @@ test('a broken connection arrives as a reset, not as a clean end', async () => {
   await expect(ending).rejects.toMatchObject({ code: 'ECONNRESET' });
 });
 
-test('more connections are broken off than HTTP/2 lets a client reset, and others continue', async () => {
+test('resetting 1,500 connections does not trip the HTTP/2 reset limit, and another connection continues', async () => {
   let broken = 0;
   const pod = await startPod((client) => client.on('error', () => broken++).pipe(client));
   const { near } = await startPair();

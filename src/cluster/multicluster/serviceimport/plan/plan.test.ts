@@ -58,7 +58,7 @@ test.each([
   ]);
 });
 
-test('the oldest export decides, in every cluster alike, and the conflict names it', () => {
+test('the oldest ServiceExport wins in every cluster, and the Conflict condition names its cluster', () => {
   const sources = [
     sourceOf('a', 2, { sessionAffinity: 'ClientIP' }),
     sourceOf('b', 1, { clusterIP: 'None' }),
@@ -77,13 +77,13 @@ test.each<[ServicePort, number[]]>([
   [{ name: 'web', port: 80 }, [80]],
   [{ name: 'dns', port: 80, protocol: 'UDP' }, [80, 80]],
   [{ port: 81 }, [80]],
-])('ports add up unless they collide: %j', (port, numbers) => {
+])('the ports of two ServiceExports are merged unless they collide: %j', (port, numbers) => {
   const { spec, conflicts } = merged(sourceOf('a', 1), sourceOf('b', 2, { ports: [port] }));
   expect(spec.ports.map((one) => one.port)).toEqual(numbers);
   expect(conflicts.map(({ reason }) => reason)).toEqual(['PortConflict']);
 });
 
-test('conditions that hold already are not written again', () => {
+test('ServiceExport conditions that are up to date are not written again', () => {
   const conditions = exportConditions(wishOf(1), [], NOW);
   expect(exportConditions({ ...wishOf(1), status: { conditions } }, [], 'later')).toBe(conditions);
 });
@@ -106,7 +106,7 @@ test('only a ClusterSetIP import gets a derived Service, which owns the slices o
   expect(planDependents(without, headless).derived).toBeUndefined();
 });
 
-test('an import outlives a restart until its cluster says that it is gone', () => {
+test('a ServiceImport is kept after a restart until its cluster announces that the export is gone', () => {
   const stored = planImport(place, merged(sourceOf('b', 1)), undefined);
   const current = { ...stored, status: { clusters: [{ cluster: 'b' }] } };
   const unheard = ['b', 'c'].map((id) => ({ id, exports: undefined }));

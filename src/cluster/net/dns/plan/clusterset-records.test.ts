@@ -38,7 +38,7 @@ const lines = (records: DnsRecord[]) =>
   });
 const far = { hostname: 'web-2', addresses: ['242.1.0.7'] };
 
-test('a ClusterSetIP has its address and ports, and no names of clusters or pods', () => {
+test('a ClusterSetIP import has A and SRV records, but no per-cluster or per-pod names', () => {
   const service = importOf({ type: 'ClusterSetIP', ips: ['10.96.0.7'] });
   expect(lines(importRecords(service, [sliceOf('b', far)]))).toEqual([
     '@ A 10.96.0.7 SRV @ 80',
@@ -67,21 +67,24 @@ test.each<[string, Endpoint['conditions'], boolean]>([
   ['is ready here', { ready: true }, false],
   ['starts here', { ready: false }, false],
   ['ends here, and is published all the same', { ready: true, terminating: true }, false],
-])('the plain name of a member that %s', (_what, conditions, leadsThere) => {
-  const own = conditions
-    ? [sliceOf('', { hostname: 'web-2', addresses: ['10.244.0.2'], conditions })]
-    : [];
-  // What this cluster exports is among the imported slices too, a moment later.
-  const imported = [
-    sliceOf('b', far),
-    sliceOf('a', { hostname: 'web-0', addresses: ['10.244.0.3'] }),
-  ];
-  const records = absentMemberRecords(
-    importOf({ type: 'Headless' }),
-    { own, imported },
-    'cluster.local',
-  );
-  expect(lines(records)).toEqual(
-    leadsThere ? ['web-2.nginx.shop.svc.cluster.local A 242.1.0.7'] : [],
-  );
-});
+])(
+  "a pod's cluster.local name resolves to another cluster only if it is absent locally: it %s",
+  (_what, conditions, leadsThere) => {
+    const own = conditions
+      ? [sliceOf('', { hostname: 'web-2', addresses: ['10.244.0.2'], conditions })]
+      : [];
+    // What this cluster exports is among the imported slices too, a moment later.
+    const imported = [
+      sliceOf('b', far),
+      sliceOf('a', { hostname: 'web-0', addresses: ['10.244.0.3'] }),
+    ];
+    const records = absentMemberRecords(
+      importOf({ type: 'Headless' }),
+      { own, imported },
+      'cluster.local',
+    );
+    expect(lines(records)).toEqual(
+      leadsThere ? ['web-2.nginx.shop.svc.cluster.local A 242.1.0.7'] : [],
+    );
+  },
+);

@@ -28,7 +28,7 @@ const web0 = { addresses: ['10.244.0.7'], hostname: 'web-0', conditions: { ready
 const headless = service({ clusterIP: 'None', selector: { app: 'web' } });
 
 describe('the records of a Service', () => {
-  it('SS-906, SS-907: a headless Service has an address per ready endpoint, and one by hostname', () => {
+  it('SS-906, SS-907: a ready endpoint of a headless Service has A records for the Service and its hostname', () => {
     const records = sliceRecords(headless, slice([web0]), zone);
     expect(records).toContainEqual(
       expect.objectContaining({
@@ -51,7 +51,7 @@ describe('the records of a Service', () => {
     expect(sliceRecords(headless, slice([notReady]), zone)).toEqual([]);
   });
 
-  it('SS-909: the name of the Service and that of an endpoint have all ports; a named port has its own', () => {
+  it('SS-909: the SRV records of a Service or endpoint have all ports, and a named port has its own record', () => {
     const ports = [
       { name: 'http', port: 80, protocol: 'TCP' },
       { name: '', port: 81, protocol: 'TCP' },

@@ -28,7 +28,9 @@ describe('where a connection of a pod goes', () => {
     ['169.254.169.254', 'closed'],
     ['100.100.100.200', 'closed'],
     ['168.63.129.16', 'closed'],
-  ])('%s', (address, expected) => expect(decide(address)).toEqual(expected));
+  ])('the destination %s is connected to or refused as expected', (address, expected) =>
+    expect(decide(address)).toEqual(expected),
+  );
 
   test.each(['0.0.0.0', '0.1.2.3', '127.0.0.1', '127.99.0.1', '224.0.0.1', '255.255.255.255'])(
     '%s is never reachable, because it is loopback, multicast or broadcast',
@@ -50,12 +52,12 @@ describe('where a connection of a pod goes', () => {
     expect(decision.kind).toBe('connect');
   });
 
-  test('link-local addresses can be opened', () => {
+  test('link-local addresses are reachable if link-local access is enabled', () => {
     expect(decide('169.254.169.254', OPEN)).toEqual(['169.254.169.254']);
   });
 });
 
-test('one port of the machine can be closed while the others stay open', () => {
+test('a single port of the machine can be blocked while the others stay reachable', () => {
   const policy = { host: 'all', linkLocal: 'none', closedPort: 5001 } as const;
   const machine = {
     policy,

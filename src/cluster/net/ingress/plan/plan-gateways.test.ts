@@ -79,7 +79,7 @@ describe('a request', () => {
   });
 });
 
-test('weights hold from the first hundred requests on', () => {
+test('backend weights are respected within the first 100 requests', () => {
   const backends = [90, 0, 10].map((weight) => ({
     weight,
     changes: NO_CHANGES,
@@ -108,7 +108,7 @@ describe('a route reports', () => {
     expect(reasons(parent?.conditions)).toBe(expected);
   });
 
-  test('that a grant lets it use a Service of another namespace', () => {
+  test('that a ReferenceGrant lets it use a Service in another namespace', () => {
     const from = [{ group: GATEWAY_GROUP, kind: 'HTTPRoute', namespace: 'shop' }];
     const grantFor = (name: string) =>
       factsWith([{ from, to: [{ group: '', kind: 'Service', name }] }]);
@@ -150,7 +150,7 @@ test.each([
   expect(reasons(status.listeners?.[0]?.conditions)).toBe(expected);
 });
 
-test('a Gateway has an address of its own where its ports can be opened', () => {
+test("a Gateway's status has its own address only if its ports can be opened there", () => {
   const { own } = plan(gatewayWith({}), []);
   expect(gatewayPorts(own, opened.ports).map(({ port }) => port)).toEqual([80, 8080]);
   const addresses = (whyClosed: () => string | undefined) =>

@@ -25,7 +25,7 @@ test.each([
   ['b.test/app', 'star'],
   ['c.b.test/app', 'usual'],
   ['other.example/any', 'anywhere'],
-])('%s goes to %s', (url, service) => {
+])('a request for %s is routed to %s', (url, service) => {
   const { site } = plan({
     defaultBackend: backend('usual'),
     rules: [
@@ -43,7 +43,7 @@ test.each([
   expect(whoGets(mergeSites([site]), url)).toBe(service);
 });
 
-test('requests go to the pods that are ready, at the port behind a name', () => {
+test('a named backend port resolves to the target port of the ready pods', () => {
   const [only] = plan({ defaultBackend: backend('web', { name: 'http' }) }).site.rules;
   expect(only?.backends[0]?.to).toMatchObject({ targets: [{ address: '10.244.0.5', port: 8000 }] });
 });

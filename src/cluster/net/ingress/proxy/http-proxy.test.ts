@@ -153,13 +153,13 @@ test('bodies stream both ways: the answer begins before the request has ended', 
   expect((await text(answer)).length).toBe(8 << 20);
 });
 
-test('an offer of HTTP/2 is declined, and its body arrives', async () => {
+test('an h2c upgrade is declined, and the request body still reaches the pod', async () => {
   const headers = { connection: 'Upgrade, HTTP2-Settings', upgrade: 'h2c', 'http2-settings': '' };
   const reply = await ask((await proxyFor(echo)).port, { method: 'POST', headers }, 'body');
   expect(reply).toMatchObject({ status: 200, text: 'body' });
 });
 
-test('WebSocket passes, and its refusal too', async () => {
+test("a WebSocket connection is proxied, and so is the pod's refusal of an upgrade", async () => {
   const server = createServer();
   new WebSocketServer({ server, path: '/ws' }).on('connection', (peer) =>
     peer.on('message', (data) => peer.send(data)),
@@ -172,11 +172,14 @@ test('WebSocket passes, and its refusal too', async () => {
   await expect(once(new WebSocket(`ws://${address}:${port}/no`), 'open')).rejects.toThrow('400');
 });
 
-test.each(['http', 'https'] as const)('HTTP/2 by %s reaches a pod of HTTP/1.1', async (scheme) => {
-  const client = session(`${scheme}://${address}:${(await proxyFor(echo, { scheme })).port}`);
-  expect(await text(client.request({ ':method': 'POST' }).end('body'))).toBe('body');
-  expect(await text(client.request({ ':method': 'HEAD' }))).toBe('');
-});
+test.each(['http', 'https'] as const)(
+  'an HTTP/2 request over %s reaches a pod that serves HTTP/1.1',
+  async (scheme) => {
+    const client = session(`${scheme}://${address}:${(await proxyFor(echo, { scheme })).port}`);
+    expect(await text(client.request({ ':method': 'POST' }).end('body'))).toBe('body');
+    expect(await text(client.request({ ':method': 'HEAD' }))).toBe('');
+  },
+);
 
 async function callGrpc(onCall: (stream: ServerHttp2Stream) => void) {
   const { port } = await proxyTo([await portOf(createHttp2Server().on('stream', onCall))]);
@@ -186,7 +189,7 @@ async function callGrpc(onCall: (stream: ServerHttp2Stream) => void) {
   });
 }
 
-test('gRPC gets its trailers', async () => {
+test('the trailers of a gRPC response reach the client', async () => {
   const call = await callGrpc((stream) => {
     stream.respond({}, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).pipe(stream);
@@ -195,7 +198,7 @@ test('gRPC gets its trailers', async () => {
   expect([body, trailers['grpc-status']]).toEqual(['message', '0']);
 });
 
-test('gRPC gets a failure as headers that end the stream', async () => {
+test('a failed gRPC request is answered with a headers-only response', async () => {
   const call = await callGrpc((stream) =>
     stream.respond({ 'grpc-status': '5' }, { endStream: true }),
   );
@@ -219,7 +222,7 @@ test('a host has the certificate of its Secret, and other hosts get one from the
   ]);
 });
 
-test('a pod that refuses the connection is passed over, with the body', async () => {
+test('if a pod refuses the connection, the request is sent to the next pod with its body', async () => {
   // Nobody listens at port 1.
   const { port } = await proxyTo([1, await portOf(createServer(echo))]);
   expect((await ask(port, { method: 'PUT' }, 'body')).text).toBe('body');
@@ -230,7 +233,7 @@ test('a pod that refuses the connection is passed over, with the body', async ()
   expect((await ask((await proxyTo([])).port)).status).toBe(503);
 });
 
-test('a kept connection that the pod has closed is replaced', async () => {
+test('a request is retried on a new connection if the pod has closed the kept-alive one', async () => {
   const seen = new WeakSet();
   const { port } = await proxyFor(({ socket }, answer) => {
     if (seen.has(socket)) socket.destroy();
@@ -251,7 +254,7 @@ test('a backend that exceeds the timeout gives 504, and its connection is closed
   await closed;
 });
 
-test('an answer that breaks off does not look whole, and a client that leaves is noticed', async () => {
+test('an aborted response is aborted at the client, and a client disconnect is passed on to the pod', async () => {
   const server = createServer((_asked, answer) => answer.write('half'));
   const { port } = await proxyTo([await portOf(server)]);
   const begin = async () => {
@@ -267,7 +270,7 @@ test('an answer that breaks off does not look whole, and a client that leaves is
   await once(left.answer, 'close');
 });
 
-test('an unknown host gets the known ones, and names stay text', async () => {
+test('an unknown host gets a 404 page that lists the served hosts, with HTML escaped', async () => {
   const { port } = await proxyFor(echo, { hostname: 'web.localhost' });
   const page = await ask(port, { path: '/<b>', headers: { accept: 'text/html' } });
   expect(page.status).toBe(404);
@@ -277,7 +280,7 @@ test('an unknown host gets the known ones, and names stay text', async () => {
 });
 
 test.each(['Content-Length: 2', 'X-Length: unknown'])(
-  'headers pass byte for byte after %s',
+  'response headers are forwarded byte for byte when they follow %s',
   async (first) => {
     const headers = [
       'content-disposition: attachment; filename="日本 é.pdf"',

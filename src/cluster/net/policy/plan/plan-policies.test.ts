@@ -134,27 +134,31 @@ const CASES: [string, NetworkPolicy[], Stopped][] = [
   ['a block of IPv6 has no pods', [into('x/a', from(block('::/0')))], { 80: '*>x/a' }],
 ];
 
-test.each(CASES)('%s', (_name, policies, expected) => {
-  const isAllowed = oracle(policies);
-  const wrong: string[] = [];
-  for (const [where, text] of Object.entries(expected)) {
-    const [port, protocol = 'TCP'] = where.split('/');
-    const [stopped = '', but = ''] = text.split(' but ');
-    for (const client of MEMBERS) {
-      for (const server of MEMBERS) {
-        const ends = [keyOf(client.pod), keyOf(server.pod)];
-        const fits = (pair: string) =>
-          pair !== '' && pair.split('>').every((end, i) => end === '*' || ends[i]?.startsWith(end));
-        const isStopped = stopped.split(' ').some(fits) && !but.split(' ').some(fits);
-        const connection = { from: client, to: server, protocol, port: Number(port) };
-        const answer = isAllowed(connection);
-        if (answer === (client === server || !isStopped)) continue;
-        wrong.push(`${ends.join('>')} at ${where}: ${answer}`);
+test.each(CASES)(
+  'NetworkPolicies allow exactly the expected connections: %s',
+  (_name, policies, expected) => {
+    const isAllowed = oracle(policies);
+    const wrong: string[] = [];
+    for (const [where, text] of Object.entries(expected)) {
+      const [port, protocol = 'TCP'] = where.split('/');
+      const [stopped = '', but = ''] = text.split(' but ');
+      for (const client of MEMBERS) {
+        for (const server of MEMBERS) {
+          const ends = [keyOf(client.pod), keyOf(server.pod)];
+          const fits = (pair: string) =>
+            pair !== '' &&
+            pair.split('>').every((end, i) => end === '*' || ends[i]?.startsWith(end));
+          const isStopped = stopped.split(' ').some(fits) && !but.split(' ').some(fits);
+          const connection = { from: client, to: server, protocol, port: Number(port) };
+          const answer = isAllowed(connection);
+          if (answer === (client === server || !isStopped)) continue;
+          wrong.push(`${ends.join('>')} at ${where}: ${answer}`);
+        }
       }
     }
-  }
-  expect(wrong).toEqual([]);
-});
+    expect(wrong).toEqual([]);
+  },
+);
 
 const [XA, XB] = MEMBERS as [(typeof MEMBERS)[0], (typeof MEMBERS)[0]];
 
@@ -197,12 +201,12 @@ test('a named port is resolved for each destination pod', () => {
   expect([reaches(other, 80), reaches(other, 8080)]).toEqual([false, true]);
 });
 
-test('policies that allow the same share a rule', () => {
+test('policies that allow the same traffic share one rule', () => {
   const plan = planPolicies(snapshotOf(['x/a', 'y/b'].map((one) => outOf(one, at(53, 'UDP')))));
   expect(plan?.egress.allowRules.map((allowRule) => allowRule.from.length)).toEqual([2]);
 });
 
-test('policies that isolate nobody need no rules', () => {
+test('policies that select no pod produce no rules', () => {
   expect(planPolicies(snapshotOf([into('x/nobody'), into('elsewhere')]))).toBeUndefined();
 });
 
@@ -212,11 +216,11 @@ test.each([
   [block('::ffff:10.0.0.0/120'), ['10.0.0.0 10.0.0.255']],
   [block('10.0.0.0/33'), []],
   [block('10.0.0.0/8 accept'), []],
-])('%j is %j', ({ ipBlock }, ranges) => {
+])('the peer %j covers the address ranges %j', ({ ipBlock }, ranges) => {
   expect(blockRanges(ipBlock).map((range) => range.map(ipv4Text).join(' '))).toEqual(ranges);
 });
 
-test('no text of a policy is in the rules', () => {
+test('no string from a NetworkPolicy is copied into the nftables rules', () => {
   const rule = {
     ...from(block('word'), pod('b')),
     ports: [{ port: 'word' }, { protocol: 'word' }],

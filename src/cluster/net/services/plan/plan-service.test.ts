@@ -159,7 +159,7 @@ describe('other frontends', () => {
     ]);
   });
 
-  it('a LoadBalancer has an address of its own on the machine, unless it is somebody else’s', () => {
+  it('a LoadBalancer gets its own address on the machine, unless it has a third-party loadBalancerClass', () => {
     const spec = { type: 'LoadBalancer', ports: [{ name: 'http', port: 80 }] };
     expect(plan(spec)).toEqual(['10.96.5.5:80 → ', '127.96.5.5:80 → ']);
     expect(plan({ ...spec, loadBalancerClass: 'example.com/lb' })).toEqual(['10.96.5.5:80 → ']);

@@ -16,13 +16,13 @@ const plan = (changes: Partial<PortTraffic>, owner = OWNER) => {
   return [traffic.ports.flatMap(({ outside }) => outside.map((at) => at.port)), problems.length];
 };
 
-it('opens node ports for TCP, and says which others stay closed', () => {
+it('opens TCP node ports, and reports UDP ports and load balancer addresses as problems', () => {
   expect(plan({})).toEqual([[30_080], 0]);
   expect(plan({ protocol: 'udp' })).toEqual([[], 1]);
   expect(plan({ outside: [{ address: '127.96.5.5', port: 8080 }] })).toEqual([[], 1]);
 });
 
-it('leaves ports alone that programs of pods may want themselves', () => {
+it("does not open a hostPort, or a node port that equals the pod's target port", () => {
   expect(plan({ targets: [{ address: '127.1.0.2', port: 30_080 }] })).toEqual([[], 0]);
   expect(plan({}, 'Pod shop/web-0')).toEqual([[], 0]);
 });

@@ -38,7 +38,7 @@ describe('WWW-Authenticate', () => {
       ],
     ],
     ['realm="no scheme"', []],
-  ])('%j', (header, expected) => {
+  ])('the header %j is parsed into its challenges', (header, expected) => {
     expect(parse(header)).toEqual(expected);
   });
 

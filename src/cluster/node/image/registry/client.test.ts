@@ -146,7 +146,7 @@ describe('resolving', () => {
     }
   });
 
-  test('an image for another machine is refused, by its own configuration', async () => {
+  test('an image whose configuration names another platform is refused', async () => {
     addImage(registry, 'library/redis', { tags: ['7'], architecture: 'arm64' });
     expect(await failure(resolve('redis:7'))).toMatchObject({
       kind: 'invalid',
@@ -172,7 +172,7 @@ describe('resolving', () => {
     expect((await failure(resolve('redis:7'))).message).toContain('only for: linux/arm64');
   });
 
-  test('indexes without end, or under a wrong type, are refused', async () => {
+  test('endlessly nested indexes, and indexes with a wrong media type, are refused', async () => {
     const many = Array.from({ length: 20 }, (_, id) =>
       registry.addManifest('library/redis', {
         mediaType: OCI_INDEX,
@@ -328,7 +328,7 @@ describe('retries', () => {
     expect(registry.lines().filter((line) => line.endsWith('/7'))).toHaveLength(3);
   });
 
-  test('a registry that falls silent is given up', async () => {
+  test('a request to a registry that stops responding times out', async () => {
     registry.behave(() => true);
     const error = await failure(resolve('redis:7', { client: open({ stallMs: 50 }) }));
     expect(error).toMatchObject({ kind: 'failing' });
@@ -358,7 +358,7 @@ describe('pull limits', () => {
     expect(registry.requests).toHaveLength(1);
   });
 
-  test('running low: a warning in time, once', async () => {
+  test('a nearly exhausted limit causes one warning', async () => {
     addImage(registry, 'library/redis', { tags: ['7'] });
     let remaining = 90;
     registry.behave((_, response) => {
@@ -429,7 +429,7 @@ mirrors:
     expect(registry.requests).toEqual([]);
   });
 
-  test('that fail are passed over quickly, and named when nobody has the image', async () => {
+  test('that fail are skipped quickly, and named in the error if the image is not found', async () => {
     mirror.behave((_, response) => {
       refuse(response, 503, { message: 'out of order' });
       return true;

@@ -144,7 +144,7 @@ mirrors: {plain.lan: {endpoint: ["http://plain.lan"]}}
 configs: {registry.lan: {tls: {ca_file: ca.pem}}}
 `;
 
-  test('carry both kinds of registries', async () => {
+  test('are used for HTTPS and HTTP registries, but not for localhost', async () => {
     const env = envOf('me:geheim%40@');
     expect(await pull('registry.lan/app:1', file, env)).toBeUndefined();
     expect([...new Set(seen.splice(0))]).toEqual(['CONNECT registry.lan:443']);
@@ -158,7 +158,7 @@ configs: {registry.lan: {tls: {ca_file: ca.pem}}}
     expect(seen).toEqual([]);
   });
 
-  test('that want a login say so, and no message shows ours', async () => {
+  test('that reject the credentials are reported, without the password in the error', async () => {
     for (const name of ['registry.lan/app:1', 'plain.lan/app:1']) {
       const error = await pull(name, file, envOf('me:geheim@'));
       expect(error).toMatchObject({ kind: 'unreachable' });

@@ -76,7 +76,7 @@ describe('pull secrets', () => {
   });
 });
 
-test("the pod's own come before those of the machine and those of the user", async () => {
+test("credentials are tried in the order: pull secrets, registries.yaml, the user's Docker config", async () => {
   await write('.docker/config.json', configOf({ 'docker.io': 'user:x' }));
   const registries = readRegistriesFile('configs: {docker.io: {auth: {username: machine}}}');
   const keyring = joinKeyrings([
@@ -93,7 +93,7 @@ test("the pod's own come before those of the machine and those of the user", asy
 });
 
 describe('logins of the user', () => {
-  test("Docker's file and podman's, wherever the environment says they are", async () => {
+  test('are read from the Docker and podman files, honouring DOCKER_CONFIG and REGISTRY_AUTH_FILE', async () => {
     const config = (name: string) => configOf({ 'docker.io': `${name}:x` });
     await write('.docker/config.json', config('home'));
     await write('elsewhere/config.json', config('elsewhere'));
@@ -174,7 +174,7 @@ describe('credential helpers', () => {
     expect(await lookup(user())).toEqual({ logins: [], notes: [] });
   });
 
-  test('one that hangs is ended, with what it has started', async () => {
+  test('a helper that hangs is killed together with its child processes', async () => {
     const pidFile = join(folder, 'pid');
     // The child holds the output open.
     await helper('slow', `sleep 1000 & echo $! > ${pidFile}; wait`);

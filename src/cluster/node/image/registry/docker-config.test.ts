@@ -42,11 +42,11 @@ describe("which logins are for an image, by the kubelet's rules", () => {
     ['gcr.io/etcd/etcd', 'gcr.io/etcd', true],
     ['gcr.io/etcd-io/etcd', 'gcr.io/etcd', true],
     ['gcr.io/other/etcd', 'gcr.io/etcd', false],
-  ])('%s and %s: %s', (image, key, expected) => {
+  ])('the image %s matches the key %s: %s', (image, key, expected) => {
     expect(loginsFor(image, config(key))).toHaveLength(expected ? 1 : 0);
   });
 
-  test('the most exact comes first', () => {
+  test('the most specific key comes first', () => {
     const keys = ['quay.io', '*.io', 'quay.io/coreos', 'gcr.io', 'quay.io/coreos/etcd'];
     expect(found('quay.io/coreos/etcd', ...keys)).toEqual([
       'quay.io/coreos/etcd',
@@ -88,7 +88,7 @@ describe('the entries of a Docker config', () => {
       { username: '<id>', identityToken: 't' },
     ],
     [{ registrytoken: 't' }, { registryToken: 't' }],
-  ])('%j', (entry, login) => {
+  ])('the entry %j is parsed into a login', (entry, login) => {
     expect(read(entry).logins).toMatchObject([{ key: 'x.io', login }]);
   });
 
@@ -100,17 +100,17 @@ describe('the entries of a Docker config', () => {
     expect(read('geheim')).toMatchObject({ logins: [], faults });
   });
 
-  test('an empty file is no fault, as for Docker', () => {
+  test('an empty file is accepted, as by Docker', () => {
     expect(parseDockerConfig('\n')).toMatchObject({ logins: [], faults: [], store: undefined });
   });
 
-  test('the old kind of secret has the hosts at the top', () => {
+  test('the legacy .dockercfg format has the hosts at the top level', () => {
     const text = JSON.stringify({ 'x.io': { auth: auth('me:a') } });
     expect(parseDockerConfig(text, { isOldKind: true }).logins).toHaveLength(1);
     expect(parseDockerConfig(text).logins).toEqual([]);
   });
 
-  test('any login comes back; any text is read or refused without being shown', () => {
+  test("any login is decoded unchanged, and no parse error contains the file's content", () => {
     const name = fc.string().filter((text) => !text.includes(':'));
     const secret = fc.string().filter((text) => !text.endsWith('\0'));
     fc.assert(

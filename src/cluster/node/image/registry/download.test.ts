@@ -126,7 +126,7 @@ describe('a blob', () => {
     expect(progress[0]).toBe(100_000);
   });
 
-  test('that is here already is only checked', async () => {
+  test('that is already on disk is only verified', async () => {
     await writeFile(file, content);
     await download();
     expect(registry.requests).toEqual([]);
@@ -151,7 +151,7 @@ describe('a blob', () => {
     expect(starts[1]).toBeGreaterThan(0);
   });
 
-  test('resumes when the server falls silent', async () => {
+  test('resumes after the server stalls', async () => {
     client = createTestClient({ clock, stallMs: 500 });
     answer(stallAfter(150_000));
     await download();
@@ -159,7 +159,7 @@ describe('a blob', () => {
     expect(registry.requests.length).toBeGreaterThan(1);
   });
 
-  test('comes from servers that do not know ranges, or know them badly', async () => {
+  test('is downloaded from the start if the server ignores or mishandles the Range header', async () => {
     await writeFile(file, content.subarray(0, 100_000));
     answer(sendAll());
     await download();
@@ -212,7 +212,7 @@ describe('a blob', () => {
     expect(ranges()).toEqual(['bytes=70000-']);
   });
 
-  test('that the registry has lost is not "no such image"', async () => {
+  test('that is missing in the registry is reported as an incomplete image, not as a missing image', async () => {
     answer(fail(404));
     const error = await failure(download());
     expect(error).toMatchObject({ kind: 'invalid', notFound: false });
@@ -262,7 +262,7 @@ describe('other places for a blob', () => {
     expect(registry.requests).toHaveLength(1);
   });
 
-  test('addresses in the manifest are asked after the registry, and never get a login', async () => {
+  test('the URLs in the manifest are tried after the registry, and are never sent credentials', async () => {
     const config = registry.addBlob('{"os": "linux", "architecture": "amd64"}', OCI_CONFIG);
     const blob = mirror.addBlob(content, OCI_LAYER);
     const urls = ['ftp://x/y', `${mirror.url}/v2/blobs/${blob.digest}`];

@@ -12,16 +12,19 @@ test.each([
   ['of its owner only', LOGIN, 0o600, 0o755, 0],
   ['in a closed folder', LOGIN, 0o644, 0o700, 0],
   ['without a login', TLS, 0o644, 0o755, 0],
-])('a file %s', async (_, text, mode, folderMode, count) => {
-  const folder = mkdtempSync(join(tmpdir(), 'ordinal-registries-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'registries.yaml');
-  expect((await loadRegistries(path)).notes).toEqual([]);
-  writeFileSync(path, text);
-  chmodSync(path, mode);
-  chmodSync(folder, folderMode);
-  const { notes, configs } = await loadRegistries(path);
-  expect(configs.has('reg.lan')).toBe(true);
-  expect(notes).toHaveLength(count);
-  for (const note of notes) expect(note).toContain(`chmod 600 ${path}`);
-});
+])(
+  'registries.yaml gets a warning only if other users can read its logins: a file %s',
+  async (_, text, mode, folderMode, count) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ordinal-registries-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const path = join(folder, 'registries.yaml');
+    expect((await loadRegistries(path)).notes).toEqual([]);
+    writeFileSync(path, text);
+    chmodSync(path, mode);
+    chmodSync(folder, folderMode);
+    const { notes, configs } = await loadRegistries(path);
+    expect(configs.has('reg.lan')).toBe(true);
+    expect(notes).toHaveLength(count);
+    for (const note of notes) expect(note).toContain(`chmod 600 ${path}`);
+  },
+);

@@ -82,7 +82,7 @@ const json = (response: ServerResponse, body: unknown) => {
 };
 
 describe('tokens', () => {
-  test('a token server that fails now and then is asked again, but not for ever', async () => {
+  test('a failed token request is retried a limited number of times', async () => {
     demand(['Bearer t1']);
     let failures = 2;
     tokens.behave((_, response) => {
@@ -98,7 +98,7 @@ describe('tokens', () => {
     expect(tokens.requests).toHaveLength(5);
   });
 
-  test('the login goes to the token server, the token to the registry', async () => {
+  test('the credentials are sent to the token server, and the token is sent to the registry', async () => {
     demand(['Bearer t1']);
     tokens.behave((_, response) => json(response, { token: 't1' }));
     await pull();
@@ -135,7 +135,7 @@ describe('tokens', () => {
     expect(JSON.stringify(registry.requests)).not.toContain('refresh-me');
   });
 
-  test('without a lifetime they live a minute, and are renewed before they end', async () => {
+  test('without expires_in are valid for a minute, and are renewed before they expire', async () => {
     let count = 0;
     demand(['Bearer t1', 'Bearer t2']);
     tokens.behave((_, response) => json(response, { token: `t${++count}` }));
@@ -149,7 +149,7 @@ describe('tokens', () => {
     expect(registry.requests.at(-1)?.headers.authorization).toBe('Bearer t2');
   });
 
-  test('one that is refused early is replaced once', async () => {
+  test('a new token that the registry refuses fails the pull as denied, without a retry loop', async () => {
     demand(['Bearer t2']);
     let count = 0;
     tokens.behave((_, response) => json(response, { token: `t${++count}`, expires_in: 3600 }));
@@ -162,7 +162,7 @@ describe('tokens', () => {
     ['{"token": ""}', 'the token server of docker.io returned no token'],
     ['{"token": "a\\nb"}', 'the token server of docker.io returned no token'],
     ['<html>', 'the token is not valid JSON'],
-  ])('an answer %s is no token', async (body, message) => {
+  ])('the response %s is refused as an invalid token', async (body, message) => {
     demand([]);
     tokens.behave((_, response) => !!response.end(body));
     expect((await failure(pull())).message).toContain(message);
@@ -189,7 +189,7 @@ describe('plain logins', () => {
     expect(registry.requests).toHaveLength(5);
   });
 
-  test('a refused one does not hide a public image', async () => {
+  test('a public image is pulled anonymously if the credentials are rejected, with a warning', async () => {
     demand(['Bearer public']);
     tokens.behave(({ headers }, response) => {
       if (headers.authorization === undefined) return json(response, { token: 'public' });
@@ -202,7 +202,7 @@ describe('plain logins', () => {
     ]);
   });
 
-  test('a refused one is named, but not shown, even if the server repeats it', async () => {
+  test('the error names the source of rejected credentials, and masks them even if the server echoes them', async () => {
     demand([]);
     tokens.behave(({ headers }, response) => {
       const { authorization = '' } = headers;
@@ -273,7 +273,7 @@ describe('other hosts get no credentials', () => {
     expect(new Set(sent)).toEqual(new Set([undefined, 'Bearer theirs']));
   });
 
-  test('no login goes through plain http for a registry behind https', async () => {
+  test('credentials for an HTTPS registry are never sent over plain HTTP', async () => {
     demand([], `Bearer realm="${tokens.url}/token"`);
     const error = await failure(pull());
     expect(error.message).toContain(`${HUB} refers to http://127.0.0.1`);

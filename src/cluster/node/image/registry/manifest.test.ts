@@ -75,7 +75,7 @@ describe('manifests', () => {
     expect(() => parse(document, type)).toThrow(message);
   });
 
-  test('whatever comes is read or refused as invalid content', () => {
+  test('any JSON document is either parsed or refused as invalid content', () => {
     const keys = ['schemaVersion', 'mediaType', 'config', 'layers', 'manifests', 'digest', 'size'];
     const value = fc.letrec((tie) => ({
       any: fc.oneof(

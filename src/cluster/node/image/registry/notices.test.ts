@@ -6,19 +6,19 @@ describe('pull limits', () => {
     ['100;w=21600', '76;w=21600', '76 of 100 pulls in 6 hours are left'],
     ['10;w=3600', '1;w=3600', '1 of 10 pulls in 60 minutes are left'],
     ['200', '0', '0 of 200 pulls are left'],
-  ])('%s and %s', (limit, remaining, text) => {
+  ])('the rate limit headers %s and %s are described in words', (limit, remaining, text) => {
     const found = readPullLimit({ 'ratelimit-limit': limit, 'ratelimit-remaining': remaining });
     expect(found && describePullLimit(found)).toBe(text);
   });
 
-  test('are absent where a registry has none, or says it in another way', () => {
+  test('are undefined if the rate limit headers are missing or malformed', () => {
     expect(readPullLimit({})).toBeUndefined();
     expect(readPullLimit({ 'ratelimit-limit': '100' })).toBeUndefined();
     const odd = { 'ratelimit-limit': 'many', 'ratelimit-remaining': 'some' };
     expect(readPullLimit(odd)).toBeUndefined();
   });
 
-  test('are worth a warning when a fifth is left', () => {
+  test('count as running low when a fifth or less is left', () => {
     const limit = { limit: 10, windowSeconds: 3600 };
     expect([3, 2, 0].map((remaining) => isRunningLow({ ...limit, remaining }))).toEqual([
       false,
@@ -40,7 +40,7 @@ describe('warnings', () => {
     ['299 - "with \\"quotes\\"\u0007 and\u001b[31m colours"', ['with "quotes" and [31m colours']],
     ['299 - "', []],
     ['1299 - "a"', []],
-  ])('%j', (header, texts) => {
+  ])('are extracted from the Warning header %j', (header, texts) => {
     expect(readWarnings(header)).toEqual(texts);
   });
 });

@@ -19,7 +19,7 @@ describe('where images are looked for', () => {
     expect(places('', 'reg.lan:5000/a')).toEqual(['https://reg.lan:5000/v2/a']);
   });
 
-  test('plain http is for this machine only', () => {
+  test('plain HTTP is the default only for localhost and loopback addresses', () => {
     expect(places('', 'localhost:5000/a')).toEqual(['http://localhost:5000/v2/a']);
     expect(places('', '127.9.9.9/a')).toEqual(['http://127.9.9.9/v2/a']);
     expect(places('', '[::1]:5000/a')).toEqual(['http://[::1]:5000/v2/a']);
@@ -62,7 +62,7 @@ mirrors:
     expect(readRegistriesFile(file).notes).toEqual([]);
   });
 
-  test('a rewrite without a mirror has no effect, and says so', () => {
+  test('a rewrite without a mirror has no effect, and causes a note', () => {
     const file = 'mirrors:\n  docker.io:\n    rewrite:\n      "^a/": "b/"\n';
     expect(places(file, 'a/x')).toEqual([`${hub}/a/x`]);
     expect(readRegistriesFile(file).notes).toEqual([
@@ -71,7 +71,7 @@ mirrors:
     ]);
   });
 
-  test('"*" is for registries that have no entry', () => {
+  test('the mirror "*" applies to registries without an entry of their own', () => {
     const file = `
 mirrors:
   "*": {endpoint: [https://all.lan]}
@@ -107,7 +107,7 @@ configs:
     ['x*', '-', '-a-/-b-'],
     ['b', '$9', 'a/'],
     ['nothing', 'c', 'a/b'],
-  ])('rewrites are those of Go: %s → %s', (pattern, replacement, expected) => {
+  ])('the rewrite %s → %s follows the regexp rules of Go', (pattern, replacement, expected) => {
     const file = JSON.stringify({ mirrors: { m: { rewrite: { [pattern]: replacement } } } });
     expect(readRegistriesFile(file).mirrors.get('m')?.rewrite('a/b')).toBe(expected);
   });
@@ -243,7 +243,7 @@ configs:
     );
   });
 
-  test('unknown fields are pointed out, for they have no effect', () => {
+  test('unknown fields are reported as having no effect', () => {
     const file = 'mirrors:\n  a:\n    endpoints: [https://m.lan]\nmirror: {}';
     expect(readRegistriesFile(file).notes).toEqual([
       'line 4: mirror is an unknown field (known fields: mirrors, configs)',

@@ -90,7 +90,7 @@ test('an image is found by each of its names and its id', async () => {
   ]);
 });
 
-test('a name moves to the image that gets it; the old one stays while it is in use', async () => {
+test('a tag moves to the newer image, and the old image is kept while it is in use', async () => {
   const { store } = await newBench();
   const first = await bring(store, await imageWith('base', 'one'), `${NAME}:latest`);
   const second = await bring(store, await imageWith('base', 'two'), `${NAME}:latest`);
@@ -144,7 +144,7 @@ test('an image that is used again is kept longer', async () => {
   });
 });
 
-test('what an import needs is not collected until it is closed', async () => {
+test('layers that an open import uses are not garbage-collected', async () => {
   const { store } = await newBench();
   const image = await imageWith('a', 'b');
   await bring(store, image, `${NAME}:1`);
@@ -173,7 +173,7 @@ testImage('two imports of one image at once', async () => {
   expect(await namesOfImage(bench, stored[0])).toEqual(['a', 'b', 'c']);
 });
 
-test('a partial download is found again, by one import', async () => {
+test('a partial download is resumed by only one later import', async () => {
   const { store } = await newBench();
   const digest = digestOf('blob');
   const first = store.beginImport();
@@ -187,7 +187,7 @@ test('a partial download is found again, by one import', async () => {
   await Promise.all([second.close(), third.close()]);
 });
 
-test('layers that a power failure may have torn are not used', async () => {
+test('layers that a power failure may have left incomplete are not used', async () => {
   const { store, directory } = await newBench();
   await bring(store, await imageWith('a'), `${NAME}:kept`);
   const torn = await bring(store, await imageWith('a', 'b'), `${NAME}:torn`);

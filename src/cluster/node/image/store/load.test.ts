@@ -204,6 +204,6 @@ test.each([
     Buffer.from('PK\x03\x04 and more'),
     'images compressed with zip are not supported',
   ],
-])('%s is no archive', async (_, content, message) => {
+])('%s is refused as an image archive', async (_, content, message) => {
   await expect(load(Readable.from([content]))).rejects.toThrow(message);
 });

@@ -62,7 +62,7 @@ skopeo copy -q oci:image:v1 docker-archive:docker.tar:docker.io/library/real:v1
 
 const canTest = (refusal === undefined && isRoot) || process.env['NOTHING_MISSING'] === 'true';
 describe.skipIf(!canTest)('real images', () => {
-  test('the same files, owners, modes, times, links and attributes as umoci', async () => {
+  test('unpack to the same files, owners, modes, times, links and attributes as with umoci', async () => {
     const { directory, store } = bench;
     const runner = commandRunner();
     const failure = { code: 'ORD_IMAGE_BUILD', what: 'no image' } as const;

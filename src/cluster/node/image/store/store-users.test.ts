@@ -38,7 +38,7 @@ function register(name: string): string {
   return runtime;
 }
 
-test('what a container of any cluster uses stays until that cluster is gone', async () => {
+test('an image that a container of any cluster uses is kept until that cluster is removed', async () => {
   const [here, there] = [register('here'), register('there')];
   mkdirSync(here);
   recordContainer(there, image);
@@ -56,7 +56,7 @@ test('an image that is a volume of a pod stays, also if only a part is mounted',
   expect(await store.collectGarbage(ALL)).toMatchObject({ images: [] });
 });
 
-test('a cluster in another container counts for a week after its last sign of life', async () => {
+test('the images of a cluster in another container are kept for a week after its last activity', async () => {
   const runtime = register('elsewhere');
   markImageInUse(store.directory, runtime, image);
   const [folder = ''] = readdirSync(join(store.directory, 'users'));

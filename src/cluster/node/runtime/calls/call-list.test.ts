@@ -24,7 +24,7 @@ function run(
   return { status, stdout, stderr };
 }
 
-test('calls are made in order, results go into later ones', () => {
+test('system calls run in order, and later calls can use the results of earlier ones', () => {
   const list = new CallList({ errors: 2 });
   const length = list.word();
   const buffer = list.bytes(Buffer.alloc(64));
@@ -46,7 +46,7 @@ test('a failure ends the program with its message and the kernel’s reason', ()
 test.for([
   [0, 0, ''],
   [-2, 125, 'way in: no such file or directory'],
-] as const)('an answer of %i from the kernel ends with %i', ([answer, code, text]) => {
+] as const)('the kernel reply %i makes the program exit with %i', ([answer, code, text]) => {
   const list = new CallList({ errors: 2 });
   const bytes = Buffer.from([0, 0, 0, 0, 1, 2, 3, 4]); // others may follow the number
   bytes.writeInt32LE(answer);
@@ -87,7 +87,7 @@ test.for([
   expect(run(list).status).toBe(code);
 });
 
-test('bytes are copied to their end', () => {
+test('copyBytes() copies all of its input', () => {
   const list = new CallList({ errors: 2 });
   copyBytes(list, 0, 1);
   list.exit(0);

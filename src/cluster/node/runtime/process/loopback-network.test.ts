@@ -20,7 +20,7 @@ test('clusters that start together get different networks', async () => {
   expect(new Set(clusters.map(({ network }) => network)).size).toBe(4);
 });
 
-test('a cluster gets its network again, and a copy of it gets another', async () => {
+test('a restarted cluster keeps its loopback network, and a copy of the cluster gets another', async () => {
   const { runtimeDir, release, network } = await reserve();
   release();
   expect((await reserve({ runtimeDir, seed: 2 })).network).toBe(network);

@@ -20,14 +20,14 @@ writePodPrograms(join(dir, 'programs'), names, dns);
 const run = (name: string, ...args: string[]) =>
   execFileSync(join(dir, 'programs', name), args, { encoding: 'utf8' }).trim();
 
-test('hostname answers for the pod', () => {
+test("the hostname command prints the pod's name, FQDN, domain and IP address", () => {
   expect(run('hostname')).toBe('web-0');
   expect(run('hostname', '-f')).toBe('web-0.nginx.default.svc.cluster.local');
   expect(run('hostname', '--domain')).toBe('nginx.default.svc.cluster.local');
   expect(run('hostname', '-i')).toBe('127.244.0.2');
 });
 
-test('getent asks the machine what the cluster does not know', () => {
+test("getent falls back to the machine for names that the cluster's DNS does not resolve", () => {
   expect(run('getent', 'hosts', 'localhost')).toContain('localhost');
   // Nobody answers there any more.
   writeFileSync(dns, '127.0.0.1:1\n');

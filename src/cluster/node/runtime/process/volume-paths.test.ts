@@ -37,7 +37,7 @@ test('a container that uses $ORDINAL_ROOT itself gets no path rewritten', () => 
   expect(told(argv, { env })).toMatchObject({ argv, env });
 });
 
-test('a root that would need quotes is not written into scripts', () => {
+test('volume paths are not rewritten if the root path would need shell quoting', () => {
   const argv = ['cat', '/data/x'];
   expect(withVolumePaths({ argv, env: [], mounts }, "/my data's")).toMatchObject({ argv });
 });

@@ -16,7 +16,7 @@ const limits = { memoryBytes: 4096, cpuMillis: 1500, cpuRequestMillis: 1000 };
 
 const text = (...path: string[]) => readFileSync(join(top, ...path), 'utf8');
 
-test('version 2: our cgroup delegates its controllers again, and has the weights of Kubernetes', () => {
+test('cgroup v2: enables the cpu controller for child cgroups, and writes the limits and CPU weight', () => {
   const ordinal = join(top, 'ordinal');
   const ability = { version: 2, memory: ordinal, cpu: ordinal } as const;
   expect(createCgroups(ability, 'c', limits)).toEqual([join(ordinal, 'c')]);
@@ -28,7 +28,7 @@ test('version 2: our cgroup delegates its controllers again, and has the weights
   expect(files).toEqual(['4096', '150000 100000', '100']);
 });
 
-test('version 1: a group for each controller', () => {
+test("cgroup v1: creates a cgroup with the limits in each controller's hierarchy", () => {
   const [memory, cpu] = [join(top, 'memory'), join(top, 'cpu')];
   const dirs = createCgroups({ version: 1, memory, cpu }, 'c', limits);
   expect(dirs).toEqual([join(memory, 'c'), join(cpu, 'c')]);
@@ -36,7 +36,7 @@ test('version 1: a group for each controller', () => {
   expect(files.map((file) => text(file))).toEqual(['4096', '150000', '1024']);
 });
 
-test('a container that asks for nothing has no group', () => {
+test('a container without CPU or memory settings gets no cgroup', () => {
   const none = { memoryBytes: undefined, cpuMillis: undefined };
   expect(createCgroups({ version: 1, memory: top, cpu: top }, 'c', none)).toEqual([]);
 });

@@ -117,7 +117,7 @@ describe.skipIf(skip)('cluster namespace', () => {
     );
   });
 
-  test('an agent killed with -9 finds its pods: same pid and address, no line lost', async () => {
+  test('a kubelet that restarts after SIGKILL finds its pods with the same PID, address and logs', async () => {
     const first = await startAgent();
     const { container, pod, logPath, pids, ...rest } = first.facts;
     expect(pids).toEqual([container.pid]);
@@ -140,7 +140,7 @@ describe.skipIf(skip)('cluster namespace', () => {
     expect(processStat(container.pid ?? 0)).toBe(undefined);
   });
 
-  test('is made once, kept by its holder, and gone when removed', async () => {
+  test('is created once, is reused by later commands, and its holder process exits on removal', async () => {
     const space = () => run(['readlink', '/proc/self/ns/net']).stdout;
     const before = space();
     const holder = clusterNamespaceHolder(join(dir, 'ns'));
@@ -154,7 +154,7 @@ describe.skipIf(skip)('cluster namespace', () => {
     await waitFor('the end of the holder', () => !isAlive(holder));
   });
 
-  test('the holder keeps no descriptor of the launcher’s and has its own session', async () => {
+  test('the holder process inherits no file descriptor from the launcher, and has its own session', async () => {
     writeFileSync(join(dir, 'listener'), '');
     const fd = openSync(join(dir, 'listener'), 'r');
     const line = command(['true']);
@@ -182,7 +182,7 @@ describe.skipIf(skip)('cluster namespace', () => {
     expect(clusterNamespaceHolder(join(dir, 'ns'))?.pid).not.toBe(holder?.pid);
   });
 
-  test('exit codes, arguments and the working directory pass through, new or not', () => {
+  test('exit code, arguments and working directory pass through a new or an existing namespace', () => {
     for (const state of ['new', 'existing']) {
       const script = 'echo "$PWD|$1"; exit 7';
       const result = run(['sh', '-c', script, 'sh', "it's $HOME"]);
@@ -193,7 +193,7 @@ describe.skipIf(skip)('cluster namespace', () => {
 });
 
 describe('probe', () => {
-  test('takes little time, says what is missing and leaves nothing', async () => {
+  test('reports its notes as sentences, and leaves no files behind', async () => {
     const dir = temporaryDirectory();
     const abilities = await probeSandbox({ scratchDir: dir });
     expect(abilities.runtime.notes.every((note) => note.endsWith('.'))).toBe(true);
@@ -201,7 +201,7 @@ describe('probe', () => {
     rmSync(dir, { recursive: true });
   });
 
-  test('a machine that refuses namespaces gets the reason', async (context) => {
+  test('reports the reason if the machine refuses namespaces', async (context) => {
     skipWithout(context, ['ip', 'unshare', 'nsenter', 'setpriv']);
     const runner = {
       spawn: () => expect.unreachable(),

@@ -107,7 +107,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     const expectOnly = async (from: string, expected: readonly string[]) =>
       expect({ from, reaches: await reached(from, expected) }).toEqual({ from, reaches: expected });
 
-    test('its pods reach each other and nobody else, and only its agent reaches them', async () => {
+    test('its pods can reach only each other, and only its own kubelet can reach them', async () => {
       await expectOnly(c, everybody);
       await cutOffPods(runner, plan, 1);
       await cutOffPods(runner, plan, 1);
@@ -117,7 +117,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       expect(await reached(agentAddress(plan, 1), [c, d])).not.toContain(a);
     });
 
-    test('node 0 is no exception, though it has an address of the machine', async () => {
+    test('node 0 is isolated too, although it has an address of the machine', async () => {
       await cutOffPods(runner, plan, 0);
       await expectOnly(a, [a, b]);
       await expectOnly('0.0.0.0', served);

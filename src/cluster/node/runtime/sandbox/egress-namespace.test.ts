@@ -101,7 +101,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
       expect(problem).toMatch(/^neither tc nor nft works$|nft: (applet )?not found/);
     });
 
-    test('is made once, and packets wait until somebody takes them', async () => {
+    test('is created once, and queues packets until egress routing is enabled', async () => {
       expect(await createEgressNamespace(runner, addressPlan())).toBe(undefined);
       const space = async () =>
         (await runner.run(['stat', '-c', '%i', '/run/ordinal/way-out'])).stdout;

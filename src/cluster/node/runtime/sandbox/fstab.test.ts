@@ -6,14 +6,17 @@ test.each([
   [0, 1000],
   [5, 5000],
   [200, 30_000],
-])('mounts that take %i ms to read are kept for %i ms, without those of pods', (readMs, keptMs) => {
-  let [nowMs, reads] = [0, 0];
-  const mounts = recentMounts({ now: () => nowMs } as Clock, () => {
-    [nowMs, reads] = [nowMs + readMs, reads + 1];
-    const paths = ['/opt', '/run', '/run/netns/a', '/run/ordinal/shm/a'];
-    return paths.map((path) => ({ path, options: [] }));
-  });
-  expect(mounts().map(({ path }) => path)).toEqual(['/opt', '/run']);
-  const readsAt = (ms: number) => ((nowMs = ms), mounts(), reads);
-  expect([readsAt(keptMs), readsAt(keptMs + 1)]).toEqual([1, 2]);
-});
+])(
+  'a mount list that takes %i ms to read is cached for %i ms, without the mounts of pods',
+  (readMs, keptMs) => {
+    let [nowMs, reads] = [0, 0];
+    const mounts = recentMounts({ now: () => nowMs } as Clock, () => {
+      [nowMs, reads] = [nowMs + readMs, reads + 1];
+      const paths = ['/opt', '/run', '/run/netns/a', '/run/ordinal/shm/a'];
+      return paths.map((path) => ({ path, options: [] }));
+    });
+    expect(mounts().map(({ path }) => path)).toEqual(['/opt', '/run']);
+    const readsAt = (ms: number) => ((nowMs = ms), mounts(), reads);
+    expect([readsAt(keptMs), readsAt(keptMs + 1)]).toEqual([1, 2]);
+  },
+);

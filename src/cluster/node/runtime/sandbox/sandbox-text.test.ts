@@ -21,7 +21,7 @@ test('formatFstab() escapes spaces and backslashes', () => {
   expect(formatFstab([entry])).toBe('/a\\040b /c\\134d\\011e none rbind 0 0\n');
 });
 
-test('lockedOptions() are those of the nearest mount', () => {
+test('lockedOptions() returns the options of the mount that contains the path', () => {
   const mounts = [
     { path: '/', options: ['rw', 'relatime'] },
     { path: '/home', options: ['rw', 'nosuid', 'nodev', 'relatime'] },
@@ -49,7 +49,7 @@ test('SS-901: hostsFile() has the short name without a subdomain, then host alia
   );
 });
 
-test('hostsFile() in the host’s network is that of the host, and knows the node', () => {
+test("hostsFile() with hostNetwork is the host's file plus an entry for the node", () => {
   const config = podConfig({ hostNetwork: true, fullyQualifiedName: undefined, hostname: 'node' });
   expect(hostsFile(config, '10.244.0.1', '127.0.0.1 localhost\n10.0.0.9 db\n')).toBe(
     '# Kubernetes-managed hosts file (host network).\n127.0.0.1 localhost\n10.0.0.9 db\n' +
@@ -61,14 +61,14 @@ test('resolvConf() of a pod with no DNS settings is empty', () => {
   expect(resolvConf({ nameservers: [], searches: [], options: [] })).toBe('');
 });
 
-test('resolvConf() keeps a line break in a setting from making a line of its own', () => {
+test('resolvConf() does not let a line break in a setting start a new line', () => {
   const options = ['ndots:5\nnameserver 192.0.2.1'];
   expect(resolvConf({ nameservers: ['10.96.0.10'], searches: [], options })).toBe(
     'nameserver 10.96.0.10\noptions ndots:5 nameserver 192.0.2.1\n',
   );
 });
 
-test('passwdFile() and groupFile() add only who is missing', () => {
+test('passwdFile() and groupFile() add only missing users and groups', () => {
   const user = { uid: 1000, gid: 2000, supplementalGroups: [0, 3000] };
   const passwd = 'root:x:0:0:root:/root:/bin/sh';
   expect(passwdFile(passwd, user)).toBe(`${passwd}\nu1000:x:1000:2000:container user:/:/bin/sh\n`);

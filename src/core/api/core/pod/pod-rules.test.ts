@@ -54,11 +54,11 @@ describe('defaults of pods', () => {
     ['app:1', 'IfNotPresent'],
     [`app@sha256:${'a'.repeat(64)}`, 'IfNotPresent'],
     ['Not An Image', 'IfNotPresent'],
-  ])('API-923: image %s is pulled %s', (image, policy) => {
+  ])('API-923: image %s defaults to the pull policy %s', (image, policy) => {
     expect(firstContainer({ image })?.imagePullPolicy).toBe(policy);
   });
 
-  test('API-923: requests are the limits unless given, in pods only', () => {
+  test('API-923: missing requests of a pod default to its limits', () => {
     const resources = { limits: { cpu: '1', memory: '64Mi' }, requests: { cpu: '250m' } };
     const { object } = made({ containers: [container({ resources })] });
     expect(object.spec?.containers[0]?.resources?.requests).toEqual({
@@ -130,7 +130,7 @@ describe('defaults of pods', () => {
     ]);
   });
 
-  test('API-923: with the host network ports are those of the host', () => {
+  test('API-923: with hostNetwork, hostPort defaults to containerPort', () => {
     const containers = [container({ ports: [{ containerPort: 80 }] })];
     const { object } = made({ hostNetwork: true, containers });
     expect(object.spec?.containers[0]?.ports?.[0]?.hostPort).toBe(80);
@@ -141,7 +141,7 @@ describe('defaults of pods', () => {
     expect(object.spec?.terminationGracePeriodSeconds).toBe(1);
   });
 
-  test('a gated pod says from the start why it waits', () => {
+  test('a pod with scheduling gates is created with a SchedulingGated condition', () => {
     const { object } = made({ schedulingGates: [{ name: 'g' }] });
     expect(object.status?.conditions).toMatchObject([
       { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated', lastTransitionTime: NOW },
@@ -169,7 +169,7 @@ describe('defaults of pods', () => {
 });
 
 describe('validation of containers', () => {
-  test('name and image are required; names are unique across sorts', () => {
+  test('name and image are required, and names must be unique across all container types', () => {
     expect(errorsOf({ containers: [{}] })).toEqual([
       `${C}.name: Required value`,
       `${C}.image: Required value`,
@@ -314,7 +314,7 @@ describe('volumes and mounts', () => {
     ]);
   });
 
-  test('projected volumes hold every file once', () => {
+  test('a projected volume is refused with duplicate paths or an invalid defaultMode', () => {
     const items = [{ key: 'k', path: 'f' }];
     const sources = [{ secret: { name: 's', items } }, { configMap: { name: 'c', items } }];
     expect(errorsOf(volume({ projected: { sources, defaultMode: 512 } }))).toEqual([
@@ -391,7 +391,7 @@ describe('the spec as a whole', () => {
       affinity({}),
       'Required value: must have at least one node selector term',
     ],
-  ])('%s', (field, spec, message) => {
+  ])('an invalid %s is refused', (field, spec, message) => {
     expect(errorsOf(spec)).toEqual([`spec.${field}: ${message}`]);
   });
 
@@ -401,7 +401,7 @@ describe('the spec as a whole', () => {
     ]);
   });
 
-  test('warnings: names that are no labels, hidden variables, duplicate ports', () => {
+  test('warns about names that are not DNS labels, shadowed environment variables and duplicate ports', () => {
     const env = [{ name: 'A' }, { name: 'A', value: 'x' }];
     const ports = [{ containerPort: 80 }, { containerPort: 80 }];
     const { warnings } = create<Pod>('pods', {

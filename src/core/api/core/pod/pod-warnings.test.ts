@@ -72,7 +72,7 @@ it.each<[JsonObject, string[]]>([
         '("fe80::1")',
     ],
   ],
-])('API-314: warnings about %j', (body, warnings) => {
+])('API-314: creating the pod %j returns the expected warnings', (body, warnings) => {
   expect(create('pods', body).warnings).toEqual(warnings);
 });
 
@@ -110,7 +110,7 @@ it.each<[JsonObject, string[]]>([
     podOf({ overhead: { cpu: '-1' } }),
     ['spec.overhead.limits[cpu]: Invalid value: "-1": must be greater than or equal to 0'],
   ],
-])('API-314: errors of %j', (body, errors) => {
+])('API-314: creating the pod %j returns the expected errors', (body, errors) => {
   expect(create('pods', body).errors).toEqual(errors);
 });
 
@@ -132,7 +132,7 @@ const statusOf = (status: PodStatus) =>
     subresource: 'status',
   });
 
-it('API-314: a status speaks of claims and resources that the pod has', () => {
+it('API-314: a pod status is refused if it names unknown resource claims or has invalid container statuses', () => {
   const named = { name: 'c', image: 'i', imageID: '', ready: true, restartCount: 0 };
   const resources = [
     { resourceID: 'r', health: 'X' },
@@ -162,7 +162,7 @@ it('API-314: a status speaks of claims and resources that the pod has', () => {
   ]);
 });
 
-it('API-314: addresses in odd forms are warned about', () => {
+it('API-314: IP addresses in non-canonical form cause a warning', () => {
   const ip = 'FE80::1';
   const form = `IPv6 address "${ip}" should be in RFC 5952 canonical format ("fe80::1")`;
   const { warnings } = statusOf({ podIPs: [{ ip }], hostIP: ip, hostIPs: [{ ip }] });

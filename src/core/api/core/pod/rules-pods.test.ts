@@ -38,7 +38,7 @@ describe('API-314: spec.os', () => {
     expect(errorsOf({ os: { name: 'windows' } })).toEqual([]);
   });
 
-  test('Windows options are not for Linux', () => {
+  test('windowsOptions are refused for a Linux pod', () => {
     const securityContext = { windowsOptions: { runAsUserName: 'me' } };
     const why = 'Forbidden: windows options cannot be set for a linux pod';
     const container = { name: 'c', image: 'i', securityContext };

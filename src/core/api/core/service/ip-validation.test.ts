@@ -19,11 +19,11 @@ describe('addresses', () => {
     ['1::2::3', false, false],
     ['::12345', false, false],
     ['', false, false],
-  ])('%s', (text, four, six) => {
+  ])("'%s' is classified as IPv4, IPv6 or invalid", (text, four, six) => {
     expect([isIpv4(text), isIpv6(text)]).toEqual([four, six]);
   });
 
-  test('strictness: no leading zeros, no mapped addresses, but what is stored passes', () => {
+  test('leading zeros and IPv4-mapped addresses are refused, unless the value is already stored', () => {
     expect(texts(validateIp('010.0.0.1', PATH))).toEqual(['must not have leading 0s']);
     expect(texts(validateIp('::ffff:1.2.3.4', PATH))).toEqual([
       'must not be an IPv4-mapped IPv6 address',
@@ -52,7 +52,7 @@ describe('addresses', () => {
     ['1:0:2:3:4:5:6:7', '1:0:2:3:4:5:6:7'],
     ['::', '::'],
     ['::ffff:1.2.3.4', '1.2.3.4'],
-  ])('the shortest form of %s', (text, expected) => {
+  ])('%s is converted to its canonical form', (text, expected) => {
     expect(canonicalIp(text)).toBe(expected);
   });
 
@@ -70,7 +70,7 @@ describe('ranges', () => {
     ['10.0.0.0/33', ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)']],
     ['10.0.0.1/8', ['must not have bits set beyond the prefix length']],
     ['10.0.0.0/08', ['must not have leading 0s in IP or prefix length']],
-  ])('%s', (text, messages) => {
+  ])('validating the CIDR %s gives the expected errors, if any', (text, messages) => {
     expect(texts(validateCidr(text, PATH))).toEqual(messages);
   });
 });

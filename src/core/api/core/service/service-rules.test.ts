@@ -31,7 +31,7 @@ describe('new services', () => {
     expect(object.spec?.clusterIPs).toEqual(['None']);
   });
 
-  test('API-923: an external name has neither addresses nor policies', () => {
+  test('API-923: an ExternalName Service gets no default ipFamilies or internalTrafficPolicy', () => {
     const { object, errors } = made({ type: 'ExternalName', externalName: 'a.b.', ports: [] });
     expect(errors).toEqual([]);
     expect(object.spec).not.toHaveProperty('ipFamilies');
@@ -95,7 +95,7 @@ describe('changed services', () => {
   const change = (edit: (spec: NonNullable<Service['spec']>) => void, spec?: JsonObject) =>
     update<Service>('services', service(allocated(spec)), (object) => edit(object.spec!));
 
-  test('addresses left out are kept', () => {
+  test('cluster IPs that an update omits are kept', () => {
     const { object, errors } = change((spec) => {
       for (const field of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const) {
         delete spec[field];
@@ -114,7 +114,7 @@ describe('changed services', () => {
     expect(object.spec).not.toHaveProperty('ipFamilies');
   });
 
-  test('addresses do not change', () => {
+  test('cluster IPs are immutable', () => {
     const { errors } = change((spec) => {
       spec.clusterIP = '10.0.0.2';
       spec.clusterIPs = ['10.0.0.2'];

@@ -21,13 +21,13 @@ describe('claims', () => {
     expect(object.status).toEqual({ phase: 'Pending' });
   });
 
-  test('a data source is set in both of its fields', () => {
+  test('a dataSource is copied to dataSourceRef', () => {
     const source = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 's' };
     const { object } = create<PersistentVolumeClaim>(CLAIMS, claim({ dataSource: source }));
     expect(object.spec).toMatchObject({ dataSource: source, dataSourceRef: source });
   });
 
-  test('a data source of an unknown kind is dropped, unless it comes as a reference', () => {
+  test('a dataSource of an unknown kind is dropped, but a dataSourceRef of that kind is kept', () => {
     const source = { apiGroup: 'a.b', kind: 'X', name: 's' };
     const dropped = create<PersistentVolumeClaim>(CLAIMS, claim({ dataSource: source }));
     expect(dropped.object.spec).not.toHaveProperty('dataSource');
@@ -69,7 +69,7 @@ describe('claims', () => {
     );
   });
 
-  test('SS-874, API-925: it shrinks only towards the capacity it has', () => {
+  test("SS-874, API-925: a PVC's request may be lowered only to a size above status.capacity", () => {
     const message =
       'spec.resources.requests.storage: Forbidden: field can not be less than status.capacity';
     expect(resize('1Gi', 'Bound')).toEqual([message]);
@@ -143,7 +143,7 @@ describe('volumes', () => {
     );
   });
 
-  test('a change of phase is given its time', () => {
+  test('a change of phase sets lastPhaseTransitionTime', () => {
     const { object } = update<PersistentVolume>(
       VOLUMES,
       volume(),

@@ -4,7 +4,7 @@ import { FileTree } from './file-tree.ts';
 
 const isWithin = (inner: string, outer: string) => `${inner}/`.startsWith(`${outer}/`);
 
-test('FileTree finds what a comparison with all files finds', () => {
+test('FileTree finds the same overlapping paths as a comparison of all pairs', () => {
   const path = fc.array(fc.constantFrom('a', 'b', ''), { minLength: 1, maxLength: 4 });
   const files = fc.array(path, { maxLength: 9 });
   fc.assert(
@@ -23,7 +23,7 @@ test('FileTree finds what a comparison with all files finds', () => {
   );
 });
 
-test('FileTree tells of a hundred overlaps, not of millions', () => {
+test('FileTree reports at most 100 overlapping paths', () => {
   const tree = new FileTree();
   let told = 0;
   for (let index = 0; index < 50_000; index += 1)

@@ -101,7 +101,7 @@ describe('updates', () => {
     expect(subject.owners).toEqual({ 'a Update': keys('.', 'y'), 'b Update': keys('x', 'z') });
   });
 
-  test('API-641: the time changes only with the fields', () => {
+  test("API-641: a manager's time is updated only when its write changes a field", () => {
     const subject = new Subject().update('a', { x: '1' }).update('b', { x: '1', y: '1' });
     const before = subject.object?.metadata.managedFields;
     subject.update('b', { x: '1', y: '1' });
@@ -111,7 +111,7 @@ describe('updates', () => {
     expect(subject.timeOf('b')).toBe('04');
   });
 
-  test('API-647: [] and [{}] forget all owners, until the next apply', () => {
+  test('API-647: setting managedFields to [] or [{}] clears all managers until the next apply', () => {
     for (const reset of [[], [{}]]) {
       const subject = new Subject().update('a', { x: '1' }).update('b', { x: '2' }, reset);
       expect(subject.object?.metadata.managedFields).toBeUndefined();
@@ -134,7 +134,7 @@ describe('updates', () => {
     expect(subject.owners).toEqual({ 'n Apply': keys('x') });
   });
 
-  test('API-645: entries of versions that nobody knows are forgotten', () => {
+  test('API-645: managedFields entries with an unknown apiVersion are dropped', () => {
     const subject = new Subject().update('a', { x: '1' });
     const [entry] = subject.object?.metadata.managedFields ?? [];
     const old = { ...entry, manager: 'old', apiVersion: 'v1beta1' };
@@ -200,7 +200,7 @@ describe('applies', () => {
     ]);
   });
 
-  test('API-650: kubectl takes over what it applied from the client side', () => {
+  test('API-650: a server-side apply by kubectl takes over the fields of its client-side apply', () => {
     const name = 'kubectl.kubernetes.io/last-applied-configuration';
     const last = '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"cm"},"data":{"x":"1"}}';
     const subject = new Subject();
@@ -256,7 +256,7 @@ describe('scale', () => {
   });
 });
 
-test('API-648: subresources own their part only', () => {
+test('API-648: a write to a subresource can own only the fields of that subresource', () => {
   const set = {
     'f:metadata': { 'f:labels': { 'f:a': {} }, 'f:ownerReferences': {} },
     'f:spec': {
@@ -287,7 +287,7 @@ test('API-648: subresources own their part only', () => {
   });
 });
 
-test('API-305: owners that differ in times only are the same', () => {
+test('API-305: managedFields that differ only in their times are equal', () => {
   const entry = { manager: 'a', operation: 'Update', apiVersion: 'v1', fieldsV1: keys('x') };
   expect(sameOwners([{ ...entry, time: '1' }], [{ ...entry, time: '2' }])).toBe(true);
   expect(sameOwners([entry], [{ ...entry, fieldsV1: keys('y') }])).toBe(false);

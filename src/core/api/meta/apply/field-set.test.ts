@@ -30,7 +30,7 @@ describe('field sets', () => {
     expect(fieldSetOf(ab)).toEqual({ 'f:a': { 'f:b': {} } });
   });
 
-  test('union, intersection and difference tell parents from children', () => {
+  test('union, intersection and difference treat a field and its children as separate members', () => {
     expect(union(fieldSetOf(a), fieldSetOf(abc, x))).toEqual(fieldSetOf(a, abc, x));
     expect(intersection(fieldSetOf(a, ab, x), fieldSetOf(ab, abc))).toEqual(fieldSetOf(ab));
     expect(difference(fieldSetOf(a, ab, x), fieldSetOf(ab))).toEqual(fieldSetOf(a, x));
@@ -44,14 +44,14 @@ describe('field sets', () => {
     expect(union(set, fieldSetOf(ab, x))).toBe(set);
   });
 
-  test('API-648: differenceBelow takes what is under a member, too', () => {
+  test('API-648: differenceBelow() also removes the fields below a removed member', () => {
     const set = fieldSetOf(a, ab, abc, x);
     expect(differenceBelow(set, fieldSetOf(a))).toEqual(fieldSetOf(x));
     expect(differenceBelow(set, fieldSetOf(abc))).toEqual(fieldSetOf(a, ab, x));
     expect(differenceBelow(set, fieldSetOf(ab))).toEqual(fieldSetOf(a, x));
   });
 
-  test('matching keeps the paths of a pattern and all below their ends', () => {
+  test("filtering by a pattern keeps the fields on the pattern's paths and below its leaves", () => {
     const item = ['f:l', 'k:{"n":1}'];
     const set = fieldSetOf([...item, 'f:r', 'f:cpu'], [...item, 'f:i'], item, x);
     const pattern = fieldSetOf([...item, 'f:r']);
@@ -77,7 +77,7 @@ describe('field sets', () => {
     ]);
   });
 
-  test('API-642: a set of the wire is brought into canonical form', () => {
+  test('API-642: a parsed fieldsV1 set is converted to canonical form', () => {
     const sent = {
       'f:b': { '.': {} },
       'f:a': { 'k:{ "z": 1, "a": "x" }': { '.': {}, 'f:q': {} }, 'v:"1"': {}, 'i:02': {} },
@@ -101,7 +101,7 @@ test('API-642: a set in canonical form is taken as it is', () => {
   expect([parseFieldSet(leaf), parseFieldSet(member)]).toEqual([{ 'f:b': {} }, { 'f:b': {} }]);
 });
 
-test('API-642: a map of very many members is built in time that grows with their number', () => {
+test('API-642: a set with 50,000 keys in one map is built without timing out', () => {
   const paths = Array.from({ length: 50_000 }, (_, index) => ['f:labels', `f:${index}`]);
   const set = fieldSetOf(...paths);
   expect(Object.keys(below(set, 'f:labels'))).toHaveLength(50_000);

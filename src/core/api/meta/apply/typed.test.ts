@@ -83,7 +83,7 @@ describe('compareTyped', () => {
     });
   });
 
-  test('names of members that every object inherits are ordinary keys', () => {
+  test('keys with the names of Object.prototype members are treated as ordinary keys', () => {
     const data = (text: string) => JSON.parse(text) as Json;
     const left = data('{"data":{"constructor":"1","__proto__":"1"}}');
     const right = data('{"data":{"toString":"1","__proto__":"2"}}');
@@ -94,7 +94,7 @@ describe('compareTyped', () => {
     });
   });
 
-  test('API-645: what a create sets is measured against the empty object', () => {
+  test('API-645: the fields that a create sets are found by comparing with the empty object', () => {
     const set = { ...emptyObject('StatefulSet'), spec: { serviceName: 's', replicas: 1 } };
     const { added, modified } = compareTyped(
       builtinSchema('StatefulSet'),
@@ -201,7 +201,7 @@ describe('validateTyped', () => {
     );
   });
 
-  test('quantities may be numbers, any value may be anything', () => {
+  test('accepts a number as a quantity, and any value where the schema is untyped', () => {
     const resources = { requests: { cpu: 1 } };
     expect(complaint(podOf({ containers: [container('a', { resources })] } as Json))).toBe('');
     expect(complaint({ a: [{ b: 1 }] }, anyValue)).toBe('');

@@ -130,7 +130,7 @@ describe('merge patches', () => {
     );
   });
 
-  it('API-603: the examples of RFC 7386', () => {
+  it('API-603: the examples of RFC 7386 give the specified results', () => {
     const examples: [Json, Json, Json][] = [
       [{ a: 'b' }, { a: 'c' }, { a: 'c' }],
       [{ a: 'b' }, { b: 'c' }, { a: 'b', b: 'c' }],
@@ -154,7 +154,7 @@ describe('merge patches', () => {
     }
   });
 
-  it('API-603: a patch made of two values turns one into the other', () => {
+  it('API-603: a merge patch that is created from two values turns the first into the second', () => {
     const json = fc.dictionary(
       fc.constantFrom('a', 'b', 'c', '__proto__'),
       fc.oneof(

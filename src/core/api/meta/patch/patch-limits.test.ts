@@ -12,7 +12,7 @@ const times = <T>(count: number, make: (index: number) => T) =>
 const large = { data: Object.fromEntries(times(20_000, (index) => [`k${index}`, 'v'])) };
 
 describe('API-112: JSON patches', () => {
-  it('copies add no more than a body could', () => {
+  it('copy operations are refused once they add more data than a request body may hold', () => {
     const double = times(40, () => ({ op: 'copy', from: '/l', path: '/l/-' }));
     const start = { op: 'add', path: '/l', value: ['x'.repeat(1_000)] };
     expect(applyJsonPatch({}, [start, ...double.slice(0, 8)])).toHaveProperty('l.length', 9);
@@ -73,7 +73,7 @@ describe('API-620: strategic merge patches grow with their lists', () => {
         { metadata: { '$deleteFromPrimitiveList/finalizers': texts(count, 'b') } },
       ],
     ],
-  ])('%s', (_, make) => {
+  ])('merging takes linear time for: %s', (_, make) => {
     expect(growth(4_000, { make, run: merge })).toBeLessThan(GROWTH_MAX);
   });
 });

@@ -161,7 +161,7 @@ describe('lists of objects', () => {
     ]);
   });
 
-  it('API-624: two ports of one number share a key: the first is merged', () => {
+  it('API-624: if two ports have the same number, the patch is merged into the first', () => {
     const renamed = { containerPort: 53, protocol: 'UDP', name: 'renamed' };
     expect(names(container({ ports: [renamed] })['ports'])).toEqual(['http', 'renamed', 'dns-t']);
     expect(
@@ -231,7 +231,7 @@ describe('lists of scalars (recorded)', () => {
   const finalizers = (patch: JsonObject) =>
     (patched({ metadata: patch }, original, 'ConfigMap')['metadata'] as JsonObject)['finalizers'];
 
-  it('API-622: sets unite, the patch first; $deleteFromPrimitiveList takes out', () => {
+  it("API-622: lists are merged as sets with the patch's items first, and $deleteFromPrimitiveList removes items", () => {
     expect(finalizers({ finalizers: ['e/d', 'e/a'] })).toEqual(['e/d', 'e/a', 'e/b', 'e/c']);
     expect(finalizers({ '$deleteFromPrimitiveList/finalizers': ['e/b'] })).toEqual(['e/a', 'e/c']);
     expect(
@@ -301,18 +301,21 @@ describe('mistakes', () => {
       400,
       'json: cannot unmarshal array into Go value of type map[string]interface {}',
     ],
-  ])('API-621/622/624: %s', (_, act, code, message) => {
-    const found = failure(act);
-    expect(found.code).toBe(code);
-    expect(found.message).toContain(message);
-    expect(found.reason).toBe(code === 500 ? '' : 'BadRequest');
-  });
+  ])(
+    'API-621/622/624: an invalid patch is refused with the expected status code and message: %s',
+    (_, act, code, message) => {
+      const found = failure(act);
+      expect(found.code).toBe(code);
+      expect(found.message).toContain(message);
+      expect(found.reason).toBe(code === 500 ? '' : 'BadRequest');
+    },
+  );
 
   it('API-606: unknown members pass through, for decoding to report', () => {
     expect(patched({ spec: { colour: 'red' } })['spec']).toMatchObject({ colour: 'red' });
   });
 
-  it('shares what the patch does not touch', () => {
+  it('the result shares unpatched parts with the original object', () => {
     const result = patched({ metadata: { labels: { a: 'b' } } });
     expect(result['spec']).toBe(web['spec']);
     expect(result).not.toBe(web);

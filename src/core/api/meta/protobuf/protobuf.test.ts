@@ -45,7 +45,7 @@ describe('reading protobuf bodies', () => {
     expect(() => openEnvelope(Buffer.alloc(0))).toThrow('empty data');
   });
 
-  it('API-1207, API-1208: what kubectl sends is what its JSON would be', () => {
+  it('API-1207, API-1208: a protobuf body from kubectl decodes to the same object as its JSON form', () => {
     expect(decode(recorded.deployment)).toMatchObject({
       metadata: { name: 'web', labels: { app: 'web' } },
       spec: {
@@ -73,13 +73,13 @@ describe('reading protobuf bodies', () => {
     expect(decode(recorded.configMap).binaryData).toEqual({ 'bin.dat': 'AAH/' });
   });
 
-  it('API-1207: messages that JSON shows in place are flattened', () => {
+  it('API-1207: embedded messages that are inline in JSON are flattened', () => {
     const emptyDir = field(2, field(2, ''));
     const volume = Buffer.concat([field(1, 'data'), emptyDir]);
     expect(readMessage('Volume', volume)).toEqual({ name: 'data', emptyDir: {} });
   });
 
-  it('API-1207: times, quantities and maps', () => {
+  it('API-1207: times, quantities and maps are decoded to their JSON forms', () => {
     const time = Buffer.from([0x08, 0x80, 0xb8, 0xf8, 0xe6, 0x05]);
     expect(readMessage('Condition', field(4, time))).toEqual({
       lastTransitionTime: '2019-05-17T02:27:12Z',
@@ -93,13 +93,13 @@ describe('reading protobuf bodies', () => {
     expect(Object.keys(proto.labels as object)).toEqual(['__proto__']);
   });
 
-  it('API-1207: any value travels as JSON text', () => {
+  it('API-1207: a RawExtension field is decoded from embedded JSON text', () => {
     const data = field(2, field(1, '{"spec":1}'));
     expect(readMessage('ControllerRevision', data)).toEqual({ data: { spec: 1 } });
     expect(() => readMessage('ControllerRevision', field(2, field(1, '{')))).toThrow(ProtobufError);
   });
 
-  it('API-1207: a status subresource is a message without fields', () => {
+  it('API-1207: an empty status subresource message decodes to an empty object', () => {
     expect(readMessage('CustomResourceSubresources', field(1, ''))).toEqual({ status: {} });
   });
 
@@ -108,7 +108,7 @@ describe('reading protobuf bodies', () => {
     expect(readMessage('ConfigMap', bytes)).toEqual({ data: { a: '' } });
   });
 
-  it('API-1210: packed numbers are numbers too', () => {
+  it('API-1210: packed repeated numbers are decoded', () => {
     const packed = field(4, Buffer.from([1, 0x80, 1]));
     expect(readMessage('PodSecurityContext', packed)).toEqual({ supplementalGroups: [1, 128] });
   });
@@ -160,7 +160,7 @@ describe('damaged bodies', () => {
     expect(() => readMessage('JSONSchemaProps', bytes)).toThrow('exceeded max depth');
   });
 
-  it('mutated bodies are read or refused, never more', () => {
+  it('randomly mutated bodies are either decoded or refused, without any other error', () => {
     const mutation = fc.tuple(fc.nat(10_000), fc.nat(255), fc.nat(3));
     const property = fc.property(
       fc.constantFrom(...bodies),

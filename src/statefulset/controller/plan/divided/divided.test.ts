@@ -34,7 +34,7 @@ describe('OS-700: what is refused', () => {
       { clusters: whole, updateStrategy: { rollingUpdate: { maxSurge: 1 } } },
       /maxSurge: Forbidden/,
     ],
-  ])('%j', (spec, fault) => {
+  ])('the spec %j is refused', (spec, fault) => {
     expect(clusterFaults(setOf(spec))).toEqual([expect.stringMatching(fault)]);
   });
 
@@ -43,10 +43,10 @@ describe('OS-700: what is refused', () => {
     { clusters: [...clustersOf('0-1', '3-5'), { context: 'c' }], ordinals: { removed: [2] } },
     { clusters: clustersOf(7, '8-11'), ordinals: { start: 7 } },
     { fencing: {} },
-  ])('but not %j', (spec) => expect(clusterFaults(setOf(spec))).toEqual([]));
+  ])('the spec %j is accepted', (spec) => expect(clusterFaults(setOf(spec))).toEqual([]));
 });
 
-test('OS-709: the budgets together ask for the quorum, and nobody may go without a spare one', () => {
+test('OS-709: the PDBs of all clusters together protect the quorum, and allow no eviction without a spare member', () => {
   for (let all = 0; all < 4 ** 4; all++) {
     const [a = 0, b = 0, c = 0, less = 0] = [0, 2, 4, 6].map((bits) => (all >> bits) & 3);
     const ready = new Map(Object.entries({ a, b, c }));
@@ -91,16 +91,19 @@ test.each<[string[], string, Record<string, Unreachable>, string[]]>([
   [['0-1', '2-3', '4'], 'c', { b: LOST }, []],
   [['0-2', '3-4'], 'a', { b: { ...LOST, forMs: 59_999 } }, []],
   [['0-2', '3-4'], 'a', { b: { ...LOST, cause: 'Refuses' } }, []],
-])('OS-707: of %j, %s without %j fences %j', (ranges, self, silent, fenced) => {
-  const division = divisionOf(...ranges);
-  const set = setOf(
-    { clusters: division.clusters, hooks: { fence: { command: ['f'] } } },
-    division,
-  );
-  expect(dueFences(observationOf(self, set, silent), division)).toEqual(fenced);
-});
+])(
+  'OS-707: with the ordinal ranges %j, cluster %s, which cannot reach %j, fences %j',
+  (ranges, self, silent, fenced) => {
+    const division = divisionOf(...ranges);
+    const set = setOf(
+      { clusters: division.clusters, hooks: { fence: { command: ['f'] } } },
+      division,
+    );
+    expect(dueFences(observationOf(self, set, silent), division)).toEqual(fenced);
+  },
+);
 
-test('OS-706: a copy takes over only when every other cluster answers or is fenced', () => {
+test('OS-706: a copy of the set becomes the home only when every other cluster is reachable or fenced', () => {
   const division = divisionOf('0-1', '2-3', '4');
   const roleWith = (fenced: string, silent: Record<string, Unreachable>) => {
     const clusters = division.clusters.map((one) => ({

@@ -47,7 +47,7 @@ it('OS-601: members are replaced when fencing is switched on or changed', () => 
   expect(texts(set, pods, { options })).toEqual(['delete web-2 (update)']);
 });
 
-it('OS-601: it needs an image for the guard', () => {
+it('OS-601: fencing is refused if no guard image is configured', () => {
   expect(guardFaults(buildFenced(), DEFAULT_OPTIONS)[0]).toMatch('--guard-image');
   expect(guardFaults(buildFenced(), options)).toEqual([]);
   expect(guardFaults(buildSet(), DEFAULT_OPTIONS)).toEqual([]);
@@ -90,7 +90,7 @@ describe('OS-606: the user of the guard', () => {
     expect(guardIn(podWith(1000, 1000, 999))?.securityContext?.capabilities?.add).toEqual(['KILL']);
   });
 
-  it('decides whether a pod stops by itself; injected sidecars do not count', () => {
+  it('determines whether the pod counts as self-fencing, ignoring injected sidecars', () => {
     const pod = podWith(1000, undefined, 999);
     expect(fencedSecondsOf(pod)).toBe(20);
     // As earlier versions built it.

@@ -165,7 +165,7 @@ test('OS-329: between any two writes, each pod has one PDB and evictions leave t
   expect(explore(START)).toEqual({ isLowered: true });
 });
 
-test('OS-329: the same holds from the PDBs of version 0.1.0, which name the leader', () => {
+test('OS-329: evictions also leave the quorum when starting from the PDBs of version 0.1.0, which name the leader', () => {
   const others = { key: POD_NAME_LABEL, operator: 'NotIn', values: ['web-0'] };
   const members = {
     spec: { minAvailable: 1, selector: { ...selector, matchExpressions: [others] } },
@@ -176,7 +176,7 @@ test('OS-329: the same holds from the PDBs of version 0.1.0, which name the lead
   expect(explore({ ...START, members, leader, wanted: 0 })).toEqual({ isLowered: true });
 });
 
-test('the search finds the lost quorum if the label moves while the PDB is lowered', () => {
+test('the state search detects a faulty planner that lowers the PDB while the leader label moves', () => {
   const neverRaises: Planner = (seen, wanted) =>
     budgetWrites(seen, wanted).map((write) =>
       write.type === 'members' && write.spec?.selector?.matchExpressions

@@ -51,7 +51,7 @@ function leaderless(set: AnySet, pods: Pod[], { forMs = 30_000, claims = CLAIMS 
 }
 
 describe('OS-321: the PVCs of a member that is removed', () => {
-  it('are not given to its pod, which might still be elected', () => {
+  it('do not get its pod as their owner, because that pod might still be elected', () => {
     const set = buildDatabase([]);
     const decided = led(set, [leading(buildMember(set, 0)), buildMember(set, 3)]);
     expect(actionTexts(decided)).toEqual(['delete web-3 (condemned)']);
@@ -127,12 +127,12 @@ describe('OS-321: a departing member whose pod somebody else deleted', () => {
     ['is offline', { replicas: 4, ordinals: { offline: ['1-3'] } }, 0],
     ['is removed', { ordinals: { removed: [3] } }, 0],
     ['is below the start', { ordinals: { start: 5 } }, 5],
-  ])('comes back alone if its ordinal %s', (_, spec, running) => {
+  ])('is recreated without any other member if its ordinal %s', (_, spec, running) => {
     const set = buildDatabase([WEB_3], spec);
     expect(actionTexts(leaderless(set, [buildMember(set, running)]))).toEqual(['create web-3']);
   });
 
-  it('is given up when the user deletes its PVC', () => {
+  it('is no longer recreated once the user deletes its PVC', () => {
     const set = buildDatabase([WEB_3]);
     const decided = leaderless(set, [buildMember(set, 0)], { claims: CLAIMS.slice(0, 1) });
     expect(actionTexts(decided)).toEqual([]);
@@ -141,7 +141,7 @@ describe('OS-321: a departing member whose pod somebody else deleted', () => {
 });
 
 describe('OS-326: the record of departing members', () => {
-  it('has an extra member before its pod is created', () => {
+  it('includes a surge member before its pod is created', () => {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } };
     const set = buildDatabase([], { updateStrategy });
     const decided = led(set, [leading(buildMember(set, 0, { revision: 'web-old' }))]);

@@ -75,7 +75,7 @@ describe('OS-307: whenScaled: Delete', () => {
     }
   });
 
-  it('is taken off a PVC that an earlier version gave to a leaving pod', () => {
+  it('removes the pod owner reference that an earlier version put on the PVC of a leaving pod', () => {
     const pod = marked(setOf(), BEGUN);
     const ownerReferences = [ownerPod('web-2', pod.metadata.uid ?? '')];
     const claims = CLAIMS.with(2, storedClaim('data-web-2', { ownerReferences }));
@@ -86,7 +86,7 @@ describe('OS-307: whenScaled: Delete', () => {
 describe('OS-308: a member that is wanted again', () => {
   const set = setOf();
 
-  it('is recorded before its hook begins', () => {
+  it('is listed in status.leavingMembers before its leave hook starts', () => {
     const smaller = setOf({ replicas: 2 });
     expect(planOf(smaller, marked(smaller, {})).status.leavingMembers).toBe('2');
   });
@@ -121,7 +121,7 @@ describe('OS-308: a member that is wanted again', () => {
     expect(decided.status.leavingMembers).toBeUndefined();
   });
 
-  it('stays when the user cancels, but only while the spec asks for it', () => {
+  it('stops leaving when the user cancels the leave, but only if the spec still includes it', () => {
     const cancelled = { ...BEGUN, [CANCEL_LEAVE]: 'true' };
     const decided = planOf(setOf({}, '2'), marked(set, cancelled));
     expect([actionTexts(decided), decided.status.leavingMembers]).toEqual([
@@ -172,7 +172,7 @@ describe('OS-307: a removed member that has not left', () => {
     metadata: { ...set.metadata, annotations: { 'apps.ordinal.dev/skip-leave': value } },
   });
 
-  it('is started again, and its pod is left to start', () => {
+  it('gets a new pod, which is not deleted while it is starting', () => {
     expect(actionTexts(planOf(set))).toEqual(['create web-2']);
     expect(actionTexts(planOf(set, marked(set, {}, 'pending')))).toEqual([]);
   });

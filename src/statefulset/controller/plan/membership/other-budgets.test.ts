@@ -34,7 +34,7 @@ function updates(budgets: PodDisruptionBudget[], states = READY): string[] {
   );
 }
 
-it('OS-333: the set has no budget beside one that selects its members, even before they exist', () => {
+it('OS-333: the set creates no PDB if another PDB selects its members, even before they exist', () => {
   const ofOthers = budgetOf({ selector: { matchLabels: { app: 'api' } } });
   for (const pods of [[], members(set, READY)]) {
     expect(decide(set, pods, { budgets: [budgetOf({})] }).minAvailable).toBeUndefined();
@@ -42,19 +42,19 @@ it('OS-333: the set has no budget beside one that selects its members, even befo
   }
 });
 
-it('OS-333: a rollout keeps the quorum, whatever the other budget allows', () => {
+it('OS-333: a rollout keeps the quorum, whatever a third-party PDB allows', () => {
   const weak = budgetOf({ maxUnavailable: 3 }, { disruptionsAllowed: 3 });
   expect(updates([weak])).toEqual(['evict web-2']);
   expect(updates([weak], ['ready', 'ready', 'terminating'])).toEqual([]);
 });
 
-it('OS-333: it counts an eviction that the budget has granted and that no pod shows yet', () => {
+it('OS-333: a rollout waits for an eviction that the PDB has granted but that no pod shows yet', () => {
   const disruptedPods = { 'web-0': '2026-01-01T00:00:00Z' };
   expect(updates([budgetOf({}, { disruptionsAllowed: 0, disruptedPods })])).toEqual([]);
   expect(updates([budgetOf({}, { disruptionsAllowed: 0, currentHealthy: 2 })])).toEqual([]);
 });
 
-it('OS-333: it does not hang where evictions are refused', () => {
+it('OS-333: a rollout deletes the pod directly if third-party PDBs would never allow its eviction', () => {
   expect(updates([budgetOf({ maxUnavailable: 0 }, { disruptionsAllowed: 0 })])).toEqual([
     'delete web-2',
   ]);
@@ -84,7 +84,7 @@ it.each([
   expect(report?.message).toContain(text);
 });
 
-it('OS-333: of two sets with one selector, only the second by name gives way', () => {
+it('OS-333: of two sets with the same selector, only the second by name gives up its PDB', () => {
   const madeFor = (name: string) => {
     const budget = budgetOf({}, {}, name);
     return { ...budget, metadata: { name, annotations: { [BUDGET_SET_ANNOTATION]: name } } };

@@ -49,7 +49,7 @@ describe('OS-310: the PDB of an idle set', () => {
     ['Majority', [0, 1, 2, 3, 3]],
     [2, [2, 2, 2, 2, 2]],
     ['50%', [1, 1, 2, 2, 3]],
-  ])('%s of 1 to 5 members: %j', (minAvailable, wanted) => {
+  ])('minAvailable %s gives these PDB values for 1 to 5 members: %j', (minAvailable, wanted) => {
     const found = wanted.map((_, index) => {
       const set = buildOrdinalSet({ minAvailable, replicas: index + 1 });
       return decide(set, same(set, index + 1)).minAvailable;
@@ -66,7 +66,7 @@ describe('OS-310: the PDB of an idle set', () => {
 });
 
 describe('OS-311: a ready member is evicted, and only when enough others are ready', () => {
-  it('an update waits until there is a budget', () => {
+  it('an update waits until the PDB exists', () => {
     const set = buildOrdinalSet({});
     const pods = members(set, ['ready', 'ready', 'ready'], 'web-old');
     expect(inTurn(set, pods)).toEqual({ before: [], asked: 2, after: ['evict web-2 (update)'] });
@@ -75,7 +75,7 @@ describe('OS-311: a ready member is evicted, and only when enough others are rea
     );
   });
 
-  it('it waits while a member below is not ready', () => {
+  it('an update waits while a member with a lower ordinal is not ready', () => {
     const set = buildOrdinalSet({ ...parallel });
     const broken = [
       buildMember(set, 0, { state: 'unready' }),

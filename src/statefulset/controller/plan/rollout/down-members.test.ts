@@ -57,14 +57,14 @@ describe.each(['Parallel', 'OrderedReady'])('%s', (podManagementPolicy) => {
   const after = (...moments: string[]) => lastActions({ podManagementPolicy }, ...moments);
 
   it.each(['crashing', 'starting', 'unready', 'flapping'])(
-    'OS-302: no member that has worked is updated beside one that is %s',
+    'OS-302: a member that has been healthy is not updated while an updated member is %s',
     (state) => {
       expect(after(HEALTHY, `old crashing, old unready, new ${state}`)).toEqual([]);
       expect(after(HEALTHY, `old ready, old ready, new ${state}`)).toEqual([]);
     },
   );
 
-  it('OS-302: a correction goes to one member, and to the others when it runs there', () => {
+  it('OS-302: if all members crash, a new revision is tried on one member, and on the others once it runs', () => {
     const down = 'old crashing, old crashing, old crashing';
     expect(after(down)).toEqual(['delete web-2 (update)']);
     expect(after(down, 'old crashing, old crashing, -')).toEqual(['web-2 at web-new']);
@@ -77,13 +77,13 @@ describe.each(['Parallel', 'OrderedReady'])('%s', (podManagementPolicy) => {
     }
   });
 
-  it('OS-302: one member without a node does not hold a correction up, but two do', () => {
+  it('OS-302: one unscheduled updated member does not block the update of crashing members, but two do', () => {
     expect(after('old crashing, old crashing, new unscheduled')).toEqual(['delete web-1 (update)']);
     expect(after('old crashing, new unscheduled, new unscheduled')).toEqual([]);
     expect(after(HEALTHY, 'old crashing, old unready, new unscheduled')).toEqual([]);
   });
 
-  it('OS-302: the member of an earlier failed rollout tries the next revision', () => {
+  it('OS-302: the member that crashes from an earlier failed rollout is the first to get the next revision', () => {
     expect(after('old unready, middle crashing, old unready')).toEqual(['delete web-1 (update)']);
   });
 
@@ -93,14 +93,14 @@ describe.each(['Parallel', 'OrderedReady'])('%s', (podManagementPolicy) => {
     expect(after(before, '-, old ready, new ready')).toEqual(['web-0 at web-new']);
   });
 
-  it('OS-335: a failing revision in a lower member does not keep a lost pod away', () => {
+  it('OS-335: a lost pod is recreated at its old revision while a lower member crashes at the new one', () => {
     expect(after('new crashing, old ready, old ready', 'new crashing, old unready, -')).toEqual([
       'web-2 at web-old',
     ]);
   });
 });
 
-it('OS-334: the status knows the revisions when all pods are lost', () => {
+it('OS-334: if all pods are lost, each is recreated at the revision that the status recorded', () => {
   expect(lastActions({}, 'old ready, old ready, new crashing', '-, -, -')).toEqual([
     'web-0 at web-old',
     'web-1 at web-old',

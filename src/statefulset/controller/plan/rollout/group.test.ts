@@ -55,12 +55,12 @@ describe('OS-319: sets of one rollout group', () => {
     expect(turnOf(zone('b'), zone('a', because('Held')))).toMatchObject(goes);
   });
 
-  it('or in the order that they name', () => {
+  it('are updated in the order that they specify, if any', () => {
     expect(turnOf(zone('b', {}, 1), zone('a', {}, 2))).toMatchObject(goes);
     expect(turnOf(zone('b', {}, 1), zone('c'))).toMatchObject({ does: [], reason: 'Waiting' });
   });
 
-  it('wait while members of another one are missing, or its controller has not looked', () => {
+  it('wait while another set lacks available members, or its latest generation is not yet observed', () => {
     const missing = zone('c', { ...updated, availableReplicas: 2 });
     expect(turnOf(zone('b'), missing)).toEqual(waits('c status.availableReplicas = 3'));
     const unseen = zone('c', { ...updated, observedGeneration: GENERATION - 1 });
@@ -72,13 +72,13 @@ describe('OS-319: sets of one rollout group', () => {
     expect(turnOf(zone('b'), zone('c', because('Waiting')))).toMatchObject(goes);
   });
 
-  it('wait for one whose update has failed or was undone', () => {
+  it('wait for an earlier set whose update has failed or was undone', () => {
     const undone = { failedRevision: 'new', currentRevision: 'old', updateRevision: 'old' };
     expect(turnOf(zone('b'), zone('a', undone))).toMatchObject({ does: [], reason: 'Waiting' });
     expect(turnOf(zone('b'), zone('c', undone))).toMatchObject(goes);
   });
 
-  it('repair their own members meanwhile, and the deadline keeps running for these', () => {
+  it('replace their own broken members while they wait, and the progress deadline applies to those', () => {
     const b = zone('b');
     const broken = members(b, ['ready', 'ready', 'unready'], 'web-old');
     const decided = decide(b, broken, { group: [zone('a')] });

@@ -62,7 +62,7 @@ describe('plan(): Recreate', () => {
     ]);
   });
 
-  it('SS-497, SS-424: then pods come at the update revision, in the order of the policy', () => {
+  it('SS-497, SS-424: once the old pods are gone, new ones are created at the update revision in policy order', () => {
     const ordered = decide(buildSet(recreate), []);
     expect(actionTexts(ordered)).toEqual(['create web-0']);
     expect(ordered.stages[0]?.tasks[0]?.actions[0]).toMatchObject({
@@ -83,7 +83,7 @@ describe('plan(): Recreate', () => {
     expect(decided.status.conditions).toBeUndefined();
   });
 
-  it('SS-499, SS-660: the condition while it is in progress, and at the end', () => {
+  it('SS-499, SS-660: the Progressing condition reports RecreateInProgress, and then the completion', () => {
     const set = buildSet(recreate);
     const begun = decide(set, members(set, ['ready', 'ready', 'ready'])).status;
     expect(begun.conditions).toEqual([

@@ -158,7 +158,7 @@ describe('OS-317: a member is replaced instead of resized', () => {
     expect(textsOn(setWith(LARGE), SMALL, change)).toEqual(REPLACED);
   });
 
-  it('when its node does not tell what it has seen', () => {
+  it('when its kubelet does not report status.observedGeneration', () => {
     const silent = ({ status, ...pod }: Pod): Pod => {
       const { observedGeneration: _, ...rest } = status ?? {};
       return { ...pod, status: rest };

@@ -97,7 +97,7 @@ describe('claims of a new pod', () => {
 describe('claims of a pod that exists', () => {
   const one = buildSetWithClaims({ replicas: 1 });
 
-  it('SS-212, SS-309: missing claims of a pending pod are made', () => {
+  it('SS-212, SS-309: missing PVCs of a pending pod are created', () => {
     const decided = decide(one, members(one, ['pending']));
     expect(actionTexts(decided)).toEqual(['repair-claims web-0']);
     expect(createdClaims(decided)).toEqual(['data-web-0']);
@@ -119,7 +119,7 @@ describe('claims of a pod that exists', () => {
     expect(texts(one, members(one, ['unready']))).toEqual([]);
   });
 
-  it('SS-213, SS-215: without the claim volumes a pod is rewritten, and its claims are made', () => {
+  it('SS-213, SS-215: a pod that lacks its PVC volumes is updated to have them, and its PVCs are created', () => {
     const pods = members(one, ['ready']);
     Object.assign(pods[0]?.spec ?? {}, { volumes: [{ name: 'tmp', emptyDir: {} }] });
     const decided = decide(one, pods);
@@ -130,7 +130,7 @@ describe('claims of a pod that exists', () => {
     ]);
   });
 
-  it('SS-215: storage matches when each template has its claim', () => {
+  it('SS-215: storageMatches() is true only if the pod has the right PVC for each claim template', () => {
     const pod = buildMember(one, 0);
     expect(storageMatches(one, pod, 0)).toBe(true);
     expect(storageMatches(one, pod, 1)).toBe(false);
@@ -281,7 +281,7 @@ describe('owners of claims', () => {
     expect(claimWithPolicy(set, claim, pod).metadata.ownerReferences).toEqual([other]);
   });
 
-  it('SS-266: the plan names claims with another controller', () => {
+  it('SS-266: the plan reports PVCs that have another controller', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const other = { ...ownerPod('x', 'x'), kind: 'Thing' };
     const shared = storedClaim('data-web-0', { ownerReferences: [other, ownerSet(set)] });
@@ -289,7 +289,7 @@ describe('owners of claims', () => {
     expect(action).toMatchObject({ claims: { conflicting: ['data-web-0'] } });
   });
 
-  it('SS-268: a weak reference of ours is rewritten beside third-party ones', () => {
+  it('SS-268: an owner reference without controller: true is rewritten, and third-party references are kept', () => {
     const set = setWithPolicy('Retain', 'Delete');
     const friends = [
       { apiVersion: 'v1', kind: 'Pod', name: 'another', uid: 'a' },
@@ -305,7 +305,7 @@ describe('owners of claims', () => {
     ]);
   });
 
-  it('SS-269: all of our references go, one comes, others keep their order', () => {
+  it('SS-269: references to the set and pod are replaced by a single one, and other owners keep their order', () => {
     const set = setWithPolicy('Delete', 'Delete');
     const friend = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid: name });
     const ownerReferences = [
@@ -326,15 +326,18 @@ describe('owners of claims', () => {
   it.each([
     { whenScaled: 'Other', whenDeleted: 'Delete' },
     { whenScaled: 'Delete', whenDeleted: 'Other' },
-  ])('SS-270: one unknown value makes both Retain: %j', (persistentVolumeClaimRetentionPolicy) => {
-    const set = buildSetWithClaims({ replicas: 1, persistentVolumeClaimRetentionPolicy });
-    const claim = claimsIn([
-      storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] }),
-      storedClaim('data-web-1', { ownerReferences: [ownerPod('web-1', 'uid-1')] }),
-    ]);
-    const decided = decide(set, members(set, ['ready', 'ready']), { claim });
-    expect(claimOwners(decided)).toEqual({ 'data-web-0': [], 'data-web-1': [] });
-  });
+  ])(
+    'SS-270: one unknown policy value makes both whenScaled and whenDeleted Retain: %j',
+    (persistentVolumeClaimRetentionPolicy) => {
+      const set = buildSetWithClaims({ replicas: 1, persistentVolumeClaimRetentionPolicy });
+      const claim = claimsIn([
+        storedClaim('data-web-0', { ownerReferences: [ownerSet(set)] }),
+        storedClaim('data-web-1', { ownerReferences: [ownerPod('web-1', 'uid-1')] }),
+      ]);
+      const decided = decide(set, members(set, ['ready', 'ready']), { claim });
+      expect(claimOwners(decided)).toEqual({ 'data-web-0': [], 'data-web-1': [] });
+    },
+  );
 
   it("SS-271: without a retention policy, the set's owner reference is removed from a PVC", () => {
     const set = buildSetWithClaims({ replicas: 1 });

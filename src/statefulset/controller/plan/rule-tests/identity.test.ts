@@ -63,7 +63,7 @@ describe('a new pod', () => {
     ]);
   });
 
-  it('SS-110: generateName is the set with a dash, without it where that is no prefix', () => {
+  it("SS-110: has the set's name plus a dash as generateName, without the dash if that would be too long", () => {
     const generated = (name: string) => {
       const set = buildSet();
       set.metadata.name = name;
@@ -95,7 +95,7 @@ describe('names of pods', () => {
     expect(parsePodName(name)).toEqual({ parent, ordinal });
   });
 
-  it('SS-115: an ordinal has 31 bits', () => {
+  it('SS-115: an ordinal must fit into a signed 32-bit integer', () => {
     expect(parsePodName('web-2147483647').ordinal).toBe(2147483647);
     expect(parsePodName('web-2147483648').ordinal).toBe(-1);
     expect(parsePodName('web-99999999999999999999').ordinal).toBe(-1);
@@ -122,7 +122,7 @@ describe('identity', () => {
     return identityMatches(set, pod);
   };
 
-  it('SS-117: is name, namespace and pod-name label', () => {
+  it("SS-117: matches only if the pod's name, namespace and pod-name label are right", () => {
     expect(changed(() => {})).toBe(true);
     expect(changed((pod) => (pod.metadata.name = 'other-1'))).toBe(false);
     expect(changed((pod) => (pod.metadata.namespace = 'elsewhere'))).toBe(false);
@@ -134,7 +134,7 @@ describe('identity', () => {
     expect(changed(padded)).toBe(false);
   });
 
-  it('SS-117: is not pod-index label, hostname or subdomain', () => {
+  it('SS-117: does not depend on the pod-index label, hostname or subdomain', () => {
     expect(changed((pod) => delete pod.metadata.labels?.[POD_INDEX])).toBe(true);
     expect(changed((pod) => Object.assign(pod.spec ?? {}, { hostname: 'x' }))).toBe(true);
     expect(changed((pod) => Object.assign(pod.spec ?? {}, { subdomain: 'x' }))).toBe(true);
@@ -168,7 +168,7 @@ describe('identity', () => {
     expect(volumes).toHaveLength(2);
   });
 
-  it('SS-119: a missing pod-index label alone is left, until the pod is recreated', () => {
+  it('SS-119: is not repaired if only the pod-index label is missing, until the pod is recreated', () => {
     const one = buildSet({ replicas: 1 });
     const pods = members(one, ['ready']);
     delete pods[0]?.metadata.labels?.[POD_INDEX];

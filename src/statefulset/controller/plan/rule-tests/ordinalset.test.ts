@@ -26,7 +26,7 @@ describe('members', () => {
     return Array.from({ length: count }, (_, index) => ordinalAt(index));
   };
 
-  it('OS-201: a removed ordinal has no member, and another one comes for it', () => {
+  it('OS-201: a removed ordinal is skipped, and the next free ordinal is used instead', () => {
     const ordinals = { removed: [1] };
     expect(ordinalsOf({ ordinals })).toEqual([0, 2, 3]);
     const set = buildOrdinalSet({ ordinals });
@@ -255,7 +255,7 @@ describe('hooks', () => {
     expect(texts(set, [joined, buildMember(set, 1, { state: 'pending' })])).toEqual([]);
   });
 
-  it('OS-314: a member that has left is no longer one; a restarting or offline member still is', () => {
+  it('OS-314: a member that has left is no longer recorded as joined, but a restarting or offline member is', () => {
     const hooksOfAll = { join: { command: ['join'] }, leave: { command: ['leave'] } };
     const ordinals = { offline: [1] };
     const set = buildOrdinalSet({ hooks: hooksOfAll, replicas: 3, ordinals });

@@ -24,7 +24,7 @@ const rollingWith = (rollingUpdate?: object): Partial<StatefulSet['spec']> => ({
 const REVISION = 'controller-revision-hash';
 
 describe('rollouts', () => {
-  it('SS-1001: a broken pod stops the rollout, also back to what worked', () => {
+  it('SS-1001: a broken pod stops the rollout, even after the template is reverted', () => {
     const set = buildSet();
     const pods = [
       ...members(set, ['ready', 'ready'], 'web-old'),
@@ -37,7 +37,7 @@ describe('rollouts', () => {
     expect(pod?.metadata.labels?.[REVISION]).toBe('web-old');
   });
 
-  it('SS-1002: with a block the partition decides on new pods, without one the status', () => {
+  it("SS-1002: a new pod's revision follows the partition, or status.currentReplicas without a rollingUpdate block", () => {
     const revisionsOf = (spec: Partial<StatefulSet['spec']>) => {
       const set = buildSet({ ...parallel, ...spec });
       set.status = { replicas: 3, currentReplicas: 2 };
@@ -67,7 +67,7 @@ describe('rollouts', () => {
     expect(finished.currentRevision).toBe('web-new');
   });
 
-  it('SS-1012: what admission adds to a pod is no drift, only the label counts', () => {
+  it('SS-1012: changes that admission makes to a pod cause no update, because only the revision label is compared', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready']);
     const sidecar = { name: 'injected', image: 'proxy:7' };
@@ -75,7 +75,7 @@ describe('rollouts', () => {
     expect(texts(set, pods)).toEqual([]);
   });
 
-  it('SS-1013: without its revision label a pod is old, whenever it comes back', () => {
+  it('SS-1013: a pod without a revision label counts as outdated, and is replaced', () => {
     const set = buildSet();
     const pods = members(set, ['ready', 'ready', 'ready']);
     for (const pod of pods) delete pod.metadata.labels?.[REVISION];
@@ -105,7 +105,7 @@ describe('scaling', () => {
     expect(texts(set, members(set, ['ready', 'unready']))).toEqual(['delete web-1 (condemned)']);
   });
 
-  it('SS-1005: with whenScaled Delete an ordinal waits for the end of its old claim', () => {
+  it('SS-1005: with whenScaled: Delete, a pod is not recreated until its old PVC is gone', () => {
     const set = buildSetWithClaims({
       replicas: 2,
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Retain' },

@@ -110,7 +110,7 @@ describe('the update revision', () => {
     expect(decideUpdateRevision(set, [other], 0)).toEqual({ type: 'use', revision: other });
   });
 
-  it('SS-521: of several older equal ones the highest is raised', () => {
+  it('SS-521: is the highest of several matching older revisions, and gets the next revision number', () => {
     const set = withImage('a');
     const twin = (name: string, revision: number) => {
       const made = stored(set, revision);
@@ -130,7 +130,7 @@ describe('the update revision', () => {
     expect(decideUpdateRevision(set, older, 0)).toMatchObject({ type: 'create' });
   });
 
-  it('SS-526: once the count was raised, name and label have the hash of that count', () => {
+  it('SS-526: has a hash in its name and label that includes the collision count', () => {
     const set = withImage('a');
     const decision = decideUpdateRevision(set, [stored(withImage('b'), 1)], 1);
     const hash = revisionHash(dataText(revisionData(set)), 1);
@@ -150,7 +150,7 @@ describe('the update revision', () => {
 });
 
 describe('a revision applied', () => {
-  it('SS-529: replaces the template; the rest is of the live set', () => {
+  it('SS-529: replaces only the pod template, and all other fields come from the live set', () => {
     const old = stored(withImage('a', { serviceName: 'then', replicas: 1 }), 1);
     const live = withImage('b', { serviceName: 'now', replicas: 5 });
     Object.assign(live.spec?.template.spec ?? {}, { priority: 7 });

@@ -54,7 +54,7 @@ describe('slots', () => {
     expect(decide(set, pods, { nowMs: nowMs + 1000 }).status.availableReplicas).toBe(1);
   });
 
-  it('SS-306: a terminal pod that terminates already is only waited for', () => {
+  it('SS-306: a failed pod that is already terminating is not deleted again', () => {
     const set = buildSet({ replicas: 2 });
     const [pod] = members(set, ['failed']) as [Pod];
     pod.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
@@ -86,7 +86,7 @@ describe('slots', () => {
     ]);
   });
 
-  it('SS-313: each settled slot is repaired; the loop continues after it', () => {
+  it('SS-313: the identity of each ready pod is repaired, and the same sync continues with the next ordinal', () => {
     const set = buildSet({ replicas: 3 });
     const pods = members(set, ['ready', 'ready']);
     for (const { metadata } of pods) {
@@ -104,7 +104,7 @@ describe('slots', () => {
     ]);
   });
 
-  it('SS-345, SS-346: phase and Ready condition count, containers do not', () => {
+  it('SS-345, SS-346: readiness is judged by the phase and the Ready condition, not by container statuses', () => {
     const set = buildSet({ replicas: 2 });
     const unknown = buildMember(set, 0);
     unknown.status = { ...unknown.status, phase: 'Unknown' };
@@ -138,7 +138,7 @@ describe('scale-down', () => {
     expect(stages.map(({ step }) => step)).toEqual(['replicas', 'condemned']);
   });
 
-  it('SS-329: pods below a raised start come last', () => {
+  it('SS-329: deletes pods below a raised ordinals.start last', () => {
     const set = buildSet({ replicas: 1, ordinals: { start: 3 } });
     const pods = [0, 1, 3, 5].map((ordinal) => buildMember(set, ordinal));
     const { condemned } = findMembers(buildSnapshot(set, pods));
@@ -177,7 +177,7 @@ describe('scale-down', () => {
     expect(reaction(0, ['unready'])).toEqual(['delete web-0 (condemned)']);
   });
 
-  it('SS-337: terminal condemned pods are pods that are not ready', () => {
+  it('SS-337: treats failed and succeeded condemned pods as not ready', () => {
     expect(reaction(1, ['ready', 'ready', 'failed'])).toEqual(['delete web-2 (condemned)']);
     expect(reaction(1, ['ready', 'failed', 'failed'])).toEqual([]);
     expect(reaction(1, ['ready', 'unready', 'succeeded'])).toEqual([]);
@@ -221,7 +221,7 @@ describe('start ordinal', () => {
   const pods = (set: StatefulSet, ordinals: readonly number[]) =>
     ordinals.map((ordinal) => buildMember(set, ordinal));
 
-  it('SS-761: the range begins there, at 0 by default', () => {
+  it('SS-761: the first pod has the ordinal in ordinals.start, which defaults to 0', () => {
     const created = (spec: Partial<StatefulSet['spec']>) =>
       createdPods(decide(buildSet({ ...parallel, replicas: 2, ...spec }), [])).map(nameOf);
     expect(created({ ordinals: { start: 7 } })).toEqual(['web-7', 'web-8']);
@@ -250,13 +250,13 @@ describe('start ordinal', () => {
     expect(texts(removed, pods(removed, [0, 1, 3, 4]))).toEqual(['delete web-4 (condemned)']);
   });
 
-  it('SS-765: one replica is the pod of the start ordinal', () => {
+  it('SS-765: a set with one replica has only the pod with the start ordinal', () => {
     const set = at(5, 1);
     expect(texts(set, pods(set, [5, 6]))).toEqual(['delete web-6 (condemned)']);
     expect(texts(set, pods(set, [5]))).toEqual([]);
   });
 
-  it('SS-766: claims have the ordinal in their name; below the start is scaled down', () => {
+  it('SS-766: PVC names contain the ordinal, and PVCs below the start ordinal count as scaled down', () => {
     const persistentVolumeClaimRetentionPolicy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
     const set = buildSetWithClaims({
       replicas: 1,

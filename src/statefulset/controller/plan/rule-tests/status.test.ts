@@ -79,7 +79,7 @@ describe('counts', () => {
     expect(finishStatus(set, status, { updateDeletions: 1, options }).currentReplicas).toBe(-1);
   });
 
-  it('SS-547: pods created or condemned in this sync are counted as they were', () => {
+  it('SS-547: the counts do not yet reflect pods that this sync creates or scales down', () => {
     const growing = buildSet({ replicas: 2 });
     expect(decide(growing, members(growing, ['ready'])).status.replicas).toBe(1);
     const shrinking = buildSet({ replicas: 1 });

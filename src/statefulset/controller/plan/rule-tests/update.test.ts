@@ -52,25 +52,28 @@ function deletedFor(
 }
 
 describe('revision of a new pod', () => {
-  it('SS-343, SS-421: the partition decides', () => {
+  it('SS-343, SS-421: is the current revision below the partition, and the update revision otherwise', () => {
     expect(revisionsOf(rolling({ partition: 2 }))).toEqual(['web-old', 'web-old', 'web-new']);
     expect(revisionsOf(rolling({ partition: 0 }))).toEqual(['web-new', 'web-new', 'web-new']);
   });
 
-  it('SS-422: without a block the stored count of current pods decides', () => {
+  it('SS-422: follows status.currentReplicas if there is no rollingUpdate block', () => {
     expect(revisionsOf(rolling(), 2)).toEqual(['web-old', 'web-old', 'web-new']);
     expect(revisionsOf(rolling(), 0)).toEqual(['web-new', 'web-new', 'web-new']);
   });
 
-  it.each(['OnDelete', 'Recreate'])('SS-424: %s takes the update revision', (type) => {
-    const options = { ...OPTIONS_137, recreate: true };
-    const set = buildSet({ ...parallel, replicas: 2, updateStrategy: { type } });
-    set.status = { replicas: 0, currentReplicas: 2 };
-    const labels = createdPods(decide(set, [], { options })).map(
-      ({ metadata }) => metadata.labels?.['controller-revision-hash'],
-    );
-    expect(labels).toEqual(['web-new', 'web-new']);
-  });
+  it.each(['OnDelete', 'Recreate'])(
+    'SS-424: is the update revision with the strategy %s',
+    (type) => {
+      const options = { ...OPTIONS_137, recreate: true };
+      const set = buildSet({ ...parallel, replicas: 2, updateStrategy: { type } });
+      set.status = { replicas: 0, currentReplicas: 2 };
+      const labels = createdPods(decide(set, [], { options })).map(
+        ({ metadata }) => metadata.labels?.['controller-revision-hash'],
+      );
+      expect(labels).toEqual(['web-new', 'web-new']);
+    },
+  );
 
   it('SS-425, SS-444: a lost old pod comes back at the revision of its side of the partition', () => {
     const lost = (partition: number, ordinal: number) => {
@@ -86,7 +89,7 @@ describe('revision of a new pod', () => {
 });
 
 describe('rolling update, one by one', () => {
-  it('SS-432: an updated or terminating pod that is unavailable stops the scan', () => {
+  it('SS-432: an unavailable pod that is already updated or terminating blocks the update of lower ordinals', () => {
     const states: PodCondition[] = ['ready', 'ready', 'unready'];
     expect(deletedFor(parallel, states, { updated: [2] })).toEqual([]);
     expect(deletedFor(parallel, ['ready', 'ready', 'terminating'])).toEqual([]);
@@ -95,7 +98,7 @@ describe('rolling update, one by one', () => {
     ]);
   });
 
-  it('SS-435: the next pod goes when the updated one is available', () => {
+  it('SS-435: the next pod is deleted once the updated one is available', () => {
     const spec = { ...parallel, minReadySeconds: 30 };
     const after = (readySeconds: number) =>
       deletedFor(spec, ['ready', 'ready', { readySeconds }], { updated: [2] });
@@ -118,7 +121,7 @@ describe('rolling update, one by one', () => {
     expect(deletedFor(rolling({ partition: 3 }), ready, { updated: [1, 2] })).toEqual([]);
   });
 
-  it('SS-460: without the gate a stored maxUnavailable is 1', () => {
+  it('SS-460: without the feature gate, a stored maxUnavailable is treated as 1', () => {
     const spec = rolling({ partition: 0, maxUnavailable: 3 });
     expect(deletedFor(spec, ['ready', 'ready', 'ready'])).toEqual(['delete web-2 (update)']);
   });
@@ -129,7 +132,7 @@ describe('rolling update, one by one', () => {
     expect(texts(set, members(set, [{ readySeconds: 30 }]))).toEqual(['create web-1']);
   });
 
-  it('SS-471: OnDelete knows no partition: a pod comes back at the update revision', () => {
+  it('SS-471: OnDelete ignores the partition, so a pod is recreated at the update revision', () => {
     const updateStrategy = { type: 'OnDelete', rollingUpdate: { partition: 9 } };
     expect(revisionsOf({ updateStrategy })).toEqual(['web-new', 'web-new', 'web-new']);
   });
@@ -152,10 +155,13 @@ describe('maxUnavailable', () => {
     ['100%', 5, 5],
     ['1%', 0, 1],
     [3, 0, 3],
-  ])('SS-451: %s of %d is %d', (maxUnavailable, replicas, effective) => {
-    const block = maxUnavailable === undefined ? {} : { maxUnavailable };
-    expect(maxUnavailableOf(buildSet({ replicas, ...rolling(block) }))).toBe(effective);
-  });
+  ])(
+    'SS-451: maxUnavailable %s with %d replicas resolves to %d',
+    (maxUnavailable, replicas, effective) => {
+      const block = maxUnavailable === undefined ? {} : { maxUnavailable };
+      expect(maxUnavailableOf(buildSet({ replicas, ...rolling(block) }))).toBe(effective);
+    },
+  );
 
   const limited = (maxUnavailable: number, partition = 0) => ({
     ...parallel,
@@ -259,7 +265,7 @@ describe('maxUnavailable', () => {
     },
   );
 
-  it('SS-461: scale-down and replacement of terminal pods do not look at it', () => {
+  it('SS-461: does not limit a scale-down or the replacement of terminal pods', () => {
     const set = buildSet({ replicas: 3, ...limited(1) });
     const pods = members(set, ['failed', 'failed', 'unready', 'ready', 'ready']);
     expect(texts(set, pods, { options: GATE_136 })).toEqual([
@@ -295,18 +301,18 @@ describe('completion', () => {
     expect(finished({ replicas: 4 })).toEqual(waiting);
   });
 
-  it('SS-472, SS-473: OnDelete completes in 1.37 only', () => {
+  it('SS-472, SS-473: an OnDelete rollout is marked complete only in 1.37', () => {
     const spec = { updateStrategy: { type: 'OnDelete' } };
     expect(finished({}, { spec })).toEqual(waiting);
     expect(finished({}, { spec, options: OPTIONS_137 })).toEqual(completed);
   });
 
-  it('SS-482: availability is not looked at', () => {
+  it('SS-482: a rollout completes without waiting for minReadySeconds', () => {
     const spec = { minReadySeconds: 30 };
     expect(finished({ availableReplicas: 0 }, { spec })).toEqual(completed);
   });
 
-  it('SS-483: terminating and condemned pods count and hold it up', () => {
+  it('SS-483: terminating and condemned pods keep a rollout from completing', () => {
     const set = buildSet({ replicas: 2 });
     const pods = members(set, ['ready', 'ready', 'terminating']);
     const { status } = decide(set, pods);
@@ -316,7 +322,7 @@ describe('completion', () => {
     expect(result.currentRevision).toBe('web-old');
   });
 
-  it('SS-445: a partition holds it up', () => {
+  it('SS-445: a partition keeps a rollout from completing', () => {
     const set = buildSet({ replicas: 2, ...rolling({ partition: 1 }) });
     const pods = [
       buildMember(set, 0, { revision: 'web-old' }),
@@ -338,12 +344,12 @@ describe('completion', () => {
 });
 
 describe('stuck rollouts', () => {
-  it('SS-491: the broken pod of the highest slot stays and is waited for', () => {
+  it('SS-491: a broken updated pod with the highest ordinal is kept, and blocks the rollout', () => {
     const states: PodCondition[] = ['ready', 'ready', 'unready'];
     expect(deletedFor({}, states, { updated: [2] })).toEqual([]);
   });
 
-  it('SS-492: a reverted template waits too; the pod deleted by hand comes back right', () => {
+  it('SS-492: reverting the template does not replace a broken pod, but deleting the pod does', () => {
     const set = buildSet({ replicas: 3 });
     const broken = buildMember(set, 2, { state: 'unready', revision: 'web-broken' });
     const good = members(set, ['ready', 'ready']);
@@ -352,7 +358,7 @@ describe('stuck rollouts', () => {
     expect(created?.metadata.labels).toMatchObject({ 'controller-revision-hash': 'web-new' });
   });
 
-  it('SS-493: deleted before the template is fixed, it comes back broken', () => {
+  it('SS-493: a broken pod that is deleted before the template is fixed is recreated at the broken revision', () => {
     const set = buildSet({ replicas: 3 });
     const update = { ...buildSnapshot(set, []).revisions.update };
     const [created] = createdPods(decide(set, members(set, ['ready', 'ready'], 'web-old')));

@@ -111,7 +111,7 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
     expect(next.actions).toEqual(['delete web-1 (update)']);
   });
 
-  it('a member is not replaced again if that did not help', () => {
+  it('a member is not replaced a second time if its volume still has not grown', () => {
     const set = buildOrdinalSet({ replicas: 1 });
     const renewed = [bornAt(buildMember(set, 0), NOW_MS)];
     const claims = [held(0, { sinceMs: NOW_MS - 1000 })];
@@ -141,7 +141,7 @@ describe('OS-410: volumes that grow only when their pods are recreated', () => {
     expect(grown(paused, old(paused), { claims })).toMatchObject({ actions: [], reason: 'Held' });
   });
 
-  it('third-party kubelets get time to let a volume grow in use', () => {
+  it('with a third-party CSI driver, a member is replaced only after two minutes without an online expansion', () => {
     const set = buildOrdinalSet({ replicas: 1 });
     const pods = old(set).slice(0, 1);
     const claims = [held(0, { provisioner: 'ebs.csi.aws.com' })];

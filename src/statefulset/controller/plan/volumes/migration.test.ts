@@ -65,7 +65,7 @@ it('OS-404: members whose claims have another class are updated one by one', () 
   expect(status.conditions).toMatchObject([{ reason: 'Updating' }]);
 });
 
-it('OS-404: only if the set asks for it, and only as far as an update reaches', () => {
+it('OS-404: a member migrates only with volumeMigration, and not if the set is paused or it is below the partition', () => {
   expect(planned(all, slow, fastSet({ volumeMigration: undefined }))).toEqual([]);
   expect(planned(all, slow, fastSet({ paused: true }))).toEqual([]);
   const rollingUpdate = { partition: 2 };
@@ -88,7 +88,7 @@ it('OS-404: the member comes back when its data are copied and its claim has the
   expect(planned(withoutLast, moved)).toEqual(['create web-2']);
 });
 
-it('OS-404: the new volume has room for what the old one has grown to', () => {
+it('OS-404: the new volume is as large as the old one, including earlier expansions', () => {
   const grown = bound('data-web-2');
   const resources = { requests: { storage: '5Gi' } };
   grown.spec = { ...grown.spec, resources };
@@ -120,7 +120,7 @@ it("OS-404: the helper pod gets the member's overrides and its other volumes", (
   expect(copy).toMatchObject({ migration: { member: { template }, otherClaims: ['wal-web-2'] } });
 });
 
-it('OS-405: a member that is lost before its turn comes back with what it has', () => {
+it('OS-405: a member that is lost before its migration starts is recreated with its old volume', () => {
   expect(planned(withoutLast, slow)).toEqual(['create web-2']);
   const starting = [...withoutLast, buildMember(set, 2, { state: 'pending' })];
   expect(planned(starting, slow)).toEqual([]);
@@ -133,7 +133,7 @@ it('OS-406: the old volume is released when the member is ready, before the next
   expect(planned(all, claims)[0]).toBe('finish data-web-2');
 });
 
-it('OS-406: one moment of readiness does not release the old volume', () => {
+it('OS-406: the old volume is released only after the member has been ready for 30 seconds', () => {
   const annotations = { [OLD_VOLUME]: 'of-old' };
   const claims = ['0', '1', '2'].map((ordinal) =>
     bound(`data-web-${ordinal}`, { of: 'fast', annotations: ordinal === '2' ? annotations : {} }),
@@ -169,7 +169,7 @@ it('OS-407: reverting the storage class abandons the copy, and the member keeps 
   expect(planned(withoutLast, last, back)).toEqual(['hand-over data-web-2']);
 });
 
-it('OS-407: a copy is of no use when the member has run since', () => {
+it('OS-407: a finished copy is abandoned if the member has run on the old volume since', () => {
   expect(planned(all, [...slow, next(copied)])[0]).toBe('abandon data-web-2');
 });
 
@@ -190,7 +190,7 @@ it('OS-407: the copy is abandoned if its member is scaled away or taken offline 
   ]);
 });
 
-it('OS-405: a claim of somebody else that has such a name is left alone', () => {
+it("OS-405: an unrelated PVC that has the name of the migration's temporary PVC is left alone", () => {
   const theirs = bound('data-web-2-next', { of: 'fast' });
   expect(planned(withoutLast, [...slow, theirs])).toEqual(['create web-2']);
   // Its creation is refused then, and the member stays up.

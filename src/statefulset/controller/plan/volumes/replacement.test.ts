@@ -51,7 +51,7 @@ it('OS-413: a member that has been ready for under 30 s does not count as a copy
   expect(steps([{ readySeconds: 1 }, 'unready', 'ready', 'ready', 'ready'])).toBe('- held - - -');
 });
 
-it('OS-413: when the user removes the annotation, the set removes those that it has added', () => {
+it('OS-413: when the user removes the replace annotation, the controller removes the ones that it added to other PVCs', () => {
   const set = buildOrdinalSet({
     volumeClaimTemplates: [...volumeClaimTemplates, { metadata: { name: 'logs' } }],
   });
@@ -73,7 +73,7 @@ it('OS-413: when the user removes the annotation, the set removes those that it 
   expect(written([data, ...marked])).toEqual([logs]);
 });
 
-it('OS-414: the policy waits for afterSeconds', () => {
+it('OS-414: a member with a lost volume is replaced only after afterSeconds', () => {
   expect(steps(['ready', 'unready', 'ready'], { lostMs: 59_000 })).toBe('- - -');
   expect(steps(['ready', 'unready', 'ready'], { lostMs: 60_000 })).toBe('- prepare -');
 });

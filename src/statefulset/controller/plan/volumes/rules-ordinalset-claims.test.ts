@@ -60,7 +60,7 @@ describe('claims', () => {
     expect(grown({}, [done, ...small.slice(1)])).toEqual(['grow-claims web-1']);
   });
 
-  it('OS-401: they never shrink', () => {
+  it('OS-401: are never shrunk', () => {
     expect(grown({ volumeClaimTemplates: [template('512Mi')] }, small)).toEqual([]);
   });
 

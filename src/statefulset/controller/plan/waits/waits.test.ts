@@ -99,7 +99,7 @@ describe('waits of slots', () => {
     ]);
   });
 
-  it('SS-315: under Parallel pods are waited for one by one', () => {
+  it('SS-315: under Parallel, each unready pod is reported as a separate wait', () => {
     const set = buildSet(parallel);
     expect(waitTexts(decide(set, members(set, ['unready', 'ready', 'unready'])))).toEqual([
       `Pod/web-0 PodNotReady: Pod/web-0 ${READY}`,
@@ -156,7 +156,7 @@ describe('waits for claims', () => {
 describe('waits of condemned pods', () => {
   const set = buildSet({ replicas: 1 });
 
-  it('SS-335: they wait for the remaining pods to be ready first', () => {
+  it('SS-335: condemned pods wait until the remaining pods are ready', () => {
     expect(waitTexts(decide(set, members(set, ['unready', 'ready', 'ready'])))).toEqual([
       `Pod/web-0 PodNotReady: Pod/web-0 ${READY}`,
       `Pod/web-1…2 SlotsFirst: Pod/web-0 ${READY}`,
@@ -192,7 +192,7 @@ describe('waits of an update', () => {
     expect(texts(set, moving)).toEqual([`Pod/web-0 UpdateOrder: Pod/web-1 ${READY}`, incomplete]);
   });
 
-  it('SS-340, SS-492: under OrderedReady scaling comes first', () => {
+  it('SS-340, SS-492: under OrderedReady, outdated pods are reported as waiting until all pods are ready', () => {
     const set = buildSet();
     expect(texts(set, members(set, ['ready', 'ready', 'unready'], 'web-old'))).toEqual([
       `Pod/web-2 PodNotReady: Pod/web-2 ${READY}`,

@@ -35,25 +35,31 @@ test.for<[object[], string[], string | undefined]>([
   [[{ subPath: "it's [a]*" }], ["it's [a]*", "it's ab"], `"it's ab"`],
   [[{ subPathExpr: 'logs/pod-$(NAME)' }], ['logs/pod-1', 'photos'], '"photos"'],
   [[{ subPath: 'wiki' }, {}], ['wiki', 'photos'], undefined],
-])('with the mounts %j, the foreign ones of %j are %s', async ([mounts, folders, named]) => {
-  expect(await foreign(mounts, folders)).toBe(named);
-});
+])(
+  'with the mounts %j, the directories among %j that no mount uses are reported as %s',
+  async ([mounts, folders, named]) => {
+    expect(await foreign(mounts, folders)).toBe(named);
+  },
+);
 
 test.for([
   ['wiki', 'blog', true],
   ['wiki', '', true],
   ['wiki', 'wiki/uploads', false],
   ['', 'blog', false],
-] as const)('beside the subPath %j, %j is another part: %s', ([own, other, expected]) => {
-  const podWith = (subPath: string) => ({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {},
-    spec: {
-      containers: [{ volumeMounts: [{ name: 'data', subPath }] }],
-      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }],
-    },
-  });
-  const application = { claim: 'shared', workloads: [podWith(own)] };
-  expect(mountsOtherPart(podWith(other), application)).toBe(expected);
-});
+] as const)(
+  'for an application with the subPath %j, whether the subPath %j is a separate part of the volume: %s',
+  ([own, other, expected]) => {
+    const podWith = (subPath: string) => ({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: {},
+      spec: {
+        containers: [{ volumeMounts: [{ name: 'data', subPath }] }],
+        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'shared' } }],
+      },
+    });
+    const application = { claim: 'shared', workloads: [podWith(own)] };
+    expect(mountsOtherPart(podWith(other), application)).toBe(expected);
+  },
+);

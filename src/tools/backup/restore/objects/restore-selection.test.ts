@@ -18,7 +18,7 @@ test('renamed PVCs may get the data of their originals', () => {
   expect(() => assertKeepsData(originals, wanted)).not.toThrow();
 });
 
-test("a PVC never gets another one's data, or that of two", () => {
+test('a restore never gives a PVC the data of another PVC, or of two PVCs', () => {
   expect(() => assertKeepsData(originals, [{ object: claim('a'), volume: dataOf('b') }])).toThrow(
     'goes into the copy of that PVC',
   );

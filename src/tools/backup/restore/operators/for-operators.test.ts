@@ -32,17 +32,17 @@ test.each([
   ['DbRestore.example.com', {}, false],
   ['DbBackup.example.com', { spec: { schedule: '@daily' }, status: { phase: 'Done' } }, false],
   ['ClickHouseInstallation.example.com', { status: { status: 'Completed' } }, false],
-])('%s with %j is left out: %s', (type, content, isLeftOut) => {
+])('whether a restore skips a %s with %j: %s', (type, content, isLeftOut) => {
   expect(!!plan(withoutClusterFields(make(type, content)))[0]!.skipped).toBe(isLeftOut);
 });
 
-test('the Job of an action is left out, but not its PVC', () => {
+test('the Job of a one-time operator resource such as a Backup is skipped, but its PVC is restored', () => {
   const action = make('Backup.k8s.mariadb.com');
   const parts = ['Job.batch', 'PersistentVolumeClaim'].map((type) => make(type, {}, action));
   expect(plan(...parts, action).map(({ skipped }) => !!skipped)).toEqual([true, false, true]);
 });
 
-test('a request in a spec is removed only if the backup has no status', () => {
+test('a one-time request such as spec.bootstrapFrom is removed only if the backup has no status for the object', () => {
   const spec = { replicas: 1, bootstrapFrom: { backupRef: { name: 'march' } } };
   const old = make('MariaDB.k8s.mariadb.com', { spec });
   expect(plan(old)[0]!.object).toHaveProperty('spec', { replicas: 1 });
@@ -81,6 +81,9 @@ test.each([
   ['PerconaXtraDBCluster.pxc.percona.com', {}, { spec: { pause: true } }, 'unknown'],
   ['Db.example.com', {}, condition('Ready', 'False'), 'unhealthy'],
   ['Db.example.com', {}, { status: { phase: 'Running' } }, 'unknown'],
-])('%s that changes from %j to %j is %s', (type, before, now, state) => {
-  expect(operatorHealth(make(type, now), make(type, before)).state).toBe(state);
-});
+])(
+  'the health of a %s that changes from %j to %j is reported as %s',
+  (type, before, now, state) => {
+    expect(operatorHealth(make(type, now), make(type, before)).state).toBe(state);
+  },
+);

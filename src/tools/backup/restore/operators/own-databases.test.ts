@@ -19,23 +19,28 @@ test.each([
   ['8.0,8.2,8.3', '7.0', true],
   ['6.0,6.3,7.0', '7.0/8.0', true],
   ['', '7.0', false],
-])('a version that opens "%s" is refused for the FCV %s: %s', (supported, fcv, isRefused) => {
-  const claims = [annotated('feature-compatibility-version', fcv)];
-  expect(fcvObstacle(annotated('supported-fcvs', supported), claims) !== undefined).toBe(isRefused);
-});
+])(
+  'whether a MongoDB version that supports the FCVs "%s" is refused for data with the FCV %s: %s',
+  (supported, fcv, isRefused) => {
+    const claims = [annotated('feature-compatibility-version', fcv)];
+    expect(fcvObstacle(annotated('supported-fcvs', supported), claims) !== undefined).toBe(
+      isRefused,
+    );
+  },
+);
 
 test("a database is identified by its replica set or by its ring's host IDs", () => {
   const ring = { ...annotated('other', ''), data: { 'host-ids': 'a\nb' } };
   expect(identitiesIn([annotated('replica-set-id', 'rs'), ring])).toEqual(['rs', 'a', 'b']);
 });
 
-test("only a copy of our own databases loses the user's certificate", () => {
+test("the user's TLS certificate is dropped only from a copy of a database that Ordinal's operators manage", () => {
   expect(withOperatorCa(database('Cassandra')).spec.tls).toEqual({ caOverlapSeconds: 5 });
   const foreign = { ...database('MongoDB'), apiVersion: 'example.com/v1' };
   expect(withOperatorCa(foreign)).toBe(foreign);
 });
 
-test('a recreated MongoDB warns of its term, and a copy of its passwords', () => {
+test('restoring a MongoDB warns that clients need a restart, and copying it warns that the passwords are shared', () => {
   const caveatOf = (kind: string, namespace: string) =>
     withDatabaseCaveat({ object: database(kind, namespace), original: database(kind) }).caveat;
   expect(caveatOf('MongoDB', 'prod')).toContain('restart the clients');

@@ -75,12 +75,12 @@ test.for<[string, Partial<ClaimProgress>, string]>([
     'data: refuse',
   ],
   ['appeared with a volume that existed', { live: claim(), isKnownUnused }, 'data: refuse'],
-])('the state and the treatment of a PVC that %s are classified', ([, changes, expected]) => {
+])('a PVC that %s gets the expected state and restore action', ([, changes, expected]) => {
   const state = claimState(facts(changes), 'nightly');
   expect(`${state}: ${Object.values(treatmentOf(state)).join(', ')}`).toBe(expected);
 });
 
-test("a PVC that a user's Job owns has data", () => {
+test("a PVC owned by a user's Job is classified as containing data", () => {
   const live = claim({}, { ownerReferences: [{ kind: 'Job', name: 'import' }] });
   expect(claimState(claimFacts('data', { claims: [live], pods: [] }), 'nightly')).toBe('data');
 });
@@ -132,9 +132,12 @@ test.for([
   ['was deleted', [], 1],
   ['is being deleted', [deleted], 1],
   ['was created again', [claim({}, { uid: 'b' })], 1],
-] as const)('the final check reports whether a PVC is gone that %s', ([, live, count]) => {
-  expect(goneClaims([claim()], live)).toHaveLength(count);
-});
+] as const)(
+  'goneClaims() counts a restored PVC as gone only if it was deleted or recreated: the PVC %s',
+  ([, live, count]) => {
+    expect(goneClaims([claim()], live)).toHaveLength(count);
+  },
+);
 
 test.for<[string, Partial<ClaimProgress>[], string, string[]?]>([
   ['ends when all are restored', [{ live: claim(RESTORED), isBlocked: false }], 'nothing'],

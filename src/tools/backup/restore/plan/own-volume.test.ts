@@ -30,7 +30,7 @@ test.for([
     'wiki',
   ],
 ] as const)(
-  'namedVolumeOf() tells whether a PVC that %s has named its volume',
+  'namedVolumeOf() returns the volumeName only if the user has set it: a PVC that %s',
   ([, stored, name]) => {
     expect(namedVolumeOf(stored)).toBe(name);
   },
@@ -53,6 +53,9 @@ test.for([
   ['none that merely fits', [volume('media')], undefined],
   ['none of another namespace', [volume('wiki', { namespace: 'blog', uid: 'x' })], undefined],
   ['none that is being reclaimed', [volume('wiki', { uid: 'old' }, {}, 'Delete')], undefined],
-] as const)('a PVC that names its volume gets %s', ([, volumes, name]) => {
-  expect(ownVolumeOf(withNamedVolume(claim()), volumes)?.metadata.name).toBe(name);
-});
+] as const)(
+  'ownVolumeOf() picks the PersistentVolume for a PVC with a volumeName: %s',
+  ([, volumes, name]) => {
+    expect(ownVolumeOf(withNamedVolume(claim()), volumes)?.metadata.name).toBe(name);
+  },
+);

@@ -32,7 +32,7 @@ const plan = ({ mode = 'ReadWriteOnce', ...changes }: Changes) =>
     { classes: [fast], volumes: [], drivers: [fast.provisioner], claims: new Set(), ...changes },
   );
 
-test('a class without its driver is not created, and the default takes its place', () => {
+test('a StorageClass whose driver is missing is not restored, and the default class is used instead', () => {
   expect(plan({})).toEqual({
     driverless: [old],
     fallbacks: new Map([['old', 'fast']]),
@@ -46,9 +46,12 @@ test.each<[string, Changes]>([
   ['may not offer ReadWriteMany', { mode: 'ReadWriteMany' }],
   ['needs the driver disk.old.example', { classes: [old, fast] }],
   ['"typo" does not exist', { chosen: ['typo'] }],
-])('the restore does not begin: %s', (problem, changes) => {
-  expect(plan(changes).problems).toEqual([expect.stringContaining(problem)]);
-});
+])(
+  'planClasses() reports a StorageClass problem that prevents the restore: %s',
+  (problem, changes) => {
+    expect(plan(changes).problems).toEqual([expect.stringContaining(problem)]);
+  },
+);
 
 const spare = { metadata: {}, spec: { storageClassName: 'old' }, status: { phase: 'Available' } };
 
@@ -62,7 +65,7 @@ test.each<[string, Changes]>([
     'another class has its provisioner',
     { stored: [defaultClass('old', 'a.io/nfs')], classes: [defaultClass('nfs', 'a.io/nfs')] },
   ],
-])('the class stays if %s', (_, changes) => {
+])('a PVC keeps its StorageClass, and no problem is reported, if %s', (_, changes) => {
   const { fallbacks, problems } = plan(changes);
   expect([...fallbacks, ...problems]).toEqual([]);
 });

@@ -10,11 +10,11 @@ it.each([
   ['my.backups', 'eu-central-1', 'https://s3.eu-central-1.amazonaws.com/my.backups'],
   ['Old_Backups', 'us-east-1', 'https://s3.us-east-1.amazonaws.com/Old_Backups'],
   ['backups', 'cn-north-1', 'https://backups.s3.cn-north-1.amazonaws.com.cn'],
-])('the bucket %s in %s is at %s', (bucket, region, address) => {
+])('the bucket %s in %s has the endpoint %s', (bucket, region, address) => {
   expect(endpointOf(bucket, { region })).toBe(address);
 });
 
-it('an upload has a checksum, and is tried again when the line was too slow', async () => {
+it('an upload has a checksum, and is retried after a request timeout', async () => {
   const server = await startS3Server('protected');
   onTestFinished(() => server.stop());
   server.timeouts = 1;
@@ -26,7 +26,7 @@ it('an upload has a checksum, and is tried again when the line was too slow', as
 });
 
 it.each([503, 404])(
-  'outlasts two minutes of HTTP %i, once the bucket has answered',
+  'the client retries through two minutes of HTTP %i, but only if the bucket has answered before',
   async (code) => {
     const bucket = `away-${code}`;
     const server = await startS3Server(bucket);

@@ -60,7 +60,7 @@ it.for<[string, Record<string, string>, boolean]>([
 });
 
 it.for(['a+b', '100%'])(
-  'a service that does not encode the prefix %s is understood',
+  'listing works with an S3 service that does not URL-encode the prefix %s',
   async (at) => {
     ({ place } = await openLocation(`s3://bucket/${at}`, server.environment));
     server.rewriteListing = decodeURIComponent;
@@ -85,7 +85,7 @@ it.for(['my_backups', 'MyBackups', 'tenant:backups'])('a bucket may be called %s
   expect(await place.list()).toEqual([OLD]);
 });
 
-it('what a bucket refuses to delete is named, and the next backup succeeds', async () => {
+it('a deletion that the bucket refuses is reported, and the next backup succeeds', async () => {
   await write(OLD);
   await (await place.create('20261220T020000.000Z-all')).write('backup.yaml', Buffer.alloc(1));
   server.refuse = ({ method }) =>
@@ -99,7 +99,7 @@ it('what a bucket refuses to delete is named, and the next backup succeeds', asy
   expect(warn.mock.calls.join('\n')).toMatch(/unfinished backup .*\n.*could not be deleted/);
 });
 
-it('a service that lacks checksums of copies is asked for one only once', async () => {
+it('a checksum of a copy is requested only once from a service that does not support it', async () => {
   await write(OLD);
   let refusals = 0;
   server.refuse = ({ headers }) =>
@@ -112,11 +112,14 @@ it('a service that lacks checksums of copies is asked for one only once', async 
   expect([reused, refusals]).toEqual([[true, true, true], 1]);
 });
 
-it.for([301, 400])('the region that a response with status %i names is used', async (code) => {
-  server.refuse = ({ headers }) =>
-    headers.authorization?.includes('/eu-west-3/s3/')
-      ? undefined
-      : [code, '<Region>eu-west-3</Region>'];
-  await write(NEW);
-  expect(await place.list()).toEqual([NEW]);
-});
+it.for([301, 400])(
+  'the client switches to the region named in a response with status %i',
+  async (code) => {
+    server.refuse = ({ headers }) =>
+      headers.authorization?.includes('/eu-west-3/s3/')
+        ? undefined
+        : [code, '<Region>eu-west-3</Region>'];
+    await write(NEW);
+    expect(await place.list()).toEqual([NEW]);
+  },
+);

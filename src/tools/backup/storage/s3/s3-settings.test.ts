@@ -70,7 +70,7 @@ it('with keys in the environment, requests are signed for the region of the prof
   expect(await regionWith({ AWS_PROFILE: 'far', AWS_DEFAULT_REGION: 'auto' })).toBe('auto');
 });
 
-it("the endpoint for S3 in a profile's services comes before its general one", async () => {
+it("a profile's S3 endpoint under services takes precedence over its general endpoint", async () => {
   const endpoint = s3.environment['AWS_ENDPOINT_URL'];
   const profile = `[default]\nservices = own\nendpoint_url = ${base['AWS_ENDPOINT_URL_STS']}\n`;
   const services = `[services own]\ns3 =\n  endpoint_url = ${endpoint}\n`;
@@ -88,7 +88,7 @@ it('a web identity token is exchanged once, and again before the credentials exp
   expect(sts.requests).toHaveLength(3);
 });
 
-it('missing or refused credentials are named', async () => {
+it('missing or rejected credentials are reported in the error', async () => {
   await expect(uploadTwice({})).rejects.toThrow('there are no credentials for S3');
   await expect(uploadTwice({ AWS_PROFILE: 'typo' })).rejects.toThrow('profile typo does not exist');
   await expect(uploadTwice(webIdentity('expired'))).rejects.toThrow(`${ROLE}: token expired`);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { encodeS3, signS3 } from './s3-signature.ts';
 
-it('signs as the example in the documentation of S3', () => {
+it('the signature matches the example in the S3 documentation', () => {
   const headers = signS3(
     {
       method: 'GET',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nextNamespaces } from './next-namespaces.ts';
 
-test('the namespaces with data take turns', () => {
+test('namespaces with data are verified in rotation, the least recently verified first', () => {
   const volumes = ['c/x', 'a/x', 'a/y', 'b/x'].map((claim) => ({ claim, measure: {} }));
   const newest = { info: { volumes: [...volumes, { claim: 'unread/x' }] } };
   const after = (...scopes: string[]) => {

@@ -58,15 +58,18 @@ it.for<[string, Partial<ObservedPod>]>([
   ['between two runs', { pod: podWith(restarted()) }],
   ['although its own Service is down', { settings: ['db:5432 /data/queue'] }],
   ['after a failed connection', { logs: { db: 'connection refused\npage 7 is corrupt' } }],
-])('a server that crashes %s fails, and its log is not quoted', ([, seen]) => {
-  expect(judge(seen)).toEqual({
-    result: 'failed',
-    reason: 'the server crashed on the restored data: db-0 exited with 1',
-    culprits: ['db-0'],
-  });
-});
+])(
+  'verification fails if the restored server crashes %s, and its log is not quoted',
+  ([, seen]) => {
+    expect(judge(seen)).toEqual({
+      result: 'failed',
+      reason: 'the server crashed on the restored data: db-0 exited with 1',
+      culprits: ['db-0'],
+    });
+  },
+);
 
-it('a crash fails if the original runs, or crashes in another way', () => {
+it('a crash of the copy fails verification if the original runs, or crashes in another way', () => {
   for (const original of [RUNNING, exited(2), { ...restarted(), ready: true }])
     expect(judge({}, { originals: [podWith(original)] }).result).toBe('failed');
 });
@@ -95,11 +98,11 @@ it.for<[string, Partial<ObservedPod>, Partial<Observation>?]>([
   ['a Service in another namespace', { settings: ['mail.office.svc'] }],
   ['a missing operator', { lacksOperator: true }],
   ['a crash long ago', { pod: podWith(restarted()) }, { nowMs: Infinity }],
-])('%s is no evidence', ([, seen, more]) => {
+])('a crash of the copy is inconclusive if there is %s', ([, seen, more]) => {
   expect(judge(seen, more).result).toBe('inconclusive');
 });
 
-it('the isolation is mentioned only if a container has run', () => {
+it("the reason mentions the copy's network isolation only if a container has run", () => {
   expect(judge({ logs: { db: 'no such host' } }).reason).toContain('isolated');
   expect(judge({ pod: podWith(WAITING) }).reason).toBe('timed out');
 });

@@ -19,7 +19,7 @@ function layoutOf(replicas: number): Layout {
 const faultsIn = (plan: unknown) =>
   (plan as Schedule).filter((step) => step.do === 'inject').map(stepText);
 
-test('restart takes each member from the highest, and one pod of a stateless group', () => {
+test('the restart scenario deletes each member from the highest ordinal, and one pod of a Deployment', () => {
   expect(faultsIn(planScenario('restart', { layout: layoutOf(2), isChart: false }))).toEqual([
     'delete the pod of member 1 of statefulset/db',
     'delete the pod of member 0 of statefulset/db',
@@ -27,7 +27,7 @@ test('restart takes each member from the highest, and one pod of a stateless gro
   ]);
 });
 
-test('a disk is not emptied if a shard has no replica', () => {
+test('the empty-disk scenario is skipped if a shard has no replica', () => {
   const layout = layoutOf(3);
   const databases = layout.databases.map((one) => ({ ...one, hasUnreplicatedShard: true }));
   const plan = planScenario('empty-disk', { layout: { ...layout, databases }, isChart: true });
@@ -44,7 +44,7 @@ test.each(['empty-disk', 'pause', 'old-disk', 'corrupt'] as const)(
   },
 );
 
-test('a seed fixes a random schedule, which never cuts the power of all members', () => {
+test('a seed determines the random schedule, which never cuts the power of all members', () => {
   const draw = (seed: number) => {
     const random = seededRandom(seed);
     return randomSchedule(layoutOf(3), (bound) => random.integer(bound));

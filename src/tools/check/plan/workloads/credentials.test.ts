@@ -24,14 +24,14 @@ const variables = (values: Record<string, string>) => ({
   env: Object.entries(values).map(([name, value]) => ({ name, value })),
 });
 
-test('variables give the user, the password and the database', () => {
+test('the user, the password and the database are read from environment variables', () => {
   const env = variables({ POSTGRES_USER: 'shop', POSTGRES_PASSWORD: 'one', POSTGRES_DB: 'orders' });
   const { logins, source } = credentialsOf({ image: 'postgres', ...env });
   expect(logins[0]).toMatchObject({ user: 'shop', password: 'one', database: 'orders' });
   expect(source).toBe('variable POSTGRES_PASSWORD');
 });
 
-test('the administrator comes before the application, and replication comes last', () => {
+test("the administrator's password is tried first, then the application's, then the replication password", () => {
   const values = {
     MYSQL_REPLICATION_PASSWORD: 'three',
     MYSQL_PASSWORD: 'two',
@@ -42,7 +42,7 @@ test('the administrator comes before the application, and replication comes last
   expect(logins.slice(0, 3).map(({ password }) => password)).toEqual(['one', 'two', 'three']);
 });
 
-test('a *_FILE variable names the password among mounted files, without its line break', () => {
+test('a password is read from the mounted file that a *_FILE variable names, without its line break', () => {
   const env = variables({ POSTGRES_PASSWORD_FILE: '/auth/b' });
   const { logins } = credentialsOf(
     { image: 'postgres', ...env, ...mounted },
@@ -83,7 +83,7 @@ test('a given password is the only one that is tried', () => {
   ]);
 });
 
-test('TLS comes first if it is switched on, and with the mounted certificate', () => {
+test('TLS is tried first if it is enabled, and uses the mounted certificate', () => {
   const pem = (type: string, text: string) => `-----BEGIN ${type}-----\n${text}\n`;
   const [cert, key] = [pem('CERTIFICATE', 'own'), pem('PRIVATE KEY', 'own')];
   const files = { 'ca.crt': pem('CERTIFICATE', 'ca'), 'tls.crt': cert, 'tls.key': key };

@@ -60,7 +60,7 @@ test('a primary and its replicas are one database, and another server is not par
   expect(groups).toEqual([['statefulset/a-primary', 'statefulset/a-replicas'], ['statefulset/b']]);
 });
 
-test('an entry of http takes the store without a workload, or the one that it names', () => {
+test('an http entry applies to the store that it names, or else to the store with no detected workload', () => {
   const objects = [store('db', [{ image: 'redis' }]), store('app', [{ image: 'own' }])];
   const choice = (more: object) => ({
     http: httpEntriesOf({ write: 'PUT /$ID', read: 'GET /', ...more }),

@@ -26,10 +26,10 @@ test.each<[object, string]>([
   [{ port: 70_000 }, 'http.port must be a number'],
   [{ headers: { Token: 'a\nb' } }, 'invalid header "Token"'],
   [{ wirte: '' }, 'unknown key "wirte"'],
-])('%j is refused', (change, message) => {
+])('the http entry %j is refused', (change, message) => {
   expect(() => httpEntriesOf({ ...entry, ...change })).toThrow(message);
 });
 
-test('several entries must name their stores', () => {
+test('if there are several http entries, each must name its store', () => {
   expect(() => httpEntriesOf([entry, entry])).toThrow('each needs a store');
 });

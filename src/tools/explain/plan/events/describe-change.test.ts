@@ -50,7 +50,7 @@ test('a pod that was replaced between two observations is reported as deleted an
   expect(story([old, successor]).slice(0, 2)).toEqual(['a was deleted', 'a was created']);
 });
 
-test('the pod of a Job may end', () => {
+test("a Job's pod that succeeds is reported as completed, not as a problem", () => {
   const spec = { restartPolicy: 'Never' };
   const done = podNamed('a', {
     spec,
@@ -73,7 +73,7 @@ test("watch reports a workload's scaling, its new template and its completed rol
   ]);
 });
 
-test('a node falls silent; other kinds are not described', () => {
+test('watch reports a node that becomes unreachable and ready again, and ignores other kinds', () => {
   const node = (status: string) =>
     build('Node', 'a', { status: { conditions: [{ type: 'Ready', status }] } });
   expect(story([node('True'), node('Unknown'), node('True')])).toEqual([
@@ -87,7 +87,7 @@ const set = observed(buildSet());
 const turns = (pods: readonly Pod[], of = set) =>
   [...describeNextMember(of, buildFacts({ pods })).values()].map(({ message }) => message);
 
-test('for a set it reports which member is next, and what that waits for', () => {
+test('watch reports which member of a set is next, and what it waits for', () => {
   expect(turns([memberOf(set, 0, { state: 'unready' })])).toEqual([
     'web-1 will not be created until web-0 is ready',
   ]);

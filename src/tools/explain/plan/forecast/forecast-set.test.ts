@@ -57,7 +57,7 @@ const NEXT = {
 const web = observed(buildSet());
 
 describe('forecast steps', () => {
-  it('of an update go from the highest ordinal, each as long as pod starts have taken so far', () => {
+  it('of an update start at the highest ordinal, and each takes as long as earlier pod starts', () => {
     const { rollout, fields } = forecast(web, { template: NEXT });
     expect(fields).toEqual([
       { field: 'spec.template.spec.containers[c].image', from: 'nginx', to: 'b' },
@@ -74,7 +74,7 @@ describe('forecast steps', () => {
     expect(rollout).toMatchObject({ leastAvailable: 2, takesMs: 75 * SECOND_MS, stuck: [] });
   });
 
-  it('take as long as a start does, without the time that a pod was down afterwards', () => {
+  it('are estimated from pod start times, excluding any later downtime', () => {
     const pods = readyPods(web).map((pod, ordinal) => {
       const creationTimestamp = formatTime(NOW_MS - 86_400 * SECOND_MS);
       return ordinal === 0 ? pod : { ...pod, metadata: { ...pod.metadata, creationTimestamp } };
@@ -119,7 +119,7 @@ describe('forecast steps', () => {
     expect(notes).toEqual(['The update waits for its turn in the rollout group zones.']);
   });
 
-  it('warn when another set has claims of the same names', () => {
+  it('warn when another set has PVCs with the same names', () => {
     const other = buildSetWithClaims();
     other.metadata = { ...other.metadata, name: 'a-web', uid: 'other' };
     const set = buildSet({ volumeClaimTemplates: [claimTemplate('data-a')] });
@@ -176,7 +176,7 @@ it('a pod that no node can hold ends the update, and says why', () => {
 });
 
 describe('immutable fields', () => {
-  it('never delete a set together with the PVCs that it owns', () => {
+  it('get a workaround that never deletes a set together with the PVCs that it owns', () => {
     const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
     const owning = { ...web, spec: { ...web.spec, persistentVolumeClaimRetentionPolicy } };
     const selector = { matchExpressions: [{ key: 'app', operator: 'Exists' }] };
@@ -199,7 +199,7 @@ describe('immutable fields', () => {
     expect(rollout).toMatchObject({ leastAvailable: 3 });
   });
 
-  it('relabel the pods for a new selector, which then roll one at a time', () => {
+  it('get a workaround that relabels the pods for a new selector, so that they roll one at a time', () => {
     const labels = { app: 'new' };
     const selected = { selector: { matchLabels: labels }, template: { metadata: { labels } } };
     const { rollout } = forecast(web, selected);
@@ -210,20 +210,23 @@ describe('immutable fields', () => {
   it.each([
     ['--cascade=orphan', 3],
     ['--cascade=foreground', 0],
-  ])('are forecast by the given command with %s', (cascade, leastAvailable) => {
-    const wanted = { ...web, spec: { ...web.spec, serviceName: 'other' } } as StatefulSet;
-    const given = [{ how: '', commands: [kubectl('delete', web, cascade)] }];
-    const revisions = [
-      { ...NEW, metadata: { name: 'web-new', labels: { app: 'web' } }, data: revisionData(web) },
-    ];
-    const facts = buildFacts({ pods: readyPods(web), revisions });
-    expect(forecastSet({ live: web, wanted, given }, facts)).toMatchObject({
-      wayAround: [],
-      rollout: { leastAvailable },
-    });
-  });
+  ])(
+    'are forecast with the availability that results from deleting the set with %s',
+    (cascade, leastAvailable) => {
+      const wanted = { ...web, spec: { ...web.spec, serviceName: 'other' } } as StatefulSet;
+      const given = [{ how: '', commands: [kubectl('delete', web, cascade)] }];
+      const revisions = [
+        { ...NEW, metadata: { name: 'web-new', labels: { app: 'web' } }, data: revisionData(web) },
+      ];
+      const facts = buildFacts({ pods: readyPods(web), revisions });
+      expect(forecastSet({ live: web, wanted, given }, facts)).toMatchObject({
+        wayAround: [],
+        rollout: { leastAvailable },
+      });
+    },
+  );
 
-  it('let volumes grow one by one, if their class can', () => {
+  it('get a workaround that expands the PVCs one by one, if their StorageClass allows it', () => {
     const set = observed(buildSetWithClaims());
     const [template] = set.spec?.volumeClaimTemplates ?? [];
     const ofSize = (storage: string) =>
@@ -242,11 +245,14 @@ describe('immutable fields', () => {
 it.each([
   ['OrderedReady', [0, 1, 2]],
   ['Parallel', [0, 0, 0]],
-])('a new %s set starts its pods in the turns %j', (podManagementPolicy, turns) => {
-  const wanted = { ...web, spec: { ...web.spec, podManagementPolicy } } as StatefulSet;
-  const { steps } = forecastSet({ live: undefined, wanted }, buildFacts({ pods: [] })).rollout;
-  expect(steps.map(({ turn }) => turn)).toEqual(turns);
-});
+])(
+  'the forecast for a new %s set starts its pods in the batches %j',
+  (podManagementPolicy, turns) => {
+    const wanted = { ...web, spec: { ...web.spec, podManagementPolicy } } as StatefulSet;
+    const { steps } = forecastSet({ live: undefined, wanted }, buildFacts({ pods: [] })).rollout;
+    expect(steps.map(({ turn }) => turn)).toEqual(turns);
+  },
+);
 
 it('a restart only for changed labels or annotations is reported', () => {
   const metadata = { labels: { app: 'web' }, annotations: { checksum: 'x' } };
@@ -273,7 +279,7 @@ describe('of an OrdinalSet', () => {
     status: { phase: 'Bound', capacity: { storage: '1Gi' } },
   }));
 
-  it('any field can change, and claims grow', () => {
+  it('the forecast allows any field to change, and expands the PVCs', () => {
     const change = { ...withSize(set, '2Gi'), serviceName: 'other' };
     const { immutable, wayAround, rollout } = forecast(set, change, { claims });
     expect({ immutable, wayAround }).toEqual({ immutable: [], wayAround: [] });
@@ -281,14 +287,14 @@ describe('of an OrdinalSet', () => {
     expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
   });
 
-  it('an update of a set that keeps its quorum comes to its end', () => {
+  it('the forecast completes an update of a set that keeps its quorum', () => {
     const change = { minAvailable: 2, template: { spec: { containers: [{ name: 'c' }] } } };
     const { rollout } = forecast(set, change as object, { claims });
     expect(rollout.steps.map(({ pod }) => pod)).toEqual(['web-2', 'web-1', 'web-0']);
     expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
   });
 
-  it('OS-315: members are resized, as far as their node has room', () => {
+  it('OS-315: the forecast resizes members in place if their node has enough capacity', () => {
     const specOf = (cpu: string) => ({
       updateStrategy: {
         type: 'RollingUpdate',
@@ -320,7 +326,7 @@ describe('of an OrdinalSet', () => {
     expect(tooLarge.stuck[0]?.how).toContain('web-2 cannot be scheduled');
   });
 
-  it('members restart to get volumes of another class', () => {
+  it('the forecast restarts members to move their volumes to another StorageClass', () => {
     const templates = withSize(set, '1Gi').volumeClaimTemplates.map((template) => ({
       ...template,
       spec: { ...template.spec, storageClassName: 'fast' },
@@ -336,7 +342,7 @@ describe('of an OrdinalSet', () => {
     expect(rollout).toMatchObject({ leastAvailable: 2, reachesEnd: true });
   });
 
-  it('claims stay as they are where their class or their size says so', () => {
+  it('the forecast leaves PVCs unchanged if they would shrink, or their class does not allow expansion', () => {
     const storageClasses = [
       { apiVersion: 'v1', kind: 'StorageClass', metadata: { name: 'local' }, provisioner: 'p' },
     ];
@@ -361,7 +367,7 @@ describe('of an OrdinalSet', () => {
   });
 });
 
-it('SS-122: no pod is foreseen for a set whose name is too long, and why asks for another', () => {
+it('SS-122: a set whose name is too long is forecast to get no pods, and why advises a shorter name', () => {
   const set = buildSet();
   const wanted = { ...set, metadata: { ...set.metadata, name: 'a'.repeat(55) } };
   const { steps, stuck } = forecastSet({ live: undefined, wanted }, buildFacts({})).rollout;

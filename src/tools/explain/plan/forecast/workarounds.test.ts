@@ -7,7 +7,7 @@ import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { buildFacts } from '../facts.fixture.ts';
 import { workaroundFor } from './workarounds.ts';
 
-it('says first that a renamed claim template leaves the data behind', () => {
+it('the workaround for a renamed claim template first warns that the data is left behind', () => {
   const setWith = (...names: string[]) =>
     buildOrdinalSet({ volumeClaimTemplates: names.map((name) => claimTemplate(name)) });
   const firstStep = (wanted: AnySet) => {

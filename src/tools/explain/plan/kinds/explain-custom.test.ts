@@ -13,7 +13,7 @@ function told(status: unknown, events: object[] = []) {
 }
 const joining = { type: 'Ready', status: 'False', reason: 'Joining', message: 'shop-1 joins' };
 
-test('what its operator waits for is reported in its words; a warning needs attention', () => {
+test("a custom resource is explained with its operator's message, and a warning needs attention", () => {
   expect(told({ conditions: [joining] })).toEqual(['waiting', 'shop-1 joins']);
   const warning = { involvedObject: { uid: 'u' }, type: 'Warning', reason: 'Joining' };
   expect(told({ conditions: [joining] }, [warning])).toEqual(['down', 'shop-1 joins']);
@@ -42,7 +42,7 @@ test.each([
   expect(waits[0]?.opens[0]?.commands.map(({ args }) => args[0])).toEqual([verb]);
 });
 
-test('other conditions are notes, unless false is good', () => {
+test('other false conditions become notes, unless False is the healthy value, as for Degraded', () => {
   const others = ['Repaired', 'Degraded'].map((type) => ({
     type,
     status: 'False',

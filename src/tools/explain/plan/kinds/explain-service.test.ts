@@ -34,7 +34,7 @@ describe('a Service', () => {
   });
 
   test.each([{ active: 'true' }, { 'example.com/instance-role': 'rw' }, { state: 'primary' }])(
-    'that selects by %j, which the members set, keeps its selector',
+    'that selects by the role label %j, which the members set, gets no advice to change its selector',
     (role) => {
       const text = textAbout(service({ selector: { ...labels, ...role } }), { pods });
       expect(text).toContain('no member has the label');
@@ -45,14 +45,14 @@ describe('a Service', () => {
   test.each([
     { 'statefulset.kubernetes.io/pod-name': 'api-2' },
     { ...labels, 'apps.kubernetes.io/pod-index': '2' },
-  ])('for the missing member %j keeps its selector', (selector) => {
+  ])('for the missing member %j gets no advice to change its selector', (selector) => {
     const sets = [build('StatefulSet', 'api', { spec: { template: { metadata: { labels } } } })];
     const text = textAbout(service({ selector }), { pods, sets } as never);
     expect(text).toContain('the member api-2 does not exist');
     expect(text).not.toContain('patch');
   });
 
-  test('whose selector matches nothing names the nearest pod, if one is near', () => {
+  test('whose selector matches no pod names the pod with the most similar labels, if there is one', () => {
     const text = textAbout(service({ selector: { app: 'apii' } }), { pods });
     expect(text).toContain(
       'app=apii matches no pod; the closest match is api-1, which has app=api',
@@ -63,7 +63,7 @@ describe('a Service', () => {
     );
   });
 
-  test('names the workload that would make its pods', () => {
+  test('without pods names the workload that would create them', () => {
     const spec = { replicas: 0, template: { metadata: { labels } } };
     const deployments = [build<Deployment>('Deployment', 'api', { spec })];
     expect(textAbout(service(), { deployments })).toContain(
@@ -81,19 +81,19 @@ describe('a Service', () => {
     expect(verdictOn(service({ ports: [port] }), { pods })).toBe(verdict);
   });
 
-  test('believes pods that name no port', () => {
+  test('is healthy if its pods declare no ports at all', () => {
     expect(
       verdictOn(service({ ports: [{ port: 80 }] }), { pods: [podNamed('a', { labels })] }),
     ).toBe('well');
   });
 
-  test('without a ready pod has the reasons of its pods', () => {
+  test('without a ready pod is explained by the problems of its pods', () => {
     const crashed = podNamed('a', { labels, container, status: CRASHED });
     expect(verdictOn(service(), { pods: [crashed] })).toBe('down: NoPodReady, ContainerCrashes');
     expect(verdictOn(service(), { pods: [crashed, ...pods] })).toBe('well');
   });
 
-  test('needs no pods without a selector, but a load balancer where it asks for one', () => {
+  test('without a selector is healthy, and one of type LoadBalancer without a load balancer is degraded', () => {
     expect(verdictOn(service({ selector: {} }))).toBe('well');
     expect(verdictOn(service({ type: 'LoadBalancer' }), { pods })).toBe('degraded: NoLoadBalancer');
   });
@@ -121,7 +121,7 @@ describe('NetworkPolicies', () => {
     expect(verdictOn(service(), { pods, networkPolicies: specs.map(policy) })).toBe(verdict);
   });
 
-  test('that admit some, or keep clients in, are noted', () => {
+  test("that admit only some clients, or block a client's egress, are mentioned in a note", () => {
     const text = (spec: object) => textAbout(service(), { pods, networkPolicies: [policy(spec)] });
     expect(text(from('shop'))).toContain('except from pods with app=shop in this namespace');
     expect(text({ policyTypes: ['Egress'] })).toContain(
@@ -130,7 +130,7 @@ describe('NetworkPolicies', () => {
     expect(text({ policyTypes: ['Egress'], egress: [{}] })).not.toContain('note');
   });
 
-  test('stop nothing on a cluster that does not enforce them', () => {
+  test('are not reported as blocking on a cluster that does not enforce them', () => {
     const annotations = { [NOT_ENFORCED_ANNOTATION]: 'there is no nft' };
     const wall = policy({});
     const noted = { ...wall, metadata: { ...wall.metadata, annotations } };

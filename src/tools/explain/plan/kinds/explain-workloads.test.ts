@@ -12,7 +12,7 @@ describe('a Deployment', () => {
   const owner = deployment();
   const ready = ['a', 'b'].map((name) => podNamed(name, { owner }));
 
-  test('tells a crash once for all its pods, by one whose last lines are known', () => {
+  test('reports a crash once for all its pods, using a pod whose log is available', () => {
     const pods = ['a', 'b'].map((name) => podNamed(name, { owner, status: CRASHED }));
     const logs = new Map([['shop/b/c', 'opening\n\n\u001B[2Jno such table\n']]);
     expect(textAbout(owner, { pods, logs }).split('\n').slice(0, 4)).toEqual([
@@ -39,7 +39,7 @@ describe('a Deployment', () => {
     expect(verdictOn(owner, { pods: [...ready, other, evicted] })).toBe('well');
   });
 
-  test('whose new pods crash while the old ones work can be undone', () => {
+  test('whose new pods crash while the old ones work gets advice to undo the rollout', () => {
     const rolling = deployment({ replicas: 3, updatedReplicas: 1 });
     expect(verdictOn(rolling, { pods: ready })).toBe('waiting: RollingOut');
     const pods = [...ready, podNamed('c', { owner, status: CRASHED })];
@@ -143,7 +143,7 @@ describe('a CronJob', () => {
     expect(textAbout(cronJob(), { jobs })).toContain('--from=cronjob/nightly');
   });
 
-  test('says why it starts nothing', () => {
+  test('that starts no Jobs is explained with the reason', () => {
     expect(verdictOn(cronJob({ suspend: true }))).toBe('degraded: Suspended');
     expect(verdictOn(cronJob({ schedule: '0 0 31 2 *' }))).toBe('down: NeverDue');
     const longAgo = secondsAgo(400 * 86_400);

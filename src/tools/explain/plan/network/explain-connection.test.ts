@@ -11,7 +11,7 @@ const explain = (policies: NetworkPolicy[], behind: Member[] = others) => {
   return explainConnection({ from: client, servers, protocol: 'TCP', policies, dns: DNS });
 };
 
-test('names the policy that allows, or all that isolate', () => {
+test('a connection is explained with the NetworkPolicy that allows it, or all policies that block it', () => {
   const door = testPolicy('x/b', { ingress: [{ ports: [{ port: 80 }] }] }, 'door');
   const { verdict, servers, notes } = explain([testPolicy('x', { ingress: [] }), door]);
   expect([verdict, notes]).toEqual(['partly', []]);

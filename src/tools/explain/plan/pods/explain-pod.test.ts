@@ -39,7 +39,7 @@ describe('containers', () => {
       ['ContainerRefused', 'container c cannot be created: no such user'],
     ],
     [{ reason: 'ContainerCreating' }, ['ContainerStarting', 'container c is starting']],
-  ])('that wait: %s', (waiting, [reason, message]) => {
+  ])('that are waiting are explained by their waiting reason: %s', (waiting, [reason, message]) => {
     expect(explain(podWith({}, waiting))).toMatchObject([{ reason, message }]);
   });
 
@@ -73,7 +73,7 @@ describe('containers', () => {
     });
   });
 
-  it('take the cause from the event where the status has only the back-off', () => {
+  it('in back-off are explained with the cause from the event if the status lacks it', () => {
     const pod = podWith(
       {},
       { reason: 'ImagePullBackOff', message: 'Back-off pulling image "nginx"' },
@@ -85,7 +85,7 @@ describe('containers', () => {
     );
   });
 
-  it('that were killed for their memory say so, and when they start again', () => {
+  it('that were OOM-killed are reported as such, with the time of their next restart', () => {
     const finishedAt = formatTime(NOW_MS - 10_000);
     const message = 'back-off 1m20s restarting failed container=c';
     const lastState = { terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt } };
@@ -139,13 +139,16 @@ describe('containers', () => {
       undefined,
       ['exited with code 0', 'the main process of the container must keep running'],
     ],
-  ])('that crash say why, and what helps: %j %j', (terminated, log, [message = '', how = '']) => {
-    const pod = podWith({ lastState: { terminated } }, { reason: 'CrashLoopBackOff' });
-    const logs = new Map(log === undefined ? [] : [[logKey(pod, 'c'), log]]);
-    const [crash] = explain(pod, { logs });
-    expect(crash?.message).toContain(message);
-    expect(crash?.opens[0]?.how).toContain(how);
-  });
+  ])(
+    'that crash are reported with the cause and advice: %j %j',
+    (terminated, log, [message = '', how = '']) => {
+      const pod = podWith({ lastState: { terminated } }, { reason: 'CrashLoopBackOff' });
+      const logs = new Map(log === undefined ? [] : [[logKey(pod, 'c'), log]]);
+      const [crash] = explain(pod, { logs });
+      expect(crash?.message).toContain(message);
+      expect(crash?.opens[0]?.how).toContain(how);
+    },
+  );
 
   it('block the pod until they finish if they are init containers, or start if they are sidecars', () => {
     const running = { name: 'i', image: 'a', imageID: '', ready: true, restartCount: 0 };
@@ -161,7 +164,7 @@ describe('containers', () => {
     expect(explain(pod('Always'))).toMatchObject([{ reason: 'PodStarting' }]);
   });
 
-  it('whose volume or probe fails say what the node said', () => {
+  it("whose volume or probe fails are explained with the kubelet's message", () => {
     const waiting = podWith({}, { reason: 'ContainerCreating' });
     const mount = warningAbout(waiting, 'FailedMount', 'MountVolume.SetUp failed: no such disk');
     expect(explain(waiting, { events: [mount] })).toMatchObject([{ reason: 'PreparationFails' }]);
@@ -190,7 +193,7 @@ describe('nodes', () => {
     expect(explain(pod, { nodes: [] })).toMatchObject([{ reason: 'NodeGone', byItself: true }]);
   });
 
-  it('that are cordoned lose no pod while its budget is spent', () => {
+  it("that are cordoned report a pod's eviction as blocked while its PDB allows no disruption", () => {
     const budget = {
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
@@ -228,7 +231,7 @@ describe('an injected fault', () => {
     ]);
   });
 
-  it('reports a volume in addition to the other reasons', () => {
+  it("on a pod's volume is reported in addition to the other reasons", () => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const pod = memberOf(set, 0, { spec: { volumes } });
     const claim = {
@@ -248,18 +251,21 @@ describe('pods that have ended', () => {
     ['Job', 'its Job starts another pod'],
     ['ReplicaSet', 'its controller will replace it'],
     [undefined, 'will not be replaced'],
-  ])('of a %s say how, and which pod takes over', (kind, how) => {
-    const pod = podWith({ state: { terminated: { exitCode: 7 } } });
-    const owner = { apiVersion: 'v1', kind: kind ?? '', name: 'a', uid: 'a', controller: true };
-    const ended = {
-      ...pod,
-      metadata: { ...pod.metadata, ownerReferences: kind === undefined ? [] : [owner] },
-      status: { ...pod.status, phase: 'Failed' },
-    };
-    const [end] = explain(ended);
-    expect(end?.message).toBe('it has failed because container c exited with code 7');
-    expect(end?.opens[0]?.how).toContain(how);
-  });
+  ])(
+    'are explained with their exit code and whether they are replaced (owner: %s)',
+    (kind, how) => {
+      const pod = podWith({ state: { terminated: { exitCode: 7 } } });
+      const owner = { apiVersion: 'v1', kind: kind ?? '', name: 'a', uid: 'a', controller: true };
+      const ended = {
+        ...pod,
+        metadata: { ...pod.metadata, ownerReferences: kind === undefined ? [] : [owner] },
+        status: { ...pod.status, phase: 'Failed' },
+      };
+      const [end] = explain(ended);
+      expect(end?.message).toBe('it has failed because container c exited with code 7');
+      expect(end?.opens[0]?.how).toContain(how);
+    },
+  );
 });
 
 describe('pods that are deleted', () => {
@@ -276,7 +282,7 @@ describe('pods that are deleted', () => {
     expect(reasonOf(dying({}, NOW_MS - 60_000))).toEqual(['PodNotGone']);
   });
 
-  it('name a restore that holds them, and offer no command that would release them', () => {
+  it('name the restore that blocks their deletion, and offer no command to bypass it', () => {
     const [reason] = explain(dying({ finalizers: ['ordinal.dev/restore'] }, NOW_MS + 20_000));
     expect(reason?.message).toContain('ordinal restore --ordinal');
     expect(reason?.opens.flatMap(({ commands }) => commands)).toEqual([]);

@@ -44,7 +44,7 @@ function factsWith(set: StatefulSet, annotations: Record<string, string>) {
   return { pods, claims };
 }
 
-it('OS-308: why names the failure, what becomes of the data, and the command that cancels', () => {
+it('OS-308: why reports a failed leave hook, what happens to the data, and the command that cancels it', () => {
   const set = setOf(LEAVES);
   const facts = factsWith(set, FAILED);
   const { members, severity } = explainSet(set, buildFacts(facts));
@@ -55,7 +55,7 @@ it('OS-308: why names the failure, what becomes of the data, and the command tha
   expect(commandsFor(set, members.length - 1, facts)).toEqual([CANCEL]);
 });
 
-it('OS-308: plan says that setting replicas back does not end the leaving', () => {
+it("OS-308: plan reports that restoring replicas does not cancel a member's leave hook", () => {
   const [live, wanted] = [setOf({ ...LEAVES, replicas: 2 }), setOf(LEAVES)];
   const forecast = (marks: Record<string, string>) =>
     forecastSet({ live, wanted }, buildFacts({ ...factsWith(live, marks), revisions: undefined }));
@@ -110,14 +110,17 @@ it.each([
     [budgetOf('a', 1), budgetOf('b', 2)],
     /^warning: the PodDisruptionBudgets a and b select web-0/,
   ],
-])('OS-333: why and plan name other budgets (%#)', (spec, budgets, note) => {
-  const set = setOf(spec);
-  const facts = buildFacts({ pods: [0, 1, 2].map((ordinal) => memberOf(set, ordinal)), budgets });
-  expect(explainSet(set, facts).notes?.join()).toMatch(note);
-  expect(forecastSet({ live: setOf({}), wanted: set }, facts).notes.join()).toMatch(note);
-});
+])(
+  "OS-333: why and plan warn of other PDBs that select the set's pods (%#)",
+  (spec, budgets, note) => {
+    const set = setOf(spec);
+    const facts = buildFacts({ pods: [0, 1, 2].map((ordinal) => memberOf(set, ordinal)), budgets });
+    expect(explainSet(set, facts).notes?.join()).toMatch(note);
+    expect(forecastSet({ live: setOf({}), wanted: set }, facts).notes.join()).toMatch(note);
+  },
+);
 
-it('a drain waits for two budgets on one pod, although each allows an eviction', () => {
+it('a drain is blocked by two PDBs on one pod, although each allows an eviction', () => {
   const nodes = [{ ...buildNode('a'), spec: { unschedulable: true } }];
   const facts = buildFacts({ nodes, budgets: [budgetOf('weak', 2), budgetOf('strict', 1)] });
   expect(explainEviction(memberOf(setOf({}), 0), facts)).toMatchObject({

@@ -26,6 +26,6 @@ test.each([
   ['MoveUnderWay', { [PLACEHOLDER_FOR_ANNOTATION]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
   ['Moved', { [PLACEHOLDER_FOR_ANNOTATION]: 'a' }],
   ['MoveDamaged', { [MOVE]: '{' }],
-])('other sets of a move report %s', (reason, annotations) => {
+])('a set with move annotations is explained with the reason %s', (reason, annotations) => {
   expect(reasonWith(annotations)?.reason).toBe(reason);
 });

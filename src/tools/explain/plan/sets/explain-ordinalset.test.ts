@@ -42,7 +42,7 @@ it('OS-328: names the member that is being verified, and its failure', () => {
   ]);
 });
 
-it('OS-327: offers to delete an adopted pod in which a hook is due, and plan stops there', () => {
+it('OS-327: why advises deleting an adopted pod in which a hook cannot run, and plan stops at that pod', () => {
   const set = setOf({ replicas: 0, hooks: { leave: hook } });
   const pods = [memberOf(set, 0, { revision: 'foreign' })];
   expect(said(set, { pods })).toEqual(['web-0 ready: HookRefused']);
@@ -51,7 +51,7 @@ it('OS-327: offers to delete an adopted pod in which a hook is due, and plan sto
   expect(stuck).toMatchObject([{ how: expect.stringContaining('not created from a revision') }]);
 });
 
-it('OS-329: names the hand-over of a leader on a cordoned node', () => {
+it('OS-329: why reports the pending leader hand-over on a cordoned node', () => {
   const set = setOf({ replicas: 2, leader, hooks: { handOver: hook } });
   const pods = [
     marked(memberOf(set, 0), { labels: { role: 'primary' } }),
@@ -61,7 +61,7 @@ it('OS-329: names the hand-over of a leader on a cordoned node', () => {
   expect(said(set, { pods, nodes })).toEqual(['web-0 ready: LeaderCordoned', 'web-1 ready']);
 });
 
-it('OS-326: knows from the status that a scale-down waits for an election', () => {
+it('OS-326: why reports that a scale-down waits for an election if the status shows a lost leader', () => {
   const lostTime = formatTime(NOW_MS - 5000);
   const set = setOf({ replicas: 1, leader }, { leader: { name: 'web-0', lostTime } });
   const pods = [memberOf(set, 0), memberOf(set, 1)];

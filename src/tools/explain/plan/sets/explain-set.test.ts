@@ -79,13 +79,13 @@ describe('members', () => {
     ]);
   });
 
-  it('a thousand that wait for one take one line', () => {
+  it('that all wait for the same pod are reported in one line, even a thousand of them', () => {
     const set = observed(buildSet({ replicas: 1000 }));
     const pods = [memberOf(set, 0, { state: 'unready' })];
     expect(said(set, { pods })).toHaveLength(2);
   });
 
-  it('behind a partition or OnDelete name what gives them the new template', () => {
+  it('held back by a partition or OnDelete get the command that updates them', () => {
     const old = (set: typeof web) =>
       [0, 1, 2].map((ordinal) => memberOf(set, ordinal, { revision: 'web-old' }));
     const parted = observed(
@@ -153,7 +153,7 @@ describe('a broken template', () => {
 describe('a pod that can not be made', () => {
   const pods = members('ready', 'ready');
 
-  it('because of a quota, with its numbers', () => {
+  it('because of a ResourceQuota is reported as QuotaExceeded', () => {
     const quota = {
       apiVersion: 'v1',
       kind: 'ResourceQuota',
@@ -194,7 +194,7 @@ it('a set that is being deleted names the finalizer that holds it', () => {
   expect(waits).toMatchObject([{ reason: 'SetTerminating', byItself: false }]);
 });
 
-it('an update that was undone is reported, as nothing else happens', () => {
+it('an update that was rolled back automatically is reported as UpdateUndone', () => {
   const conditions = [{ type: 'Progressing', status: 'False', reason: 'UpdateUndone' }];
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const set = fill({ ...web, kind: 'OrdinalSet', status: { ...web.status!, conditions } });
@@ -202,7 +202,7 @@ it('an update that was undone is reported, as nothing else happens', () => {
   expect(waits).toMatchObject([{ reason: 'UpdateUndone', byItself: false }]);
 });
 
-it('a set of a Helm release is corrected through Helm', () => {
+it('the advice for a set of a Helm release uses Helm commands', () => {
   const conditions = [{ type: 'Progressing', status: 'False', reason: 'UpdateUndone' }];
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const metadata = { ...web.metadata, annotations: { 'meta.helm.sh/release-name': 'shop' } };
@@ -226,7 +226,7 @@ it('a rollout that has passed its deadline is reported as failed', () => {
   expect(notes).toEqual([expect.stringContaining('the rollout has failed, because it is late')]);
 });
 
-it('OS-307, OS-308: a member that leaves its cluster says so, wanted again or not', () => {
+it('OS-307, OS-308: a member running its leave hook is reported as leaving, even after a scale-up', () => {
   const fill = withDefaults({ featureGates: new Map(), emulatedVersion: '1.36' });
   const hooks = { leave: { command: ['decommission'] } };
   const leaves = (replicas: number) => {

@@ -18,7 +18,7 @@ const volumeOf = (namespace: string) =>
     spec: { persistentVolumeReclaimPolicy: 'Retain', claimRef: { namespace, name: 'data' } },
   });
 
-test('a PVC that only a pod holds loses its data, unless its volume is retained', () => {
+test('a deleted PVC that is still in use gets a data loss warning, unless its volume is retained', () => {
   const deleted = [claimOf('Bound', { deletionTimestamp: secondsAgo(5) })];
   expect(terminatingClaimWarnings([claimOf('Bound')], 'db-0')).toEqual([]);
   expect(terminatingClaimWarnings(deleted, 'db-0')[0]).toContain('stops db-0. Its data is deleted');
@@ -27,7 +27,7 @@ test('a PVC that only a pod holds loses its data, unless its volume is retained'
   );
 });
 
-test('the way back to a retained volume keeps the data of the new PVC', () => {
+test('the advice to reassign a Released volume first moves the new PVC aside, so that its data is kept', () => {
   const about = (claim: PersistentVolumeClaim, namespace = 'shop') =>
     textAbout(claim, { claims: [claim], releasedVolumes: [volumeOf(namespace)] });
   const back = 'run `ordinal reassign pv/old --to data -n shop`';
@@ -36,7 +36,7 @@ test('the way back to a retained volume keeps the data of the new PVC', () => {
   expect(about(claimOf('Bound'), 'other')).not.toContain('Released');
 });
 
-test('a set knows the PVCs of its members by their names', () => {
+test("the PVCs of a set's members are recognized by their names", () => {
   const names = ['data-web-7', 'data-web', 'data-web-x-0', 'other-web-0'];
   expect(names.filter((name) => isClaimOfSet(buildSetWithClaims(), name))).toEqual(['data-web-7']);
 });

@@ -35,7 +35,7 @@ test('the advice for a full volume moves on with each step that the user takes',
   expect(adviceFor('1Gi', [pending])).toBe('delete pod/db-0 -n shop');
 });
 
-test('a volume without free inodes is full, whatever room it has', () => {
+test('a volume without free inodes is reported as full, even if it has free space', () => {
   const claim = { metadata: { namespace: 'shop', name: 'data' }, kind: 'PersistentVolumeClaim' };
   const messagesFor = (inodesFree: number) => {
     const fill = { capacityBytes: 2 ** 26, availableBytes: 2 ** 25, inodes: 2048, inodesFree };

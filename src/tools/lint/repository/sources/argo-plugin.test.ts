@@ -22,7 +22,7 @@ test.for([
   ['in a ConfigMap', { data: { 'plugin.yaml': JSON.stringify(plugin) } }],
   ["in the chart's values", inValues(VAULT)],
 ] as const)(
-  'a plugin %s that only fills in secrets hides no deletion',
+  'a PVC deletion is still found with a plugin %s that only fills in secrets',
   async ([, definition], context) => {
     const { edit, lint } = repositoryWorkshop(context, filesWith(definition));
     edit({ 'db/pvc.yaml': pvc('other') });
@@ -44,8 +44,11 @@ test.for([
   inValues(`${VAULT}\ncat more.yaml`),
   inValues('kustomize build prod | argocd-vault-plugin generate -'),
   inValues(VAULT, { init: running('kustomize edit set nameprefix a-') }),
-])('a plugin that does more is not examined: %#', async (definition, context) => {
-  const { edit, lint } = repositoryWorkshop(context, filesWith(definition));
-  edit({ 'db/pvc.yaml': pvc('other') });
-  expect((await lint()).reasons).toEqual([expect.stringContaining('needs the plugin avp')]);
-});
+])(
+  'an application whose plugin does more than fill in secrets is not examined: %#',
+  async (definition, context) => {
+    const { edit, lint } = repositoryWorkshop(context, filesWith(definition));
+    edit({ 'db/pvc.yaml': pvc('other') });
+    expect((await lint()).reasons).toEqual([expect.stringContaining('needs the plugin avp')]);
+  },
+);

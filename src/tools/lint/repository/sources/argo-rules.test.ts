@@ -12,12 +12,12 @@ import { namedTool, withoutEmptyOptions } from './argo-tool-options.ts';
 const sourceWith = (fields: JsonObject) =>
   ({ fields, application: argo('db', {}) }) as unknown as ArgoSource;
 
-test('unknown variables are removed, and those of the commit stay', () => {
+test('unknown environment variables expand to nothing, and ARGOCD_APP_REVISION is left unexpanded', () => {
   const text = '${ARGOCD_APP_NAMESPACE}/$HOME/$$HOME/$1a/$ARGOCD_APP_REVISION';
   expect(withEnvironment(text, sourceWith({}))).toBe('shop//$HOME/a/$ARGOCD_APP_REVISION');
 });
 
-test('empty options choose no tool, and those of two tools are refused', () => {
+test('empty options do not select a tool, and options for both helm and directory are refused', () => {
   const fields = { directory: { recurse: false }, helm: { releaseName: 'db' } };
   expect(namedTool(sourceWith(withoutEmptyOptions(fields)))).toBe('helm');
   expect(() => namedTool(sourceWith(fields))).toThrow('both helm and directory');
@@ -37,7 +37,7 @@ test('empty fields in the template of a generator override nothing', () => {
   expect(mergedTemplate(own, ofSet)).toEqual({ ...ofSet, source: { path: 'wiki' } });
 });
 
-test('a templatePatch adds to the default finalizer, and removes with null', () => {
+test('a templatePatch adds finalizers to the default one, and removes a field that is set to null', () => {
   const template = { metadata: { name: 'db' }, spec: { syncPolicy: { automated: {} } } };
   const patch = '---\nmetadata: {finalizers: [own]}\nspec: {syncPolicy: {automated: null}}';
   const set = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet', metadata: {} };

@@ -68,7 +68,7 @@ test('Go templates combine a list with the files of a git generator', async (con
   });
 });
 
-test('a chart of Applications leads to a remote chart with values from a second source', async (context) => {
+test('lint follows a chart of Applications to a remote chart with values from a second source', async (context) => {
   const workshop = repositoryWorkshop(context, {}, []);
   const { url } = await chartServer(workshop, context);
   const sources = [
@@ -96,7 +96,7 @@ test('a chart of Applications leads to a remote chart with values from a second 
   });
 });
 
-test('an Application edits its kustomization, which may have a remote file', async (context) => {
+test("an Application's kustomize options are applied to its kustomization, which may use a remote file", async (context) => {
   const workshop = repositoryWorkshop(context, {});
   const { url } = await chartServer(workshop, context, {
     files: { '/pvc.yaml': JSON.stringify(pvc('data')) },
@@ -114,7 +114,7 @@ test('an Application edits its kustomization, which may have a remote file', asy
   expect((await workshop.lint()).reasons).toEqual([expect.stringContaining('the plugin vault')]);
 });
 
-test('an Application that is pinned to a tag changes with that tag, and another branch is named', async (context) => {
+test('an Application pinned to a tag is rendered at that tag, and one on another branch is not examined', async (context) => {
   const pinned = (targetRevision: string) => ({
     'db.yaml': argo('db', own('db', { targetRevision })),
   });

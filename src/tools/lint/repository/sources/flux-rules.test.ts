@@ -17,7 +17,7 @@ async function rendered(context: TestContext, files: Contents) {
   return (name: string) => revisions.current.find((one) => one.name.endsWith(`/${name}`));
 }
 
-test('an image of a Kustomization changes only the fields that it has', () => {
+test('an images entry of a Kustomization overrides only the fields that it sets', () => {
   const own = [{ name: 'db', newName: 'mirror/db', digest: 'sha256:a' }];
   expect(mergedImages(own, [{ name: 'db', newTag: '2' }])).toEqual([
     { name: 'db', newName: 'mirror/db', newTag: '2' },
@@ -78,7 +78,7 @@ test.for([
   [`${controller('v1.9.0')}args: [--feature-gates=StrictPostBuildSubstitutions=false]`, false],
   [instance('2.x'), true],
 ] as const)(
-  'the installed Flux decides about an unset variable: %#',
+  'whether an unset variable is an error depends on the installed Flux version and its feature gate: %#',
   async ([flux, isStrict], context) => {
     const find = await rendered(context, {
       'flux.yaml': flux,
@@ -130,7 +130,7 @@ test('a targetPath is read like --set, and later values replace it', async (cont
   });
 });
 
-test('a post-renderer patches hooks, and needs the object of a patch', async (context) => {
+test('a post-renderer also patches hooks, and fails if a patch matches no object', async (context) => {
   const patching = (name: string, spec: object = {}) => ({
     postRenderers: [{ kustomize: { patches: [{ patch: JSON.stringify(pvc(name, '9Gi')) }] } }],
     ...spec,
