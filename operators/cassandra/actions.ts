@@ -2,22 +2,22 @@
 import { connect } from 'node:tls';
 import { BlockedError, connectToPod, ignoring, isNotFound, needsAction } from 'ordinalset';
 import { deleteClaim, pods } from 'ordinalset';
-import { isLoginRefused, logIn, quoted, type Login } from './cql.ts';
+import { isLoginRefused, logIn, quoteCqlString, type Login } from './cql.ts';
 import type { Credentials } from './credentials.ts';
-import type { Action, Facts } from './facts.ts';
+import type { NodeAction, ObservedRing } from './facts.ts';
 import { childName, CQL_PORT, namespaceOf, podName } from './names.ts';
-import { podTarget, runScript, type Context } from './observe.ts';
+import { podTarget, runScript, type CassandraContext } from './observe.ts';
 
-export interface ActionContext extends Context {
+export interface ActionContext extends CassandraContext {
   readonly credentials: Credentials;
-  readonly facts: Facts;
+  readonly facts: ObservedRing;
 }
 
 /** Every new Cassandra cluster has this superuser. */
 const DEFAULT_LOGIN = { username: 'cassandra', password: 'cassandra' };
 const ROLES_REPLICATION_FACTOR = 3;
 
-export async function runAction(action: Action, context: ActionContext): Promise<void> {
+export async function runAction(action: NodeAction, context: ActionContext): Promise<void> {
   try {
     await dispatch(action, context);
   } catch (error) {
@@ -31,7 +31,7 @@ export async function runAction(action: Action, context: ActionContext): Promise
   }
 }
 
-function dispatch(action: Action, context: ActionContext): Promise<unknown> {
+function dispatch(action: NodeAction, context: ActionContext): Promise<unknown> {
   const { node } = action;
   switch (action.type) {
     case 'start': {
@@ -98,13 +98,13 @@ const canLogIn = (context: ActionContext, node: string) =>
 async function applyLogin(context: ActionContext, node: string, previous: Login): Promise<void> {
   if (await canLogIn(context, node)) return;
   const { username, password } = context.credentials;
-  const alter = `ALTER ROLE ${quoted(username)} WITH PASSWORD = ${quoted(password)}`;
+  const alter = `ALTER ROLE ${quoteCqlString(username)} WITH PASSWORD = ${quoteCqlString(password)}`;
   // A role may not change its own privileges.
   const statements =
     username === previous.username
       ? [alter]
       : [
-          `CREATE ROLE IF NOT EXISTS ${quoted(username)}`,
+          `CREATE ROLE IF NOT EXISTS ${quoteCqlString(username)}`,
           `${alter} AND LOGIN = true AND SUPERUSER = true`,
         ];
   await runCql(withLogin(context, previous), node, ...statements);
@@ -116,7 +116,7 @@ async function applyLogin(context: ActionContext, node: string, previous: Login)
 async function createSuperuser(context: ActionContext, node: string): Promise<void> {
   const { username, password } = context.credentials;
   const isDefaultRole = username === DEFAULT_LOGIN.username;
-  const role = `${quoted(username)} WITH PASSWORD = ${quoted(password)} AND LOGIN = true`;
+  const role = `${quoteCqlString(username)} WITH PASSWORD = ${quoteCqlString(password)} AND LOGIN = true`;
   const create = isDefaultRole
     ? `ALTER ROLE ${role}`
     : `CREATE ROLE IF NOT EXISTS ${role} AND SUPERUSER = true`;
@@ -135,7 +135,7 @@ async function createSuperuser(context: ActionContext, node: string): Promise<vo
 }
 
 function replicateRoles(context: ActionContext, node: string): Promise<void> {
-  const factor = `${quoted(context.cassandra.spec.datacenter)}: ${ROLES_REPLICATION_FACTOR}`;
+  const factor = `${quoteCqlString(context.cassandra.spec.datacenter)}: ${ROLES_REPLICATION_FACTOR}`;
   const replication = `{'class': 'NetworkTopologyStrategy', ${factor}}`;
   return runCql(context, node, `ALTER KEYSPACE system_auth WITH replication = ${replication}`);
 }

@@ -8,7 +8,7 @@ import {
   withUserIds,
 } from 'ordinalset';
 import { services, variantToKeep, type OrdinalSet } from 'ordinalset';
-import type { Facts } from './facts.ts';
+import type { ObservedRing } from './facts.ts';
 import { decommissionTask } from './leaving.ts';
 import { childName, labelsOf, nameOf, namespaceOf } from './names.ts';
 import {
@@ -17,16 +17,16 @@ import {
   buildServices,
   CLOSED_UNTIL_SECURED_LABEL,
 } from './objects.ts';
-import type { Context } from './observe.ts';
+import type { CassandraContext } from './observe.ts';
 import { LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 
-export function rackSet({ cassandra, cached }: Context, rack: string) {
+export function rackSet({ cassandra, cached }: CassandraContext, rack: string) {
   const name = { namespace: namespaceOf(cassandra), name: childName(cassandra, rack) };
   return cached(ordinalSets).get(name);
 }
 
 /** Throws before anything is written if one of the names belongs to somebody else. */
-export function checkNames(context: Context): void {
+export function assertNoNameConflicts(context: CassandraContext): void {
   const { cassandra, cached } = context;
   const namespace = namespaceOf(cassandra);
   const budget = buildDisruptionBudget(cassandra).metadata.name;
@@ -45,7 +45,10 @@ export function checkNames(context: Context): void {
  * True if the client Service may select the nodes. A Service that is already open stays open when a
  * lost ledger has been rebuilt.
  */
-function isSecured({ cassandra, cached }: Context, { ledger }: Pick<Facts, 'ledger'>): boolean {
+function isSecured(
+  { cassandra, cached }: CassandraContext,
+  { ledger }: Pick<ObservedRing, 'ledger'>,
+): boolean {
   const service = cached(services).get({
     namespace: namespaceOf(cassandra),
     name: nameOf(cassandra),
@@ -55,8 +58,8 @@ function isSecured({ cassandra, cached }: Context, { ledger }: Pick<Facts, 'ledg
 }
 
 export async function applyObjects(
-  context: Context,
-  known: Pick<Facts, 'ledger' | 'reports' | 'pods'>,
+  context: CassandraContext,
+  known: Pick<ObservedRing, 'ledger' | 'reports' | 'pods'>,
 ) {
   const { cassandra } = context;
   for (const service of buildServices(cassandra, isSecured(context, known)))

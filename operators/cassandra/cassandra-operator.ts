@@ -13,27 +13,27 @@ import { configMaps, ordinalSets, persistentVolumeClaims, podDisruptionBudgets }
 import { lastRestoreOf, pods, services, waitForRestore } from 'ordinalset';
 import type { KubernetesObject, Waiting } from 'ordinalset';
 import { runAction, type ActionContext } from './actions.ts';
-import { applyObjects, checkNames, rackSet } from './apply.ts';
+import { applyObjects, assertNoNameConflicts, rackSet } from './apply.ts';
 import { cassandras } from './cassandra-kind.ts';
 import { appliedLogin, retentionOptions, superuserLogin } from './credentials.ts';
 import { syncCertificates } from './certificates.ts';
 import { newPlanDraft, waitUntilUp } from './draft.ts';
-import type { Facts, Plan } from './facts.ts';
+import type { ObservedRing, RingPlan } from './facts.ts';
 import { gaugesOf } from './gauges.ts';
 import { ledgerWithReports } from './joining.ts';
 import { resetLedgerAfterRestore, type RingLedger } from './ledger.ts';
 import { childName, OWNER_LABEL } from './names.ts';
-import { ringData } from './objects.ts';
+import { ringConfigMapData } from './objects.ts';
 import { hasVolume, podsAndClaims, readLedger, readReports, runScript } from './observe.ts';
-import type { Context } from './observe.ts';
+import type { CassandraContext } from './observe.ts';
 import { plan } from './plan.ts';
-import { buildStatus, type Outcome } from './status.ts';
+import { buildStatus, type ReconcileOutcome } from './status.ts';
 import { specError } from './validate.ts';
 
 /** The pauses between reconciliations. Each one runs a command in every pod. */
 const PAUSE_MS = { busy: 1000, perNode: 200, afterNodetool: 4000, afterError: 4000, idle: 30_000 };
 
-async function reconcile(context: Context) {
+async function reconcile(context: CassandraContext) {
   // Reconciling a terminating Cassandra would recreate the objects that are being
   // garbage-collected.
   if (isTerminating(context.cassandra)) return undefined;
@@ -46,13 +46,13 @@ async function reconcile(context: Context) {
   return { requeueAfterMs: outcome.pauseMs };
 }
 
-type Result = Outcome & { readonly pauseMs: number };
+type Result = ReconcileOutcome & { readonly pauseMs: number };
 
-async function takeStep(context: Context): Promise<Result> {
+async function takeStep(context: CassandraContext): Promise<Result> {
   const { cassandra } = context;
   const mistake = specError(cassandra);
   if (mistake !== undefined) throw new BlockedError(needsAction('InvalidSpec', mistake));
-  checkNames(context);
+  assertNoNameConflicts(context);
   const objects = await podsAndClaims(context);
   const { stored, store } = await openLedger(context, objects.claims);
   await store(stored);
@@ -87,7 +87,7 @@ async function takeStep(context: Context): Promise<Result> {
 }
 
 /** A changed password has to reach every replica of the roles, so all nodes must be up. */
-async function syncLogin(context: ActionContext, next: Plan): Promise<void> {
+async function syncLogin(context: ActionContext, next: RingPlan): Promise<void> {
   const { facts, credentials } = context;
   const { members, stage, isRestored } = facts.ledger;
   const applied = await appliedLogin(context, credentials, stage !== 'new');
@@ -98,7 +98,7 @@ async function syncLogin(context: ActionContext, next: Plan): Promise<void> {
   await applied.record(credentials);
 }
 
-async function openLedger(context: Context, claims: Facts['claims']) {
+async function openLedger(context: CassandraContext, claims: ObservedRing['claims']) {
   const { cassandra } = context;
   const name = childName(cassandra, 'ring');
   const configMap = await storedData(configMaps, name, retentionOptions(context));
@@ -107,26 +107,29 @@ async function openLedger(context: Context, claims: Facts['claims']) {
   const restore = lastRestoreOf(rackSet(context, cassandra.spec.racks[0] ?? ''));
   return {
     stored: resetLedgerAfterRestore(ledger, restore, cassandra.spec.replace),
-    store: (ledger: RingLedger) => configMap.write(ringData(cassandra, ledger)),
+    store: (ledger: RingLedger) => configMap.write(ringConfigMapData(cassandra, ledger)),
   };
 }
 
-function readLogin(context: Context, { ledger, claims }: Pick<Facts, 'ledger' | 'claims'>) {
+function readLogin(
+  context: CassandraContext,
+  { ledger, claims }: Pick<ObservedRing, 'ledger' | 'claims'>,
+) {
   const hasData = Object.keys(ledger.members).some((node) => hasVolume(claims, node));
   const wasSecured = ledger.stage !== 'new' || ledger.wasRebuilt === true;
   return superuserLogin(context, hasData && wasSecured);
 }
 
-function withoutTls(context: Context): Context {
+function withoutTls(context: CassandraContext): CassandraContext {
   const { tls: _unused, ...spec } = context.cassandra.spec;
   return { ...context, cassandra: { ...context.cassandra, spec } };
 }
 
 /** Plans again whenever the planner asks for the output of a nodetool command. */
 async function planWithNodetool(
-  facts: Facts,
-  context: Context,
-): Promise<{ facts: Facts; next: Plan }> {
+  facts: ObservedRing,
+  context: CassandraContext,
+): Promise<{ facts: ObservedRing; next: RingPlan }> {
   const next = plan(facts);
   if (!next.wait?.needs) return { facts, next };
   const { node, query } = next.wait.needs;
@@ -135,7 +138,7 @@ async function planWithNodetool(
   return await planWithNodetool({ ...facts, nodetoolOutput }, context);
 }
 
-function pauseAfter(facts: Facts, next: Plan, tls: Waiting | string): number {
+function pauseAfter(facts: ObservedRing, next: RingPlan, tls: Waiting | string): number {
   const hasProgressed = JSON.stringify(next.ledger) !== JSON.stringify(facts.ledger);
   if (hasProgressed) return 1;
   const isReloading = typeof tls === 'object' && tls.reason === 'Reloading';
@@ -164,7 +167,7 @@ const labelledObjects = {
   ],
 };
 
-export function cassandraOperatorWith({ openshift }: Pick<Context, 'openshift'>) {
+export function cassandraOperatorWith({ openshift }: Pick<CassandraContext, 'openshift'>) {
   const controller = controllerFor(cassandras, {
     owns: [ordinalSets, services, podDisruptionBudgets],
     watches: [watching(pods, labelledObjects), watching(persistentVolumeClaims, labelledObjects)],

@@ -12,10 +12,10 @@ import {
 import type { Certificates, Pod, Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { retentionOptions } from './credentials.ts';
-import type { Facts } from './facts.ts';
-import { childName, firstNodes, nameOf, namespaceOf, podName } from './names.ts';
+import type { ObservedRing } from './facts.ts';
+import { childName, nodesInJoinOrder, nameOf, namespaceOf, podName } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
-import { runScript, type Context } from './observe.ts';
+import { runScript, type CassandraContext } from './observe.ts';
 
 /**
  * How many nodes the certificate lists by name, because Java limits a TLS handshake to 32 KiB.
@@ -37,8 +37,8 @@ export interface RingCertificates {
 }
 
 export async function syncCertificates(
-  context: Context,
-  pods: Facts['pods'],
+  context: CassandraContext,
+  pods: ObservedRing['pods'],
 ): Promise<RingCertificates> {
   const { cassandra } = context;
   const { tls } = cassandra.spec;
@@ -85,7 +85,7 @@ export async function syncCertificates(
 function namesOf(cassandra: Cassandra) {
   const { racks, clusterDomain } = cassandra.spec;
   const place = { namespace: namespaceOf(cassandra), clusterDomain };
-  const pods = firstNodes(racks, MAX_LISTED_NODES).map((node) => podName(cassandra, node));
+  const pods = nodesInJoinOrder(racks, MAX_LISTED_NODES).map((node) => podName(cassandra, node));
   const ofService = dnsNames({ ...place, service: nameOf(cassandra) });
   const ofNodes = dnsNames({ ...place, service: childName(cassandra, 'nodes'), pods });
   return {
@@ -94,7 +94,7 @@ function namesOf(cassandra: Cassandra) {
   };
 }
 
-function membersOf(context: Context, pods: Facts['pods'], volume: string) {
+function membersOf(context: CassandraContext, pods: ObservedRing['pods'], volume: string) {
   const { cassandra } = context;
   return {
     secretName: childName(cassandra, volume),

@@ -19,7 +19,7 @@ export interface Login {
 /** Resolves with the body of the result. If the server refuses, the error has its `code`. */
 export type RunStatement = (statement: string) => Promise<Buffer>;
 
-export const quoted = (text: string) => `'${text.replaceAll("'", "''")}'`;
+export const quoteCqlString = (text: string) => `'${text.replaceAll("'", "''")}'`;
 
 export const isLoginRefused = (error: unknown) =>
   (error as { code?: unknown }).code === BAD_CREDENTIALS;

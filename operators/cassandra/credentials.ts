@@ -6,7 +6,7 @@ import { secrets, type StoredDataOptions } from 'ordinalset';
 import type { Login } from './cql.ts';
 import { childName, labelsOf, namespaceOf, purgeCommand } from './names.ts';
 import { FILES_DIR } from './node-script.ts';
-import type { Context } from './observe.ts';
+import type { CassandraContext } from './observe.ts';
 
 export interface Credentials extends Login {
   /** The CAs that clients trust. */
@@ -19,7 +19,7 @@ const DEFAULT_USERNAME = 'admin';
  * The `storedData` options for the Secrets and ConfigMaps that are retained or deleted together
  * with the volumes.
  */
-export function retentionOptions({ client, cassandra }: Context): StoredDataOptions {
+export function retentionOptions({ client, cassandra }: CassandraContext): StoredDataOptions {
   const goesWithOwner = cassandra.spec.whenDeleted === 'Delete';
   return { client, owner: cassandra, goesWithOwner, labels: labelsOf(cassandra) };
 }
@@ -29,7 +29,7 @@ export function retentionOptions({ client, cassandra }: Context): StoredDataOpti
  * `isInData` is true, the volumes may already contain a superuser with the old password, so a
  * missing password is an error.
  */
-export async function superuserLogin(context: Context, isInData: boolean): Promise<Login> {
+export async function superuserLogin(context: CassandraContext, isInData: boolean): Promise<Login> {
   const { cassandra } = context;
   const name = childName(cassandra, 'superuser');
   const secret = await storedData(secrets, name, retentionOptions(context));
@@ -58,7 +58,7 @@ export async function superuserLogin(context: Context, isInData: boolean): Promi
  * already in the database stays, because clients that read the Secret depend on it.
  */
 async function refuseNewlines(
-  context: Context,
+  context: CassandraContext,
   data: Readonly<Record<string, string>>,
   isInData: boolean,
 ): Promise<void> {
@@ -79,7 +79,7 @@ async function refuseNewlines(
  * Reads the login that is currently set in the database. It differs from `wanted` after the user
  * has changed their Secret, and after a restore, which resets it to the login in the backup.
  */
-export async function appliedLogin(context: Context, wanted: Login, isInData: boolean) {
+export async function appliedLogin(context: CassandraContext, wanted: Login, isInData: boolean) {
   const name = childName(context.cassandra, 'applied-login');
   const secret = await storedData(secrets, name, retentionOptions(context));
   if (secret.isForeign) throw nameConflict('Secret', name, context.cassandra);

@@ -1,13 +1,13 @@
 // A plan in progress. The steps of the planner read the facts through it, change its copy of the
 // ledger and add actions. A step returns what it waits for, or undefined to let the next one run.
 import { isPodReady, needsAction, partialRestoreAdvice, podProblem } from 'ordinalset';
-import type { Action, Facts, Wait } from './facts.ts';
+import type { NodeAction, ObservedRing, RingWait } from './facts.ts';
 import { isForeignHostId, type RingLedger } from './ledger.ts';
-import { claimName, firstNodes, namespaceOf, podName } from './names.ts';
+import { claimName, nodesInJoinOrder, namespaceOf, podName } from './names.ts';
 import { parseRing, type RingEntry } from './node-output.ts';
 
-export interface PlanDraft extends Facts {
-  readonly actions: Action[];
+export interface PlanDraft extends ObservedRing {
+  readonly actions: NodeAction[];
   /** The members of the ledger when planning began. */
   readonly nodes: readonly string[];
   readonly desiredNodes: readonly string[];
@@ -15,7 +15,7 @@ export interface PlanDraft extends Facts {
   readonly ring: readonly RingEntry[] | undefined;
 }
 
-export function newPlanDraft(facts: Facts, ledger: RingLedger): PlanDraft {
+export function newPlanDraft(facts: ObservedRing, ledger: RingLedger): PlanDraft {
   const { racks, nodes: count } = facts.cassandra.spec;
   const { status } = facts.nodetoolOutput;
   return {
@@ -23,7 +23,7 @@ export function newPlanDraft(facts: Facts, ledger: RingLedger): PlanDraft {
     ledger,
     actions: [],
     nodes: Object.keys(ledger.members),
-    desiredNodes: firstNodes(racks, count),
+    desiredNodes: nodesInJoinOrder(racks, count),
     ring: status === undefined ? undefined : parseRing(status),
   };
 }
@@ -46,7 +46,7 @@ export function isUp(draft: PlanDraft, node: string): boolean {
 }
 
 /** Waits for the first of these nodes that is not up. */
-export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): Wait | undefined {
+export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): RingWait | undefined {
   const node = nodes.find((one) => !isUp(draft, one));
   if (node === undefined) return undefined;
   if (hasForeignData(draft, node)) return foreignVolumeWait(draft, node);
@@ -61,7 +61,7 @@ export function waitUntilUp(draft: PlanDraft, nodes = draft.nodes): Wait | undef
 }
 
 /** Waits for the first of these nodes that the ring does not see as up and normal. */
-export function waitUntilNormal(draft: PlanDraft, nodes: readonly string[]): Wait | undefined {
+export function waitUntilNormal(draft: PlanDraft, nodes: readonly string[]): RingWait | undefined {
   const node = nodes.find((one) => ringEntry(draft, one)?.state !== 'UN');
   if (node === undefined) return undefined;
   const state = ringEntry(draft, node)?.state ?? 'missing';
@@ -76,8 +76,8 @@ export function waitUntilNormal(draft: PlanDraft, nodes: readonly string[]): Wai
 export function queryOtherNode(
   draft: PlanDraft,
   about: string,
-  query: keyof Facts['nodetoolOutput'],
-): Wait {
+  query: keyof ObservedRing['nodetoolOutput'],
+): RingWait {
   const peers = otherNodes(draft, about);
   const node = peers.find((peer) => isUp(draft, peer));
   const message = `${podName(draft.cassandra, about)} needs another node that is up`;
@@ -85,7 +85,7 @@ export function queryOtherNode(
   return node ? { ...noPeer, needs: { node, query } } : (waitUntilUp(draft, peers) ?? noPeer);
 }
 
-export function foreignVolumeWait({ cassandra, pods, claims }: PlanDraft, node: string): Wait {
+export function foreignVolumeWait({ cassandra, pods, claims }: PlanDraft, node: string): RingWait {
   const claim = claimName(cassandra, node);
   const pod = podName(cassandra, node);
   const objects = pods.has(node) ? `pvc/${claim} pod/${pod}` : `pvc/${claim}`;

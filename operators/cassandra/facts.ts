@@ -9,7 +9,7 @@ import type { NodeReport } from './node-output.ts';
 type Query = 'status' | 'describecluster';
 
 /** The maps are by node. */
-export interface Facts {
+export interface ObservedRing {
   readonly cassandra: Cassandra;
   /** The ledger as it is stored in the ConfigMap, without the planner's changes. */
   readonly ledger: RingLedger;
@@ -22,7 +22,7 @@ export interface Facts {
 }
 
 /** Every action follows from the stored ledger, and is safe to repeat after a crash. */
-export type Action = { readonly node: string } & (
+export type NodeAction = { readonly node: string } & (
   | { readonly type: 'start'; readonly seeds: string; readonly replacesAddress?: string }
   | { readonly type: 'task'; readonly id: string; readonly command: string }
   | { readonly type: 'apply-login'; readonly previous: Login }
@@ -30,19 +30,19 @@ export type Action = { readonly node: string } & (
   | { readonly type: 'create-superuser' | 'replicate-roles' | 'forget-streamed-ranges' }
 );
 
-export interface Wait extends Waiting {
+export interface RingWait extends Waiting {
   /** The planner has to be called again, with the output of this command on this node. */
   readonly needs?: { readonly node: string; readonly query: Query };
   /** All nodes are healthy and nothing changes, so maintenance can continue. */
   readonly isStable?: boolean;
 }
 
-export interface Plan {
+export interface RingPlan {
   /** To be stored after the actions have succeeded. */
   readonly ledger: RingLedger;
-  readonly actions: readonly Action[];
+  readonly actions: readonly NodeAction[];
   /** Why the Cassandra is not ready. */
-  readonly wait: Wait | undefined;
+  readonly wait: RingWait | undefined;
   /** The maintenance that is still due. */
   readonly maintenance: Waiting | undefined;
 }

@@ -1,7 +1,7 @@
 // Tells `ordinal plan` what the operator would do with a changed Cassandra.
 import { FIRST_VARIANT, variantToKeep, userIdsOf, withUserIds } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
-import { firstNodes, podName } from './names.ts';
+import { nodesInJoinOrder, podName } from './names.ts';
 import { buildRackSet } from './objects.ts';
 import { LATEST_VARIANT, podTemplatesOf } from './pod-template.ts';
 import { specError } from './validate.ts';
@@ -11,7 +11,7 @@ export function forecastObjects(wanted: Cassandra, live: Cassandra | undefined) 
   const refusal = specError(wanted);
   if (refusal !== undefined) return { sets: [], notes: [], refusal };
   const { racks } = wanted.spec;
-  const nodes = firstNodes(racks, wanted.spec.nodes);
+  const nodes = nodesInJoinOrder(racks, wanted.spec.nodes);
   const sets = racks.map((rack) =>
     buildRackSet(wanted, rack, { nodes, variant: variantAfter(wanted, live, rack) }),
   );
@@ -28,7 +28,9 @@ function variantAfter(wanted: Cassandra, live: Cassandra | undefined, rack: stri
 function membershipNotes(wanted: Cassandra, live: Cassandra | undefined): string[] {
   const { racks, nodes: after, replace } = wanted.spec;
   const before = live?.spec.nodes ?? 0;
-  const pods = firstNodes(racks, Math.max(before, after)).map((node) => podName(wanted, node));
+  const pods = nodesInJoinOrder(racks, Math.max(before, after)).map((node) =>
+    podName(wanted, node),
+  );
   const replaced = pods.filter((pod) => replace.includes(live?.status?.hostIDs?.[pod] ?? ''));
   const note = (what: string, names: readonly string[]) =>
     names.length > 0 ? [`nodes that ${what}: ${names.join(', ')}`] : [];

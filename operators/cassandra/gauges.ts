@@ -2,9 +2,12 @@
 import { cronTimes, databaseGauges, type Condition, type JobTimes } from 'ordinalset';
 import { isUp, newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
 import { podName } from './names.ts';
-import type { Outcome } from './status.ts';
+import type { ReconcileOutcome } from './status.ts';
 
-export function gaugesOf({ facts, plan, certificates }: Outcome, conditions: readonly Condition[]) {
+export function gaugesOf(
+  { facts, plan, certificates }: ReconcileOutcome,
+  conditions: readonly Condition[],
+) {
   const draft = facts && plan && newPlanDraft(facts, plan.ledger);
   return databaseGauges({
     conditions,

@@ -2,8 +2,8 @@
 import { isTerminating, needsAction } from 'ordinalset';
 import { queryOtherNode, foreignVolumeWait, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { Facts, Wait } from './facts.ts';
-import { addChores, awaitsHostId, type RingLedger } from './ledger.ts';
+import type { ObservedRing, RingWait } from './facts.ts';
+import { addMaintenanceTasks, awaitsHostId, type RingLedger } from './ledger.ts';
 import { podName, purgeCommand, seedList } from './names.ts';
 
 const MAX_SEEDS = 3;
@@ -15,7 +15,7 @@ const MAX_SEEDS = 3;
 export function ledgerWithReports({
   ledger: stored,
   reports,
-}: Pick<Facts, 'ledger' | 'reports'>): RingLedger {
+}: Pick<ObservedRing, 'ledger' | 'reports'>): RingLedger {
   const ledger = structuredClone(stored);
   for (const [node, member] of Object.entries(ledger.members)) {
     const { hostId, isWaiting } = reports.get(node) ?? {};
@@ -25,10 +25,10 @@ export function ledgerWithReports({
 
     if (member.isEmpty) {
       // A replacement streams each range from one replica, which may have missed writes.
-      addChores(ledger, [node], 'repair --full');
+      addMaintenanceTasks(ledger, [node], 'repair --full');
     } else if (ledger.stage === 'founded') {
       const others = Object.keys(ledger.members).filter((other) => other !== node);
-      addChores(ledger, others, 'cleanup');
+      addMaintenanceTasks(ledger, others, 'cleanup');
     }
     ledger.members[node] = { hostId };
   }
@@ -36,7 +36,7 @@ export function ledgerWithReports({
 }
 
 /** Adds a node to the ledger, after which its rack creates the pod. */
-export function addNode(draft: PlanDraft, node: string): Wait | undefined {
+export function addNode(draft: PlanDraft, node: string): RingWait | undefined {
   const claim = draft.claims.get(node);
   const hasVolume = claim && !isTerminating(claim) && claim.status?.phase !== 'Pending';
   // After a restore, the PVC may be a new one that the rack has created in place of a deleted one.
@@ -49,7 +49,7 @@ export function addNode(draft: PlanDraft, node: string): Wait | undefined {
 }
 
 /** Deletes the volumes of the nodes in `spec.replace`. They then start as empty nodes. */
-export function discardReplacedVolumes(draft: PlanDraft): Wait | undefined {
+export function discardReplacedVolumes(draft: PlanDraft): RingWait | undefined {
   const { cassandra, ledger, claims } = draft;
   const { replace } = cassandra.spec;
   ledger.replaced = ledger.replaced.filter((hostId) => replace.includes(hostId));
@@ -83,7 +83,7 @@ function canSpareData(draft: PlanDraft, node: string): boolean {
 }
 
 /** Tells an empty node whether it founds the ring, joins it or replaces its predecessor. */
-export function startEmptyNode(draft: PlanDraft): Wait | undefined {
+export function startEmptyNode(draft: PlanDraft): RingWait | undefined {
   const { ledger, reports, nodes } = draft;
   const replacements = nodes.filter((node) => ledger.members[node]?.isEmpty);
   const node = [...replacements, ...nodes].find((one) => reports.get(one)?.isWaiting);
@@ -103,7 +103,7 @@ export function startEmptyNode(draft: PlanDraft): Wait | undefined {
   return draft.ring ? joinRing(draft, node) : queryOtherNode(draft, node, 'status');
 }
 
-function joinRing(draft: PlanDraft, node: string): Wait | undefined {
+function joinRing(draft: PlanDraft, node: string): RingWait | undefined {
   const others = otherNodes(draft, node);
   const seeds = others.filter((other) => isUp(draft, other)).slice(0, MAX_SEEDS);
   const predecessor = ringEntry(draft, node);
@@ -122,7 +122,7 @@ function start(
   draft: PlanDraft,
   node: string,
   order: { seeds: readonly string[]; replacesAddress?: string },
-): Wait | undefined {
+): RingWait | undefined {
   const seeds = seedList(draft.cassandra, order.seeds);
   draft.actions.push({ type: 'start', node, ...order, seeds });
   return waitUntilUp(draft, [node]);
@@ -132,7 +132,7 @@ function start(
  * Reports a dead ring member that the ledger does not know. This happens when a node's volume was
  * deleted together with the ledger.
  */
-function deadStranger({ ring = [], ledger }: PlanDraft): Wait | undefined {
+function deadStranger({ ring = [], ledger }: PlanDraft): RingWait | undefined {
   const known = Object.values(ledger.members).map(({ hostId }) => hostId);
   const stranger = ring.find(({ hostId, state }) => state === 'DN' && !known.includes(hostId));
   if (!stranger) return undefined;
@@ -143,7 +143,7 @@ function deadStranger({ ring = [], ledger }: PlanDraft): Wait | undefined {
   );
 }
 
-function dataLost({ cassandra }: PlanDraft): Wait {
+function dataLost({ cassandra }: PlanDraft): RingWait {
   return needsAction(
     'DataLost',
     'The volumes of all nodes are empty. To restore a backup or to start with an empty database, ' +

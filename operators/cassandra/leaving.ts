@@ -2,8 +2,8 @@
 import { needsAction } from 'ordinalset';
 import { queryOtherNode, hasForeignData, isUp, otherNodes, ringEntry } from './draft.ts';
 import { waitUntilNormal, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { Facts, Wait } from './facts.ts';
-import { addChores } from './ledger.ts';
+import type { ObservedRing, RingWait } from './facts.ts';
+import { addMaintenanceTasks } from './ledger.ts';
 import { podName, rackOf } from './names.ts';
 import { parseReplicationFactors } from './node-output.ts';
 
@@ -14,12 +14,12 @@ const DECOMMISSION_TASK = 'leave';
  */
 const DECOMMISSION = 'decommission --force';
 
-export function decommissionTask({ ledger, reports }: Pick<Facts, 'ledger' | 'reports'>) {
+export function decommissionTask({ ledger, reports }: Pick<ObservedRing, 'ledger' | 'reports'>) {
   return reports.get(ledger.leaving ?? '')?.tasks.get(DECOMMISSION_TASK);
 }
 
 /** Records that a node is to leave, if the other nodes can take over its data. */
-export function beginDecommission(draft: PlanDraft, node: string): Wait {
+export function beginDecommission(draft: PlanDraft, node: string): RingWait {
   const { describecluster } = draft.nodetoolOutput;
   if (describecluster === undefined) return queryOtherNode(draft, node, 'describecluster');
   const tooFew = tooFewNodes(draft, node, describecluster);
@@ -31,7 +31,11 @@ export function beginDecommission(draft: PlanDraft, node: string): Wait {
   return { reason: 'Leaving', message: `Decommissioning ${podName(draft.cassandra, node)}` };
 }
 
-function tooFewNodes(draft: PlanDraft, node: string, describecluster: string): Wait | undefined {
+function tooFewNodes(
+  draft: PlanDraft,
+  node: string,
+  describecluster: string,
+): RingWait | undefined {
   const { cassandra, desiredNodes } = draft;
   const keyspaces = parseReplicationFactors(describecluster, cassandra.spec.datacenter);
   const found = keyspaces.find(({ factor }) => factor > desiredNodes.length);
@@ -42,7 +46,7 @@ function tooFewNodes(draft: PlanDraft, node: string, describecluster: string): W
   return { ...needsAction('TooFewNodes', message), isStable: true };
 }
 
-function noRoom(draft: PlanDraft, node: string): Wait | undefined {
+function noRoom(draft: PlanDraft, node: string): RingWait | undefined {
   const { cassandra, reports } = draft;
   // The leaving node's data move to the other nodes of its rack or, if there are none, to the other
   // racks.
@@ -59,13 +63,13 @@ function noRoom(draft: PlanDraft, node: string): Wait | undefined {
 }
 
 /** Continues the current decommission, or cancels it if the spec includes the node again. */
-export function continueDecommission(draft: PlanDraft): Wait | undefined {
+export function continueDecommission(draft: PlanDraft): RingWait | undefined {
   const node = draft.ledger.leaving;
   if (node === undefined) return undefined;
   return draft.desiredNodes.includes(node) ? cancel(draft, node) : decommission(draft, node);
 }
 
-function decommission(draft: PlanDraft, node: string): Wait {
+function decommission(draft: PlanDraft, node: string): RingWait {
   const { state, error } = decommissionTask(draft) ?? {};
   const failure = error ? `; the last attempt failed: ${error}` : '';
   const message = `Decommissioning ${podName(draft.cassandra, node)}${failure}`;
@@ -86,7 +90,7 @@ function decommission(draft: PlanDraft, node: string): Wait {
 /**
  * Cancels a decommission by restarting the node, which makes it a normal member of the ring again.
  */
-function cancel(draft: PlanDraft, node: string): Wait {
+function cancel(draft: PlanDraft, node: string): RingWait {
   const { ledger } = draft;
   const message = `Restarting ${podName(draft.cassandra, node)} to cancel its decommission`;
   const staying = { reason: 'Staying', message };
@@ -101,14 +105,14 @@ function cancel(draft: PlanDraft, node: string): Wait {
 
   if (entry.state === 'UN' && isUp(draft, node)) {
     delete ledger.leaving;
-    addChores(ledger, [node], 'repair --full');
-    addChores(ledger, otherNodes(draft, node), 'cleanup');
+    addMaintenanceTasks(ledger, [node], 'repair --full');
+    addMaintenanceTasks(ledger, otherNodes(draft, node), 'cleanup');
   }
   return waitUntilUp(draft) ?? staying;
 }
 
 /** A node that is no longer wanted before it could join needs no decommission. */
-export function withdrawUnjoinedNode(draft: PlanDraft): Wait | undefined {
+export function withdrawUnjoinedNode(draft: PlanDraft): RingWait | undefined {
   const { ledger, reports, nodes, desiredNodes, ring } = draft;
   const node = nodes.find((one) => !ledger.members[one]?.hostId && !desiredNodes.includes(one));
   if (node === undefined || ledger.stage === 'new') return undefined;
@@ -124,7 +128,7 @@ export function withdrawUnjoinedNode(draft: PlanDraft): Wait | undefined {
   return mayHaveJoined ? undefined : removeFromLedger(draft, node);
 }
 
-function removeFromLedger({ cassandra, ledger }: PlanDraft, node: string): Wait {
+function removeFromLedger({ cassandra, ledger }: PlanDraft, node: string): RingWait {
   delete ledger.members[node];
   delete ledger.leaving;
   ledger.chores = ledger.chores.filter((chore) => chore.node !== node);
@@ -136,7 +140,7 @@ function removeFromLedger({ cassandra, ledger }: PlanDraft, node: string): Wait 
  * Deletes the PVC of a node that has left the ring. Its data would keep a later node of the same
  * name from joining.
  */
-export function deleteVolumeOfLeftNode(draft: PlanDraft): Wait | undefined {
+export function deleteVolumeOfLeftNode(draft: PlanDraft): RingWait | undefined {
   const { cassandra, ledger, claims, pods } = draft;
   const node = ledger.gone;
   if (node === undefined) return undefined;

@@ -2,7 +2,7 @@
 // status, because it belongs to the data: it is retained, backed up and restored with them.
 // It is stored as JSON, so its field names and values must not change.
 
-export interface Member {
+export interface LedgerMember {
   /** Set once the node has joined the ring. */
   hostId?: string;
   /** The node is new, and the operator has not yet seen that its volume is empty. */
@@ -26,7 +26,7 @@ export interface RingLedger {
    * restored under another object name.
    */
   readonly clusterName: string;
-  readonly members: Record<string, Member>;
+  readonly members: Record<string, LedgerMember>;
   /** The ledger was lost, and its members were derived from the PVCs. */
   readonly wasRebuilt?: boolean;
   /**
@@ -90,7 +90,11 @@ export function newLedger(clusterName: string, nodesWithVolumes: readonly string
 }
 
 /** A chore that is already due starts over, because its work so far may be out of date. */
-export function addChores(ledger: RingLedger, nodes: readonly string[], command: string): void {
+export function addMaintenanceTasks(
+  ledger: RingLedger,
+  nodes: readonly string[],
+  command: string,
+): void {
   const kept = ledger.chores.filter((old) => !nodes.includes(old.node) || old.command !== command);
   ledger.chores = [...kept, ...nodes.map((node) => ({ id: `${++ledger.count}`, node, command }))];
 }
@@ -99,9 +103,9 @@ export function addChores(ledger: RingLedger, nodes: readonly string[], command:
  * True if the operator should record the next host ID that this node reports, because the node is
  * new or is being replaced.
  */
-export const awaitsHostId = ({ hostId, mustBeEmpty, isEmpty }: Member) =>
+export const awaitsHostId = ({ hostId, mustBeEmpty, isEmpty }: LedgerMember) =>
   !mustBeEmpty && (hostId === undefined || isEmpty === true);
 
 /** True if a volume with this host ID holds the data of another node or another cluster. */
-export const isForeignHostId = (member: Member, hostId: string | undefined) =>
+export const isForeignHostId = (member: LedgerMember, hostId: string | undefined) =>
   hostId !== undefined && hostId !== member.hostId && !awaitsHostId(member);

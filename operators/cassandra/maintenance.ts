@@ -1,7 +1,7 @@
 // Plans the chores: snapshots, cleanups, repairs and SSTable upgrades.
 import { cronTimes, type Waiting } from 'ordinalset';
 import { isUp, type PlanDraft } from './draft.ts';
-import { addChores, type MaintenanceTask } from './ledger.ts';
+import { addMaintenanceTasks, type MaintenanceTask } from './ledger.ts';
 import { podName } from './names.ts';
 import type { TaskReport } from './node-output.ts';
 
@@ -14,20 +14,21 @@ const isScheduledRepair = ({ command }: MaintenanceTask) => command === SCHEDULE
 const isSnapshot = ({ command }: MaintenanceTask) => command.includes('snapshot');
 
 /** Adds the chores that the spec and the schedule ask for. */
-export function scheduleChores(draft: PlanDraft, isStable: boolean): void {
+export function scheduleMaintenanceTasks(draft: PlanDraft, isStable: boolean): void {
   const { ledger } = draft;
   const { version, snapshots } = draft.cassandra.spec;
   const nodes = Object.keys(ledger.members).filter((node) => ledger.members[node]?.hostId);
   for (const tag of ledger.snapshots.filter((old) => !snapshots.includes(old))) {
-    addChores(ledger, nodes, `clearsnapshot -t ${tag}`);
+    addMaintenanceTasks(ledger, nodes, `clearsnapshot -t ${tag}`);
   }
   for (const tag of snapshots.filter((added) => !ledger.snapshots.includes(added))) {
-    addChores(ledger, nodes, `snapshot -t ${tag}`);
+    addMaintenanceTasks(ledger, nodes, `snapshot -t ${tag}`);
   }
   ledger.snapshots = [...snapshots];
 
   if (isStable) {
-    if (ledger.version && ledger.version !== version) addChores(ledger, nodes, 'upgradesstables');
+    if (ledger.version && ledger.version !== version)
+      addMaintenanceTasks(ledger, nodes, 'upgradesstables');
     ledger.version = version;
   }
   scheduleRepair(draft, nodes);
@@ -39,7 +40,7 @@ function scheduleRepair({ cassandra, ledger, nowMs }: PlanDraft, nodes: readonly
   if (repairSchedule === '' || nodes.length < 2) return;
   const dueMs = cronTimes(repairSchedule).next(ledger.repairBegunMs) ?? Infinity;
   if (dueMs > nowMs || ledger.chores.some(isScheduledRepair)) return;
-  addChores(ledger, nodes, SCHEDULED_REPAIR);
+  addMaintenanceTasks(ledger, nodes, SCHEDULED_REPAIR);
   ledger.repairBegunMs = nowMs;
 }
 
@@ -47,7 +48,7 @@ function scheduleRepair({ cassandra, ledger, nowMs }: PlanDraft, nodes: readonly
  * Starts snapshots on all nodes at once, and other chores one at a time while the ring is stable.
  * Only chores up to `lastStoredId` start, so that a task's ID is never used for two commands.
  */
-export function runChores(
+export function runMaintenanceTasks(
   draft: PlanDraft,
   { isStable, lastStoredId }: { isStable: boolean; lastStoredId: number },
 ): Waiting | undefined {

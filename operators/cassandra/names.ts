@@ -17,7 +17,7 @@ export const claimName = (cassandra: Cassandra, node: string) => `data-${podName
 export const rackOf = (node: string) => node.slice(0, node.lastIndexOf('-'));
 
 /** The first nodes of a datacenter in the order in which they join: one per rack in turn. */
-export function firstNodes(racks: readonly string[], count: number): string[] {
+export function nodesInJoinOrder(racks: readonly string[], count: number): string[] {
   return Array.from({ length: count }, (_, index) => {
     return `${racks[index % racks.length]}-${Math.floor(index / racks.length)}`;
   });

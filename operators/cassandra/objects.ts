@@ -2,7 +2,15 @@
 import { dataRecordAnnotations, variantAnnotations, type OrdinalSet } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import { awaitsHostId, type RingLedger } from './ledger.ts';
-import { childName, CQL_PORT, firstNodes, labelsOf, nameOf, rackOf, seedList } from './names.ts';
+import {
+  childName,
+  CQL_PORT,
+  nodesInJoinOrder,
+  labelsOf,
+  nameOf,
+  rackOf,
+  seedList,
+} from './names.ts';
 import { nodeScript } from './node-script.ts';
 import { podTemplatesOf, rackLabels } from './pod-template.ts';
 
@@ -42,9 +50,9 @@ export function buildDisruptionBudget(cassandra: Cassandra) {
 }
 
 /** The data of the ConfigMap `NAME-ring`. Nodes read it when they start. */
-export function ringData(cassandra: Cassandra, ledger: RingLedger) {
+export function ringConfigMapData(cassandra: Cassandra, ledger: RingLedger) {
   const { racks } = cassandra.spec;
-  const seeds = firstNodes(racks, Math.max(racks.length, MIN_SEEDS)).filter(
+  const seeds = nodesInJoinOrder(racks, Math.max(racks.length, MIN_SEEDS)).filter(
     (node) => node in ledger.members && node !== ledger.leaving,
   );
   // A node that restarts before its new host ID is in the ledger must be able to start.

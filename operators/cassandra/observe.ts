@@ -3,14 +3,14 @@ import { BlockedError, isPodReady, isTerminating, needsAction, outputInPod } fro
 import { persistentVolumeClaims, pods, withCrashLogs } from 'ordinalset';
 import type { KubernetesObject, ReconcileContext } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
-import type { Facts } from './facts.ts';
+import type { ObservedRing } from './facts.ts';
 import { awaitsHostId, newLedger, type RingLedger } from './ledger.ts';
-import { claimName, firstNodes, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
+import { claimName, nodesInJoinOrder, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
 import { purgeCommand, rackOf } from './names.ts';
 import { parseReport, type NodeReport } from './node-output.ts';
 import { SCRIPT_COMMAND } from './node-script.ts';
 
-export interface Context extends ReconcileContext<Cassandra> {
+export interface CassandraContext extends ReconcileContext<Cassandra> {
   readonly cassandra: Cassandra;
   /** The cluster assigns the user and group IDs of pods. */
   readonly openshift: boolean;
@@ -23,7 +23,7 @@ const REPORT_TIMEOUT_MS = 15_000;
 /** The maximum of `spec.nodes`. */
 const MAX_NODES = 999;
 
-export function podTarget(context: Context, node: string, timeoutMs = COMMAND_TIMEOUT_MS) {
+export function podTarget(context: CassandraContext, node: string, timeoutMs = COMMAND_TIMEOUT_MS) {
   return {
     namespace: namespaceOf(context.cassandra),
     pod: podName(context.cassandra, node),
@@ -33,7 +33,7 @@ export function podTarget(context: Context, node: string, timeoutMs = COMMAND_TI
 
 /** Runs a function of the node script, or a program in the script's environment. */
 export function runScript(
-  context: Context,
+  context: CassandraContext,
   { node, timeoutMs }: { node: string; timeoutMs?: number },
   ...args: string[]
 ): Promise<string> {
@@ -46,7 +46,7 @@ export async function podsAndClaims({
   cassandra,
   cached,
   client,
-}: Context): Promise<Pick<Facts, 'pods' | 'claims'>> {
+}: CassandraContext): Promise<Pick<ObservedRing, 'pods' | 'claims'>> {
   const namespace = namespaceOf(cassandra);
   const byNode = <T extends KubernetesObject>(objects: readonly T[], prefix: string) => {
     const own = objects.filter(
@@ -64,7 +64,7 @@ export async function podsAndClaims({
   };
 }
 
-export function hasVolume(claims: Facts['claims'], node: string): boolean {
+export function hasVolume(claims: ObservedRing['claims'], node: string): boolean {
   const claim = claims.get(node);
   return claim !== undefined && !isTerminating(claim) && claim.status?.phase !== 'Pending';
 }
@@ -72,12 +72,12 @@ export function hasVolume(claims: Facts['claims'], node: string): boolean {
 /** Without a stored ledger, the nodes that have a volume are taken to be the ring. */
 export function readLedger(
   cassandra: Cassandra,
-  claims: Facts['claims'],
+  claims: ObservedRing['claims'],
   stored?: string,
 ): RingLedger {
   const { racks } = cassandra.spec;
   if (stored === undefined) {
-    const nodes = firstNodes(racks, MAX_NODES).filter((node) => hasVolume(claims, node));
+    const nodes = nodesInJoinOrder(racks, MAX_NODES).filter((node) => hasVolume(claims, node));
     return newLedger(nameOf(cassandra), nodes);
   }
   const ledger = JSON.parse(stored) as RingLedger;
@@ -94,7 +94,11 @@ export function readLedger(
  * Collects a report from each running node. A node that does not answer is left out, and the
  * planner uses the status of its pod to explain the problem.
  */
-export async function readReports(context: Context, ledger: RingLedger, podsByNode: Facts['pods']) {
+export async function readReports(
+  context: CassandraContext,
+  ledger: RingLedger,
+  podsByNode: ObservedRing['pods'],
+) {
   const reports = new Map<string, NodeReport>();
   const reads = Object.entries(ledger.members).map(async ([node, member]) => {
     const pod = podsByNode.get(node);

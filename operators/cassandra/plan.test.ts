@@ -2,10 +2,10 @@
 import type { OrdinalSet, PersistentVolumeClaim, Pod, PodStatus } from 'ordinalset';
 import { describe, expect, test } from 'vitest';
 import { cassandras, type Cassandra } from './cassandra-kind.ts';
-import type { Action, Facts } from './facts.ts';
+import type { NodeAction, ObservedRing } from './facts.ts';
 import { newLedger, type RingLedger } from './ledger.ts';
 import { parseReport } from './node-output.ts';
-import { ringData } from './objects.ts';
+import { ringConfigMapData } from './objects.ts';
 import { readLedger } from './observe.ts';
 import { plan } from './plan.ts';
 
@@ -38,7 +38,7 @@ function byNode<T, R>(all: Record<string, T | undefined>, make: (value: T, node:
   return new Map(there);
 }
 
-function wordsOf(action: Action): string[] {
+function wordsOf(action: NodeAction): string[] {
   const { type, node } = action;
   if (action.type === 'task') return [type, node, action.id, ...action.command.split(' ')];
   if (action.type !== 'start') return [type, node];
@@ -70,7 +70,7 @@ function planned({ nodes = THREE, copies = 3, progress = 'Complete', ...given }:
     status: [...ring.values()].join('\n'),
     describecluster: `\tsystem_auth -> Replication class: NetworkTopologyStrategy {dc1=3}\n\tshop -> Replication class: NetworkTopologyStrategy {other=9, dc1=${copies}}`,
   };
-  let facts: Facts = {
+  let facts: ObservedRing = {
     cassandra: cassandras.object({ name: 'shop' }, spec),
     ledger: { ...newLedger('shop', []), ...founded, members, ...given.ledger },
     sets: [{ metadata: { name: 'shop-a' }, status: { conditions } } as OrdinalSet],
@@ -257,7 +257,7 @@ describe('volumes with foreign data', () => {
   const FOREIGN = `host ${idOf('other')}`;
   const allowedHostIds = (ledger: RingLedger) => {
     const cassandra = cassandras.object({ name: 'shop' }, { version: '5.0.9', storage: '1Gi' });
-    return ringData(cassandra, ledger)['host-ids'].split('\n');
+    return ringConfigMapData(cassandra, ledger)['host-ids'].split('\n');
   };
 
   test('no node is added on a leftover PVC, and maintenance continues', () => {

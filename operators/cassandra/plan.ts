@@ -1,14 +1,14 @@
 // Decides what the operator does next and what the Cassandra waits for. It performs no I/O.
 import { findCondition, needsAction } from 'ordinalset';
 import { newPlanDraft, waitUntilUp, type PlanDraft } from './draft.ts';
-import type { Facts, Plan, Wait } from './facts.ts';
+import type { ObservedRing, RingPlan, RingWait } from './facts.ts';
 import { addNode, discardReplacedVolumes, startEmptyNode, ledgerWithReports } from './joining.ts';
 import { beginDecommission, continueDecommission } from './leaving.ts';
 import { deleteVolumeOfLeftNode, withdrawUnjoinedNode } from './leaving.ts';
-import { runChores, scheduleChores } from './maintenance.ts';
+import { runMaintenanceTasks, scheduleMaintenanceTasks } from './maintenance.ts';
 import { podName } from './names.ts';
 
-export function plan(facts: Facts): Plan {
+export function plan(facts: ObservedRing): RingPlan {
   const draft = newPlanDraft(facts, ledgerWithReports(facts));
   const wait =
     invalidSet(draft) ??
@@ -28,12 +28,12 @@ export function plan(facts: Facts): Plan {
     delete draft.ledger.isRestored;
   }
   const isStable = !wait || wait.isStable === true;
-  if (draft.ledger.stage === 'founded') scheduleChores(draft, isStable);
-  const maintenance = runChores(draft, { isStable, lastStoredId: facts.ledger.count });
+  if (draft.ledger.stage === 'founded') scheduleMaintenanceTasks(draft, isStable);
+  const maintenance = runMaintenanceTasks(draft, { isStable, lastStoredId: facts.ledger.count });
   return { ledger: draft.ledger, actions: draft.actions, wait, maintenance };
 }
 
-function invalidSet({ sets }: PlanDraft): Wait | undefined {
+function invalidSet({ sets }: PlanDraft): RingWait | undefined {
   const conditions = sets.flatMap(({ status }) => status?.conditions ?? []);
   const { reason, message } =
     conditions.find((one) => one.reason === 'InvalidSpec' || one.reason === 'UpdateRefused') ?? {};
@@ -44,7 +44,7 @@ function invalidSet({ sets }: PlanDraft): Wait | undefined {
 }
 
 /** Runs before the second node joins, so that every replica of the roles gets the superuser. */
-function secureFirstNode({ cassandra, ledger, actions, nodes }: PlanDraft): Wait | undefined {
+function secureFirstNode({ cassandra, ledger, actions, nodes }: PlanDraft): RingWait | undefined {
   const [node] = nodes;
   if (node === undefined) return undefined;
   if (ledger.stage === 'new') {
@@ -63,7 +63,7 @@ function secureFirstNode({ cassandra, ledger, actions, nodes }: PlanDraft): Wait
  * Waits until the OrdinalSets have updated their pods. They replace a broken pod without waiting
  * for that pod to become ready.
  */
-function waitForRollout({ sets }: PlanDraft): Wait | undefined {
+function waitForRollout({ sets }: PlanDraft): RingWait | undefined {
   for (const { metadata, status } of sets) {
     const isObserved = status?.observedGeneration === metadata.generation;
     const progress = isObserved ? findCondition(status?.conditions, 'Progressing') : undefined;
@@ -77,7 +77,7 @@ function waitForRollout({ sets }: PlanDraft): Wait | undefined {
 }
 
 /** Begins to add or remove one node. All nodes are up at this point. */
-function resize(draft: PlanDraft): Wait | undefined {
+function resize(draft: PlanDraft): RingWait | undefined {
   const { nodes, desiredNodes } = draft;
   const missing = desiredNodes.find((node) => !nodes.includes(node));
   if (missing !== undefined) return waitForCleanup(draft) ?? addNode(draft, missing);
@@ -90,7 +90,7 @@ function resize(draft: PlanDraft): Wait | undefined {
  * Waits for a running `nodetool cleanup`. It discards the token ranges that its node does not own,
  * so ownership must not change meanwhile.
  */
-function waitForCleanup({ cassandra, ledger, reports }: PlanDraft): Wait | undefined {
+function waitForCleanup({ cassandra, ledger, reports }: PlanDraft): RingWait | undefined {
   const running = ledger.chores.find(
     ({ id, node, command }) =>
       command === 'cleanup' && reports.get(node)?.tasks.get(id)?.state === 'running',

@@ -5,7 +5,7 @@ import type { Cassandra } from './cassandra-kind.ts';
 import { cassandraYaml } from './cassandra-yaml.ts';
 import { childName, clientTlsVolume, CQL_PORT, labelsOf, OWNER_LABEL } from './names.ts';
 import { DATA_DIR, FILES_DIR, HEAP_NEWSIZE, SCRIPT_COMMAND } from './node-script.ts';
-import { ANSWER_PROBE } from './readiness-probe.ts';
+import { READINESS_PROBE } from './readiness-probe.ts';
 
 // The current variant (version) of the pod template. Changing the template of a released variant
 // would restart every node that uses it, so add a new variant instead.
@@ -76,7 +76,7 @@ function container(cassandra: Cassandra, rack: string, variant: string): Contain
     // The port opens when the node has its data and has joined the ring.
     readinessProbe: isBeforeV3(variant)
       ? { tcpSocket: { port: CQL_PORT }, periodSeconds: 2, timeoutSeconds: 5 }
-      : ANSWER_PROBE,
+      : READINESS_PROBE,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: [

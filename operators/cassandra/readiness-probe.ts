@@ -27,7 +27,7 @@ const SCRIPT = [
   `read -r -n 1 -t ${TIMEOUT_SECONDS} <&3`,
 ].join(' && ');
 
-export const ANSWER_PROBE: Container['readinessProbe'] = {
+export const READINESS_PROBE: Container['readinessProbe'] = {
   exec: { command: ['bash', '-c', SCRIPT] },
   periodSeconds: 3,
   timeoutSeconds: TIMEOUT_SECONDS + 1,

@@ -2,21 +2,24 @@
 import { updateConditions, waitsForUser, withKstatus, type Waiting } from 'ordinalset';
 import type { Cassandra } from './cassandra-kind.ts';
 import type { RingCertificates } from './certificates.ts';
-import type { Facts, Plan } from './facts.ts';
+import type { ObservedRing, RingPlan } from './facts.ts';
 import type { RingLedger } from './ledger.ts';
 import { podName } from './names.ts';
-import type { Context } from './observe.ts';
+import type { CassandraContext } from './observe.ts';
 
-export interface Outcome {
+export interface ReconcileOutcome {
   /** Absent if the reconciliation ended before a plan was made. */
-  readonly plan?: Plan;
-  readonly facts?: Facts;
+  readonly plan?: RingPlan;
+  readonly facts?: ObservedRing;
   readonly failure?: Waiting;
   readonly variant?: string;
   readonly certificates?: RingCertificates;
 }
 
-export function buildStatus({ plan, failure, variant, certificates }: Outcome, context: Context) {
+export function buildStatus(
+  { plan, failure, variant, certificates }: ReconcileOutcome,
+  context: CassandraContext,
+) {
   const { cassandra, clock } = context;
   const wait = failure ?? plan?.wait;
   const states = {

@@ -10,12 +10,12 @@ import {
   withUserIds,
 } from 'ordinalset';
 import { persistentVolumeClaims, resourceQuotas, services, variantToKeep } from 'ordinalset';
-import { primaryOf, wasInitiated, type Facts, type Step } from './facts.ts';
+import { primaryOf, wasInitiated, type ObservedReplicaSet, type ReconcileStep } from './facts.ts';
 import { replicaSetIdIn } from './member-report.ts';
-import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_GATE, namespaceOf } from './names.ts';
+import { ACCEPTED_VERSION, claimName, FCV, HEALTHY_READINESS_GATE, namespaceOf } from './names.ts';
 import { ROLE_LABEL, SUPPORTED_FCVS } from './names.ts';
 import { buildService, buildSet } from './objects.ts';
-import type { Context, Sessions } from './observe.ts';
+import type { MongoDBContext, MemberSessions } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep } from './plan.ts';
 import type { PodStage } from './pod-stage.ts';
 import { latestVariantFor, podTemplatesOf } from './pod-template.ts';
@@ -27,7 +27,10 @@ import { blockedOrdinals, claimAnnotations, restoreObstacle } from './volumes.ts
  * Sets each pod's role label and readiness gate, from which the OrdinalSet learns which member is
  * the primary and which members are ready.
  */
-export async function markPods(facts: Facts, { client }: Context): Promise<void> {
+export async function syncPodRolesAndReadiness(
+  facts: ObservedReplicaSet,
+  { client }: MongoDBContext,
+): Promise<void> {
   const primary = primaryOf(facts);
   for (const [ordinal, pod] of facts.pods) {
     // A member that does not respond may be unreachable only for the operator. Unless its peers
@@ -37,13 +40,16 @@ export async function markPods(facts: Facts, { client }: Context): Promise<void>
     if (!isKnown && !primary) continue;
     await markPod(client, pod, {
       labels: { [ROLE_LABEL]: ordinal === primary?.ordinal ? 'primary' : undefined },
-      gates: isKnown ? { [HEALTHY_GATE]: isMemberReady(facts, ordinal) } : {},
+      gates: isKnown ? { [HEALTHY_READINESS_GATE]: isMemberReady(facts, ordinal) } : {},
     });
   }
 }
 
 /** Records on each PVC which replica set its member has reported. */
-export async function markClaims(facts: Facts, { client }: Context): Promise<void> {
+export async function annotateClaims(
+  facts: ObservedReplicaSet,
+  { client }: MongoDBContext,
+): Promise<void> {
   const { mongodb } = facts;
   for (const [ordinal, report] of [...facts.reports, ...facts.foreignReports]) {
     const claim = facts.claims.get(ordinal);
@@ -66,7 +72,11 @@ export async function markClaims(facts: Facts, { client }: Context): Promise<voi
  * Creates or updates the objects that the MongoDB owns. This runs even if members are unhealthy,
  * because the spec may contain the fix.
  */
-export async function applyObjects(facts: Facts, stage: PodStage, context: Context) {
+export async function applyObjects(
+  facts: ObservedReplicaSet,
+  stage: PodStage,
+  context: MongoDBContext,
+) {
   const { mongodb } = facts;
   await context.own(services, buildService(mongodb));
   const hasOwnSet = facts.set !== undefined && isControlledBy(facts.set, mongodb);
@@ -106,9 +116,9 @@ function withPodsOf({ metadata, spec }: OrdinalSet, desired: ReturnType<typeof b
 }
 
 async function chooseVariant(
-  { mongodb, set, pods }: Facts,
+  { mongodb, set, pods }: ObservedReplicaSet,
   stage: PodStage,
-  { client, openshift }: Context,
+  { client, openshift }: MongoDBContext,
 ): Promise<string> {
   const hasRun = pods.size > 0 || mongodb.status?.wasInitiated === true;
   const ids = chooseUserIds(set, { hasRun, openshift });
@@ -121,9 +131,9 @@ async function chooseVariant(
 }
 
 export async function runAction(
-  facts: Facts,
-  { ordinal, command }: NonNullable<Step['action']>,
-  sessions: Sessions,
+  facts: ObservedReplicaSet,
+  { ordinal, command }: NonNullable<ReconcileStep['action']>,
+  sessions: MemberSessions,
 ): Promise<void> {
   const run = sessions.get(ordinal);
   if (!run) throw new Error(`there is no connection to member ${ordinal}`);

@@ -1,14 +1,14 @@
 // Takes the VolumeSnapshots of `spec.backup`, from a member that clients do not depend on.
 import { findCondition, keepSnapshots, type JobTimes, type Waiting } from 'ordinalset';
-import { byLastWrite, primaryOf, type Facts } from './facts.ts';
+import { byLastWrite, primaryOf, type ObservedReplicaSet } from './facts.ts';
 import { secondsOf } from './member-report.ts';
 import { claimName, labelsOf, memberType } from './names.ts';
-import type { Context, Sessions } from './observe.ts';
+import type { MongoDBContext, MemberSessions } from './observe.ts';
 
 const MAX_LAG_SECONDS = 30;
 
 /** Prefers a hidden secondary. The primary is used only if no other member has current data. */
-export function backupSource(facts: Facts): number | undefined {
+export function backupSource(facts: ObservedReplicaSet): number | undefined {
   const latest = primaryOf(facts)?.lastWrite;
   if (!latest) return undefined;
   const { members, hidden } = facts.mongodb.spec;
@@ -23,9 +23,9 @@ export function backupSource(facts: Facts): number | undefined {
 
 /** Returns the state of the condition `BackedUp`, or undefined if the MongoDB has none. */
 export async function backUp(
-  facts: Facts,
-  { sessions, onTimes }: { sessions: Sessions; onTimes: (times: JobTimes) => void },
-  context: Context,
+  facts: ObservedReplicaSet,
+  { sessions, onTimes }: { sessions: MemberSessions; onTimes: (times: JobTimes) => void },
+  context: MongoDBContext,
 ): Promise<Waiting | string | undefined> {
   const { mongodb } = facts;
   const { backup } = mongodb.spec;

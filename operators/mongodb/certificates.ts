@@ -6,7 +6,7 @@ import {
   type Certificates,
   type Pod,
 } from 'ordinalset';
-import type { Facts } from './facts.ts';
+import type { ObservedReplicaSet } from './facts.ts';
 import {
   desiredOrdinals,
   hostOf,
@@ -16,14 +16,14 @@ import {
   namespaceOf,
 } from './names.ts';
 import { ordinalInName, podName, PORT, TLS_DIR } from './names.ts';
-import type { Context, Sessions } from './observe.ts';
+import type { MongoDBContext, MemberSessions } from './observe.ts';
 import { stageOf } from './pod-stage.ts';
 
 /** Returns undefined for a MongoDB without TLS. */
 export async function syncCertificates(
-  { mongodb, pods }: Facts,
-  sessions: Sessions,
-  context: Context,
+  { mongodb, pods }: ObservedReplicaSet,
+  sessions: MemberSessions,
+  context: MongoDBContext,
 ): Promise<Certificates | undefined> {
   const { tls, clusterDomain } = mongodb.spec;
   if (!tls) return undefined;

@@ -2,23 +2,23 @@
 // a MongoDB that is deleted and created again still accepts the same passwords.
 import { randomBytes } from 'node:crypto';
 import { BlockedError, storedData, needsAction, secrets, trimCommand } from 'ordinalset';
-import type { Facts } from './facts.ts';
+import type { ObservedReplicaSet } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { keyfileSecretName, labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
 import { userSecretName } from './names.ts';
-import { isRunning, type Context } from './observe.ts';
+import { isRunning, type MongoDBContext } from './observe.ts';
 
-export function openSecret(mongodb: MongoDB, name: string, { client }: Context) {
+export function storedSecretData(mongodb: MongoDB, name: string, { client }: MongoDBContext) {
   const labels = labelsOf(mongodb);
   return storedData(secrets, name, { client, owner: mongodb, goesWithOwner: false, labels });
 }
 
 /** Earlier versions of the operator made the MongoDB the owner of its Secrets. */
-export async function disownSecrets(mongodb: MongoDB, context: Context): Promise<void> {
+export async function disownSecrets(mongodb: MongoDB, context: MongoDBContext): Promise<void> {
   for (const { metadata } of context.cached(secrets).list(namespaceOf(mongodb))) {
     const isOwned = metadata.ownerReferences?.some(({ uid }) => uid === mongodb.metadata.uid);
     if (!isOwned || metadata.labels?.[OWNER_LABEL] !== nameOf(mongodb)) continue;
-    const secret = await openSecret(mongodb, metadata.name ?? '', context);
+    const secret = await storedSecretData(mongodb, metadata.name ?? '', context);
     if (Object.keys(secret.data).length > 0) await secret.write(secret.data);
   }
 }
@@ -34,9 +34,9 @@ interface Credential {
  * Reads a credential from its Secret, and creates the Secret if it is missing. The data of an
  * existing Secret is never changed, whoever created it.
  */
-async function readOrCreate(mongodb: MongoDB, credential: Credential, context: Context) {
+async function readOrCreate(mongodb: MongoDB, credential: Credential, context: MongoDBContext) {
   const { secretName, field, generate } = credential;
-  const secret = await openSecret(mongodb, secretName, context);
+  const secret = await storedSecretData(mongodb, secretName, context);
   const exists = secret.isForeign || Object.keys(secret.data).length > 0;
   const value = (exists ? secret.data : await secret.write(generate()))[field];
   if (value) return value;
@@ -47,7 +47,10 @@ async function readOrCreate(mongodb: MongoDB, credential: Credential, context: C
 }
 
 /** The key with which the members, and the operator, authenticate to each other. */
-export function keyfileOf({ mongodb, pods }: Pick<Facts, 'mongodb' | 'pods'>, context: Context) {
+export function keyfileOf(
+  { mongodb, pods }: Pick<ObservedReplicaSet, 'mongodb' | 'pods'>,
+  context: MongoDBContext,
+) {
   const secretName = keyfileSecretName(mongodb);
   const generate = () => {
     // The data do not depend on the key, but running members would reject a new one.
@@ -70,7 +73,7 @@ export function keyfileOf({ mongodb, pods }: Pick<Facts, 'mongodb' | 'pods'>, co
 export async function passwordOf(
   mongodb: MongoDB,
   user: { readonly name: string; readonly hadSecret: boolean },
-  context: Context,
+  context: MongoDBContext,
 ) {
   const secretName = userSecretName(mongodb, user.name);
   const generate = () => {

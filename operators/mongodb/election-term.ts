@@ -1,7 +1,7 @@
 // A driver remembers the highest election term that it has seen, and refuses a primary with a lower
 // one for as long as it runs. A restore takes the term back with the data, so the operator records
 // it in the status and raises it again.
-import { primaryOf, type Facts, type Step } from './facts.ts';
+import { primaryOf, type ObservedReplicaSet, type ReconcileStep } from './facts.ts';
 import { NO_OP_TIME } from './member-report.ts';
 import { REPLICA_SET_NAME } from './names.ts';
 
@@ -11,10 +11,10 @@ import { REPLICA_SET_NAME } from './names.ts';
  */
 export const UNSEEN_ELECTIONS_MAX = 1000;
 
-const reportedTerms = ({ reports }: Facts) =>
+const reportedTerms = ({ reports }: ObservedReplicaSet) =>
   [...reports.values()].flatMap(({ term }) => term ?? []);
 
-export function highestTerm(facts: Facts): number | undefined {
+export function highestTerm(facts: ObservedReplicaSet): number | undefined {
   const terms = [facts.mongodb.status?.highestTerm ?? [], reportedTerms(facts)].flat();
   return terms.length > 0 ? Math.max(...terms) : undefined;
 }
@@ -23,7 +23,7 @@ export function highestTerm(facts: Facts): number | undefined {
  * A member adopts the term of any request for its vote, and passes it on to the others. The request
  * is a dry run, so no vote is cast.
  */
-export function raiseTerm(facts: Facts): Step | undefined {
+export function raiseTerm(facts: ObservedReplicaSet): ReconcileStep | undefined {
   const term = facts.mongodb.status?.highestTerm ?? 0;
   const [first] = [...facts.reports].find(([, report]) => report.term !== undefined) ?? [];
   if (first === undefined || Math.max(...reportedTerms(facts)) >= term) return undefined;

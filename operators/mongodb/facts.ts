@@ -7,7 +7,7 @@ import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, ordinalOfHost, podName } from './names.ts';
 
 /** All maps and lists are by ordinal. */
-export interface Facts {
+export interface ObservedReplicaSet {
   readonly mongodb: MongoDB;
   readonly set: OrdinalSet | undefined;
   readonly pods: ReadonlyMap<number, Pod>;
@@ -28,12 +28,12 @@ export interface Facts {
   /** Members that refuse the key in the keyfile Secret. */
   readonly rejectingKey: readonly number[];
   /** Removed or recovering members whose last write is not in the primary's oplog. */
-  readonly diverged: ReadonlyMap<number, Divergence>;
+  readonly diverged: ReadonlyMap<number, OplogDivergence>;
   /** True if the VolumeSnapshot of `spec.restoreFrom` is needed and does not exist. */
   readonly isSnapshotMissing: boolean;
 }
 
-export interface Divergence {
+export interface OplogDivergence {
   readonly lastWrite: string;
   readonly since: string;
   /**
@@ -47,12 +47,12 @@ export interface Divergence {
  * What the operator is waiting for and, optionally, a command to run on one member to make
  * progress.
  */
-export interface Step extends Waiting {
+export interface ReconcileStep extends Waiting {
   readonly action?: { readonly ordinal: number; readonly command: Document };
 }
 
 /** Two members can claim to be primary for a moment. The newer configuration and term win. */
-export function primaryOf({ reports }: Pick<Facts, 'reports'>) {
+export function primaryOf({ reports }: Pick<ObservedReplicaSet, 'reports'>) {
   const primaries = [...reports]
     .filter(([, { state }]) => state === 'PRIMARY')
     .flatMap(([ordinal, { config, ...report }]) => (config ? { ...report, config, ordinal } : []));
@@ -62,19 +62,21 @@ export function primaryOf({ reports }: Pick<Facts, 'reports'>) {
 
 export type Primary = NonNullable<ReturnType<typeof primaryOf>>;
 
-export function wasInitiated(facts: Facts): boolean {
+export function wasInitiated(facts: ObservedReplicaSet): boolean {
   return facts.mongodb.status?.wasInitiated === true || primaryOf(facts) !== undefined;
 }
 
 /** The members that have data, starting with the one that has the latest write. */
-export function byLastWrite({ reports }: Facts): { ordinal: number; lastWrite: OpTime }[] {
+export function byLastWrite({
+  reports,
+}: ObservedReplicaSet): { ordinal: number; lastWrite: OpTime }[] {
   return [...reports]
     .flatMap(([ordinal, { lastWrite }]) => (lastWrite ? { ordinal, lastWrite } : []))
     .sort((a, b) => compareOpTimes(b.lastWrite, a.lastWrite));
 }
 
 /** The members in the primary's configuration or, without a primary, in any member's. */
-export function configuredOrdinals(facts: Facts): number[] {
+export function configuredOrdinals(facts: ObservedReplicaSet): number[] {
   const primary = primaryOf(facts);
   return (primary ? [primary] : [...facts.reports.values()])
     .flatMap(({ config }) => config?.members ?? [])
@@ -85,7 +87,7 @@ export function configuredOrdinals(facts: Facts): number[] {
  * The members whose container has exited or cannot start. Unscheduled pods do not count, because
  * new pods often wait for a node.
  */
-export function failingOrdinals({ pods, unreachable }: Facts): number[] {
+export function failingOrdinals({ pods, unreachable }: ObservedReplicaSet): number[] {
   return [...unreachable.keys()].filter((ordinal) => {
     const pod = pods.get(ordinal);
     return pod?.status?.containerStatuses !== undefined && podProblem(pod) !== undefined;
@@ -95,7 +97,7 @@ export function failingOrdinals({ pods, unreachable }: Facts): number[] {
 /** After this time, a pod that has not started counts as down. */
 const START_MS = 120_000;
 
-export function startingOrdinals(facts: Facts, nowMs: number): number[] {
+export function startingOrdinals(facts: ObservedReplicaSet, nowMs: number): number[] {
   const { set, pods, claims, reports } = facts;
   const isNew = ({ metadata }: Pod) =>
     nowMs - Date.parse(metadata.creationTimestamp ?? '') < START_MS;
@@ -119,7 +121,10 @@ const STATE_PHRASES: Readonly<Record<string, string>> = {
 };
 
 /** Describes the members that gave no report or are not in an expected state. Empty if none. */
-export function describeProblems(facts: Facts, isExpected: (state: string) => boolean): string {
+export function describeProblems(
+  facts: ObservedReplicaSet,
+  isExpected: (state: string) => boolean,
+): string {
   const { mongodb, reports, unreachable, foreignReports } = facts;
   const problemOf = (ordinal: number) => {
     const state = reports.get(ordinal)?.state;

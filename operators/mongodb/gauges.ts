@@ -1,12 +1,12 @@
 // The metrics of a MongoDB, from what a reconciliation has observed anyway.
 import { databaseGauges, type Condition } from 'ordinalset';
-import { primaryOf, type Facts } from './facts.ts';
+import { primaryOf, type ObservedReplicaSet } from './facts.ts';
 import { isHealthy, secondsOf } from './member-report.ts';
 import { desiredOrdinals, memberType, podName } from './names.ts';
-import type { Outcome } from './status.ts';
+import type { ReconcileOutcome } from './status.ts';
 
 export function gaugesOf(
-  { facts, snapshot, certificates }: Outcome,
+  { facts, snapshot, certificates }: ReconcileOutcome,
   conditions: readonly Condition[],
 ) {
   const members =
@@ -20,7 +20,7 @@ export function gaugesOf(
   });
 }
 
-function memberHealth(facts: Facts, ordinal: number) {
+function memberHealth(facts: ObservedReplicaSet, ordinal: number) {
   const { mongodb, reports } = facts;
   const { state = 'DOWN', lastWrite } = reports.get(ordinal) ?? {};
   const latest = primaryOf(facts)?.lastWrite;

@@ -1,11 +1,11 @@
 // Changes the keyfile without an outage: the members restart with both keys, and then with only
 // the new one. The user writes `NAME-keyfile`, and the members mount `NAME-member-keys`.
 import { BlockedError, nameConflict, needsAction, type Waiting } from 'ordinalset';
-import { keyfileOf, openSecret } from './credentials.ts';
-import type { Facts } from './facts.ts';
+import { keyfileOf, storedSecretData } from './credentials.ts';
+import type { ObservedReplicaSet } from './facts.ts';
 import { keyfileSecretName, memberKeysSecretName } from './names.ts';
-import { isRunning, type Context } from './observe.ts';
-import { haveAllPods, stageOf } from './pod-stage.ts';
+import { isRunning, type MongoDBContext } from './observe.ts';
+import { areAllPodsAtStage, stageOf } from './pod-stage.ts';
 
 export interface MemberKeys {
   /** One key, or the old and the new one. Every running member accepts one of them. */
@@ -15,7 +15,7 @@ export interface MemberKeys {
   readonly wait?: Waiting | undefined;
 }
 
-type Known = Pick<Facts, 'mongodb' | 'set' | 'pods'>;
+type Known = Pick<ObservedReplicaSet, 'mongodb' | 'set' | 'pods'>;
 
 /** mongod ignores white space in a key. */
 export const keyWithoutWhitespace = (key: string) => key.replaceAll(/\s/g, '');
@@ -31,10 +31,10 @@ function keysIn(keyfile: string): string[] {
   return listed.length > 0 ? listed : [keyfile];
 }
 
-export async function syncMemberKeys(known: Known, context: Context): Promise<MemberKeys> {
+export async function syncMemberKeys(known: Known, context: MongoDBContext): Promise<MemberKeys> {
   const { mongodb, set } = known;
   const wanted = await keyfileOf(known, context);
-  const secret = await openSecret(mongodb, memberKeysSecretName(mongodb), context);
+  const secret = await storedSecretData(mongodb, memberKeysSecretName(mongodb), context);
   if (secret.isForeign) throw nameConflict('Secret', memberKeysSecretName(mongodb), mongodb);
   const { key = wanted, revision = stageOf(set?.spec?.template).keyfileRevision } = secret.data;
   const current = { keys: keysIn(key), revision: Number(revision) };
@@ -65,7 +65,8 @@ function nextKeys(known: Known, current: MemberKeys, wanted: string): MemberKeys
     );
     return isRolledOut ? { keys: [...keys, wanted], revision: revision + 1 } : current;
   }
-  if (!haveAllPods(known, ({ keyfileRevision }) => keyfileRevision === revision)) return current;
+  if (!areAllPodsAtStage(known, ({ keyfileRevision }) => keyfileRevision === revision))
+    return current;
   // mongod takes two keys at most, so a third one waits for the next round.
   const isAccepted = keys.some((key) => keyWithoutWhitespace(key) === keyWithoutWhitespace(wanted));
   return { keys: isAccepted ? [wanted] : keys.slice(1), revision: revision + 1 };

@@ -17,7 +17,7 @@ export interface Membership {
   readonly joinable: readonly number[];
 }
 
-export interface Change {
+export interface MembershipChange {
   /** In the imperative, such as "remove shop-2". */
   readonly description: string;
   /** The members of the new configuration. If absent, the change is a step-down of the primary. */
@@ -45,7 +45,7 @@ export function newMember(
 }
 
 /** The most urgent safe change. If none is safe, the most urgent unsafe one. */
-export function nextChange(membership: Membership): Change | undefined {
+export function nextChange(membership: Membership): MembershipChange | undefined {
   const targets = targetsOf(membership);
   // Votes are granted before any are taken away.
   const changes = [
@@ -112,13 +112,13 @@ function reconfiguration(
   { states }: Membership,
   description: string,
   members: readonly MemberConfig[],
-): Change {
+): MembershipChange {
   const healthy = members.filter(({ host }) => isHealthy(states.get(host)));
   return { description, members, isSafe: countVotes(healthy) * 2 > countVotes(members) };
 }
 
 /** The change that adds a member or replaces its settings. */
-function putMember(membership: Membership, verb: string, member: MemberConfig): Change {
+function putMember(membership: Membership, verb: string, member: MemberConfig): MembershipChange {
   const others = membership.members.filter(({ host }) => host !== member.host);
   return reconfiguration(membership, `${verb} ${shortName(member.host)}`, [...others, member]);
 }
@@ -138,7 +138,7 @@ function removals(membership: Membership, targets: Targets, matches: (host: stri
     });
 }
 
-function additions(membership: Membership, targets: Targets): Change[] {
+function additions(membership: Membership, targets: Targets): MembershipChange[] {
   const { mongodb, members, joinable } = membership;
   const votes = countVotes(members);
   const needsArbiter = votes % 2 === 0 && votes < MAX_VOTERS;
@@ -161,7 +161,7 @@ function targetsWhere(
   });
 }
 
-function grantedVotes(membership: Membership, targets: Targets): Change[] {
+function grantedVotes(membership: Membership, targets: Targets): MembershipChange[] {
   if (countVotes(membership.members) >= MAX_VOTERS) return [];
   const gaining = targetsWhere(membership, targets, (target, now) => target.votes > now.votes);
   // The priority is raised in a second step, because with an arbiter MongoDB refuses to change the
@@ -171,12 +171,12 @@ function grantedVotes(membership: Membership, targets: Targets): Change[] {
   );
 }
 
-function revokedVotes(membership: Membership, targets: Targets): Change[] {
+function revokedVotes(membership: Membership, targets: Targets): MembershipChange[] {
   const losing = targetsWhere(membership, targets, (target, now) => target.votes < now.votes);
   return losing.map((target) => putMember(membership, 'take the vote from', target));
 }
 
-function changedSettings(membership: Membership, targets: Targets): Change[] {
+function changedSettings(membership: Membership, targets: Targets): MembershipChange[] {
   const differs = (target: MemberConfig, now: MemberConfig) =>
     target.votes === now.votes && JSON.stringify(target) !== JSON.stringify(now);
   return targetsWhere(membership, targets, differs)
@@ -188,7 +188,10 @@ function changedSettings(membership: Membership, targets: Targets): Change[] {
  * Plans the primary's step-down. It is safe only if a healthy member stays electable, because
  * otherwise each successor would have to step down in turn.
  */
-function stepDown({ members, primaryHost, states }: Membership, targets: Targets): Change {
+function stepDown(
+  { members, primaryHost, states }: Membership,
+  targets: Targets,
+): MembershipChange {
   const hasSuccessor = members.some(
     ({ host, priority }) =>
       priority > 0 && (targets.get(host)?.priority ?? 0) > 0 && isHealthy(states.get(host)),

@@ -18,19 +18,19 @@ import {
 } from 'ordinalset';
 import { resourceQuotas, secrets, services, volumeSnapshots } from 'ordinalset';
 import type { JobTimes, KubernetesObject, ReconcileContext } from 'ordinalset';
-import { applyObjects, markClaims, markPods, runAction } from './apply.ts';
+import { applyObjects, annotateClaims, syncPodRolesAndReadiness, runAction } from './apply.ts';
 import { backUp } from './backups.ts';
 import { syncCertificates } from './certificates.ts';
 import { disownSecrets } from './credentials.ts';
-import { primaryOf, type Step } from './facts.ts';
+import { primaryOf, type ReconcileStep } from './facts.ts';
 import { gaugesOf } from './gauges.ts';
 import { keyWithoutWhitespace, syncMemberKeys } from './member-keys.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
 import { labelsOf, nameOf, namespaceOf, OWNER_LABEL } from './names.ts';
-import { observe, podsOfSet, type Context } from './observe.ts';
+import { observeReplicaSet, podsOfSet, type MongoDBContext } from './observe.ts';
 import { plan } from './plan.ts';
 import { planTls } from './pod-stage.ts';
-import { buildStatus, type Outcome } from './status.ts';
+import { buildStatus, type ReconcileOutcome } from './status.ts';
 import { syncUsers } from './users.ts';
 import { resetStatusAfterRestore } from './volumes.ts';
 
@@ -60,7 +60,7 @@ async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, sett
   const signal = AbortSignal.any([base.signal, connections.signal]);
   const context = { ...base, ...settings, signal };
 
-  const outcome = await takeStep(mongodb, context).catch((error): Outcome => ({
+  const outcome = await takeStep(mongodb, context).catch((error): ReconcileOutcome => ({
     step: failure(error),
   }));
   timer.cancel();
@@ -73,7 +73,7 @@ async function reconcile(mongodb: MongoDB, base: ReconcileContext<MongoDB>, sett
   return { requeueAfterMs: isBusy ? settings.busyIntervalMs : settings.idleIntervalMs };
 }
 
-async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
+async function takeStep(mongodb: MongoDB, context: MongoDBContext): Promise<ReconcileOutcome> {
   await disownSecrets(mongodb, context);
   const set = await readOwnSet(mongodb, context);
   const known = {
@@ -84,14 +84,14 @@ async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
   waitForRestore(known.pods.values());
   const keyfile = await syncMemberKeys(known, context);
   const [key = ''] = keyfile.keys;
-  const { facts: observed, sessions } = await observe(
+  const { facts: observed, sessions } = await observeReplicaSet(
     known,
     keyfile.keys.map(keyWithoutWhitespace),
     context,
   );
 
-  await markPods(observed, context);
-  await markClaims(observed, context);
+  await syncPodRolesAndReadiness(observed, context);
+  await annotateClaims(observed, context);
   const certificates = await syncCertificates(observed, sessions, context);
   const { tlsMode, wait } = planTls(observed, certificates, context.clock.now());
   if (wait && !set) return { facts: observed, step: wait, certificates };
@@ -104,7 +104,7 @@ async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
   // Plan with the OrdinalSet that was just applied, so that a pending update is not mistaken for a
   // finished one.
   const facts = { ...observed, set: applied.set };
-  let step: Step | undefined = plan(facts) ?? wait ?? keyfile.wait;
+  let step: ReconcileStep | undefined = plan(facts) ?? wait ?? keyfile.wait;
   const primary = primaryOf(facts);
   const runOnPrimary = primary && sessions.get(primary.ordinal);
   try {
@@ -122,7 +122,7 @@ async function takeStep(mongodb: MongoDB, context: Context): Promise<Outcome> {
 }
 
 /** The set records which members may run, so it is read from the API server and not the cache. */
-async function readOwnSet(mongodb: MongoDB, context: Context) {
+async function readOwnSet(mongodb: MongoDB, context: MongoDBContext) {
   const name = { namespace: namespaceOf(mongodb), name: nameOf(mongodb) };
   const ownership = { owner: mongodb, labels: labelsOf(mongodb) };
   const set = await context.client.resource(ordinalSets).get(name).catch(ignoring(isNotFound));
@@ -131,7 +131,7 @@ async function readOwnSet(mongodb: MongoDB, context: Context) {
   return set;
 }
 
-function failure(error: unknown, during?: Step): Step {
+function failure(error: unknown, during?: ReconcileStep): ReconcileStep {
   if (error instanceof BlockedError) return error.waiting;
   // A transient error must not replace a status message that tells the user what to do.
   if (during?.isStalled) return during;

@@ -11,7 +11,7 @@ export const OWNER_LABEL = 'databases.ordinal.dev/mongodb';
 /** On the pod of the primary, with the value `primary`. */
 export const ROLE_LABEL = 'databases.ordinal.dev/role';
 /** The readiness gate that is true while a member is primary, secondary or arbiter. */
-export const HEALTHY_GATE = 'databases.ordinal.dev/in-step';
+export const HEALTHY_READINESS_GATE = 'databases.ordinal.dev/in-step';
 /** On a PVC: the replica set whose data it holds. */
 export const REPLICA_SET_ID = 'databases.ordinal.dev/replica-set-id';
 /** On a PVC: the feature compatibility version of its data. */

@@ -9,8 +9,8 @@ import {
   primaryOf,
   startingOrdinals,
   wasInitiated,
-  type Divergence,
-  type Facts,
+  type OplogDivergence,
+  type ObservedReplicaSet,
 } from './facts.ts';
 import { hasOplogEntry, hasOplogMovedPast, readReport } from './member-report.ts';
 import type { MemberReport, OpTime } from './member-report.ts';
@@ -23,7 +23,7 @@ import { identifyMembers } from './volumes.ts';
 
 const AUTHENTICATION_FAILED = 18;
 
-export interface Context extends ReconcileContext<MongoDB> {
+export interface MongoDBContext extends ReconcileContext<MongoDB> {
   readonly connect: typeof connectToPod;
   /** How long a member may take to give its report. */
   readonly reportTimeoutMs: number;
@@ -34,9 +34,9 @@ export interface Context extends ReconcileContext<MongoDB> {
 }
 
 /** Authenticated connections by ordinal. They are closed when the context's signal is aborted. */
-export type Sessions = ReadonlyMap<number, RunCommand>;
+export type MemberSessions = ReadonlyMap<number, RunCommand>;
 
-export function podsOfSet(set: OrdinalSet | undefined, context: Context): Map<number, Pod> {
+export function podsOfSet(set: OrdinalSet | undefined, context: MongoDBContext): Map<number, Pod> {
   const all = set ? context.cached(pods).list(set.metadata.namespace) : [];
   const own = all.filter((pod) => set && isControlledBy(pod, set));
   const entries = own.map((pod) => [ordinalInName(pod.metadata.name), pod] as const);
@@ -47,14 +47,14 @@ export const isRunning = (pod: Pod) =>
   pod.status?.containerStatuses?.some(({ name, state }) => name === 'mongod' && state?.running) ===
   true;
 
-export async function observe(
-  known: Pick<Facts, 'mongodb' | 'set' | 'pods'>,
+export async function observeReplicaSet(
+  known: Pick<ObservedReplicaSet, 'mongodb' | 'set' | 'pods'>,
   keys: readonly string[],
-  context: Context,
-): Promise<{ facts: Facts; sessions: Sessions }> {
+  context: MongoDBContext,
+): Promise<{ facts: ObservedReplicaSet; sessions: MemberSessions }> {
   const { sessions, reports, ...silent } = await askMembers(known.pods, keys, context);
   const claims = await readClaims(known.mongodb, context);
-  const basic: Facts = {
+  const basic: ObservedReplicaSet = {
     ...known,
     ...silent,
     ...identifyMembers({ ...known, claims }, reports),
@@ -69,7 +69,11 @@ export async function observe(
   return { facts: { ...basic, starting, diverged, isSnapshotMissing }, sessions };
 }
 
-async function askMembers(members: Facts['pods'], keys: readonly string[], context: Context) {
+async function askMembers(
+  members: ObservedReplicaSet['pods'],
+  keys: readonly string[],
+  context: MongoDBContext,
+) {
   const answers = await Promise.all(
     [...members].map(async ([ordinal, pod]) => ({ ordinal, ...(await ask(pod, keys, context)) })),
   );
@@ -92,7 +96,7 @@ interface Answer {
   readonly rejectsKey?: boolean;
 }
 
-async function ask(pod: Pod, keys: readonly string[], context: Context): Promise<Answer> {
+async function ask(pod: Pod, keys: readonly string[], context: MongoDBContext): Promise<Answer> {
   if (isTerminating(pod)) return { problem: 'is terminating' };
   if (!isRunning(pod)) return { problem: podProblem(pod) ?? 'is starting' };
 
@@ -133,7 +137,10 @@ async function logInWithAny(
 }
 
 /** Reads from the API server, because a stale cache could hide a volume with foreign data. */
-async function readClaims(mongodb: MongoDB, { client }: Context): Promise<Facts['claims']> {
+async function readClaims(
+  mongodb: MongoDB,
+  { client }: MongoDBContext,
+): Promise<ObservedReplicaSet['claims']> {
   const api = client.resource(persistentVolumeClaims);
   const namespace = namespaceOf(mongodb);
   const labelSelector = `${OWNER_LABEL}=${nameOf(mongodb)}`;
@@ -157,8 +164,12 @@ async function readClaims(mongodb: MongoDB, { client }: Context): Promise<Facts[
 const isBeingDeleted = (claim: PersistentVolumeClaim) =>
   isTerminating(claim) || claim.metadata.ownerReferences?.some(({ kind }) => kind === 'Pod');
 
-async function findDiverged(facts: Facts, sessions: Sessions, context: Context) {
-  const diverged = new Map<number, Divergence>();
+async function findDiverged(
+  facts: ObservedReplicaSet,
+  sessions: MemberSessions,
+  context: MongoDBContext,
+) {
+  const diverged = new Map<number, OplogDivergence>();
   const primary = primaryOf(facts);
   const runOnPrimary = primary && sessions.get(primary.ordinal);
   if (!runOnPrimary) return diverged;
@@ -190,8 +201,8 @@ async function writeThatPrimaryLacks(
 export function divergenceOf(
   mongodb: MongoDB,
   { ordinal, t, ts }: OpTime & { ordinal: number },
-  { clock, divergedAfterMs }: Pick<Context, 'clock' | 'divergedAfterMs'>,
-): Divergence {
+  { clock, divergedAfterMs }: Pick<MongoDBContext, 'clock' | 'divergedAfterMs'>,
+): OplogDivergence {
   const lastWrite = `${t}.${ts.bytes.readBigUInt64LE()}`;
   const member = mongodb.status?.members.find(({ name }) => name === podName(mongodb, ordinal));
   const before = member?.divergence;
@@ -200,7 +211,10 @@ export function divergenceOf(
   return { lastWrite, since, hasLasted: clock.now() - Date.parse(since) >= divergedAfterMs };
 }
 
-async function lacksSnapshot(facts: Facts, { client }: Context): Promise<boolean> {
+async function lacksSnapshot(
+  facts: ObservedReplicaSet,
+  { client }: MongoDBContext,
+): Promise<boolean> {
   const { mongodb, claims } = facts;
   const name = mongodb.spec.restoreFrom;
   if (!name || wasInitiated(facts) || claims.get(0)?.status?.phase === 'Bound') return false;

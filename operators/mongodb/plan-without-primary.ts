@@ -1,6 +1,12 @@
 // Plans for a replica set that has no primary: it is new, restored, electing or without a majority.
 import { needsAction } from 'ordinalset';
-import { byLastWrite, describeProblems, failingOrdinals, type Facts, type Step } from './facts.ts';
+import {
+  byLastWrite,
+  describeProblems,
+  failingOrdinals,
+  type ObservedReplicaSet,
+  type ReconcileStep,
+} from './facts.ts';
 import type { ReplicaSetConfig } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { desiredOrdinals, hostOf, nameOf, namespaceOf, ordinalOfHost } from './names.ts';
@@ -10,7 +16,7 @@ import { foreignVolumes } from './volumes.ts';
 /** With this annotation the user allows a forced reconfiguration, which can lose writes. */
 const REPAIR_ANNOTATION = 'databases.ordinal.dev/repair';
 
-export function planWithoutPrimary(facts: Facts): Step {
+export function planWithoutPrimary(facts: ObservedReplicaSet): ReconcileStep {
   const reports = [...facts.reports.values()];
   const configs = reports.flatMap(({ config }) => config ?? []);
   const listsOurPods = configs.some(({ members }) =>
@@ -24,7 +30,7 @@ export function planWithoutPrimary(facts: Facts): Step {
   );
 }
 
-function planStart(facts: Facts): Step {
+function planStart(facts: ObservedReplicaSet): ReconcileStep {
   const { mongodb } = facts;
   // Wait until all members respond. An unreachable member may hold the data, and the operator must
   // never initiate a second replica set.
@@ -51,7 +57,7 @@ function planStart(facts: Facts): Step {
   return { reason: 'Initiating', message, action: { ordinal: 0, command } };
 }
 
-function planElection(facts: Facts, config: ReplicaSetConfig): Step {
+function planElection(facts: ObservedReplicaSet, config: ReplicaSetConfig): ReconcileStep {
   const { mongodb, reports } = facts;
   const responding = [...reports]
     .filter(([, { peers }]) => peers)
@@ -72,7 +78,10 @@ function planElection(facts: Facts, config: ReplicaSetConfig): Step {
   return planRepair(facts, { config, count });
 }
 
-function planRepair(facts: Facts, lost: { config: ReplicaSetConfig; count: string }): Step {
+function planRepair(
+  facts: ObservedReplicaSet,
+  lost: { config: ReplicaSetConfig; count: string },
+): ReconcileStep {
   const { mongodb, reports } = facts;
   const message = `${lost.count}. The replica set recovers when a majority is back`;
   const action = forcedReconfiguration(facts);
@@ -99,7 +108,7 @@ function planRepair(facts: Facts, lost: { config: ReplicaSetConfig; count: strin
  * lacks, and mongod crashes rather than roll back such writes. They are added again once their
  * oplog has been compared with the primary's.
  */
-function forcedReconfiguration(facts: Facts): Step['action'] {
+function forcedReconfiguration(facts: ObservedReplicaSet): ReconcileStep['action'] {
   const { mongodb, reports } = facts;
   const [latest] = byLastWrite(facts);
   const config = latest && reports.get(latest.ordinal)?.config;

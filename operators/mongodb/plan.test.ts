@@ -5,11 +5,11 @@ import { describe, expect, test } from 'vitest';
 import { backupSource } from './backups.ts';
 import { OpaqueBsonValue, timestamp, type Document } from './bson.ts';
 import { highestTerm } from './election-term.ts';
-import { startingOrdinals, type Facts } from './facts.ts';
+import { startingOrdinals, type ObservedReplicaSet } from './facts.ts';
 import { hasOplogMovedPast, readReport, type MemberReport } from './member-report.ts';
 import { newMember } from './membership.ts';
 import { mongodbs, type MongoDB } from './mongodb-kind.ts';
-import { HEALTHY_GATE, hostOf, OWNER_LABEL } from './names.ts';
+import { HEALTHY_READINESS_GATE, hostOf, OWNER_LABEL } from './names.ts';
 import { divergenceOf } from './observe.ts';
 import { isDownForPeers, isMemberReady, ordinalsToKeep, plan } from './plan.ts';
 import type { RunCommand } from './session.ts';
@@ -30,7 +30,7 @@ interface Situation {
   readonly foreign?: readonly number[];
   /** The annotations of the PVCs, by ordinal. */
   readonly claims?: Record<number, Record<string, string>>;
-  readonly facts?: Partial<Facts>;
+  readonly facts?: Partial<ObservedReplicaSet>;
 }
 
 const HEALTHY = { 0: 'PRIMARY', 1: 'SECONDARY', 2: 'SECONDARY' };
@@ -68,7 +68,7 @@ function reportOf(mongodb: MongoDB, ordinal: number, situation: Situation): Memb
   };
 }
 
-function factsOf(situation: Situation): Facts {
+function factsOf(situation: Situation): ObservedReplicaSet {
   const { spec = {}, status = INITIATED, states = HEALTHY } = situation;
   const object = mongodbs.object({ namespace: 'ns', name: 'shop', uid: 'uid' }, spec);
   const mongodb = { ...object, status } as MongoDB;
@@ -284,7 +284,7 @@ describe('the readiness of a restarted member', () => {
     const reports = new Map(facts.reports)
       .set(1, { state: 'SECONDARY', peers: [{ name, stateStr: 'SECONDARY', self: true, uptime }] })
       .set(observer, { ...facts.reports.get(observer)!, date: dateOf(100_000), peers: [seen] });
-    const pod = { status: { conditions: [{ type: HEALTHY_GATE, status: gate }] } } as Pod;
+    const pod = { status: { conditions: [{ type: HEALTHY_READINESS_GATE, status: gate }] } } as Pod;
     expect(isMemberReady({ ...facts, reports, pods: new Map([[1, pod]]) }, 1)).toBe(expected);
   });
 });

@@ -2,10 +2,16 @@
 import { findCondition, isPodUpToDate, needsAction, ordinalsOf } from 'ordinalset';
 import { raiseTerm } from './election-term.ts';
 import { configuredOrdinals, describeProblems, failingOrdinals, primaryOf } from './facts.ts';
-import type { Facts, Primary, Step } from './facts.ts';
+import type { ObservedReplicaSet, Primary, ReconcileStep } from './facts.ts';
 import { hasReached, isHealthy, type MemberReport } from './member-report.ts';
-import { nextChange, type Change } from './membership.ts';
-import { desiredOrdinals, HEALTHY_GATE, hostOf, keyfileSecretName, podName } from './names.ts';
+import { nextChange, type MembershipChange } from './membership.ts';
+import {
+  desiredOrdinals,
+  HEALTHY_READINESS_GATE,
+  hostOf,
+  keyfileSecretName,
+  podName,
+} from './names.ts';
 import { planWithoutPrimary } from './plan-without-primary.ts';
 import { incompatibleVersion, planFcv } from './versions.ts';
 import { discardCommand, foreignVolumes, replicaSetConflict, restoreObstacle } from './volumes.ts';
@@ -20,11 +26,11 @@ const REACH_SECONDS_MAX = 60;
  * A new pod has a new address. A heartbeat to the old one can hang for ten seconds, and an election
  * would wait just as long. So the pod becomes ready only when the other members have reached it.
  */
-export function isMemberReady({ pods, reports }: Facts, ordinal: number): boolean {
+export function isMemberReady({ pods, reports }: ObservedReplicaSet, ordinal: number): boolean {
   const report = reports.get(ordinal);
   if (!isHealthy(report?.state)) return false;
   const { name = '', uptime = Infinity } = report?.peers?.find(({ self }) => self) ?? {};
-  const gate = findCondition(pods.get(ordinal)?.status?.conditions, HEALTHY_GATE);
+  const gate = findCondition(pods.get(ordinal)?.status?.conditions, HEALTHY_READINESS_GATE);
   if (gate?.status === 'True' || uptime >= REACH_SECONDS_MAX) return true;
   return [...reports.values()].every((other) => hasReached(other, name, uptime));
 }
@@ -33,7 +39,7 @@ export function isMemberReady({ pods, reports }: Facts, ordinal: number): boolea
  * True if the other members do not reach this one either. Only members that see a majority are
  * believed, because one that is cut off sees all the healthy ones as down.
  */
-export function isDownForPeers({ mongodb, reports }: Facts, ordinal: number): boolean {
+export function isDownForPeers({ mongodb, reports }: ObservedReplicaSet, ordinal: number): boolean {
   const stateIn = ({ peers }: MemberReport, host: string) =>
     peers?.find(({ name }) => name === host)?.stateStr;
   const seesMajority = (report: MemberReport) => {
@@ -47,7 +53,7 @@ export function isDownForPeers({ mongodb, reports }: Facts, ordinal: number): bo
 }
 
 /** A member keeps its pod and its PVC until a majority knows that it has left the replica set. */
-export function ordinalsToKeep(facts: Facts): number[] {
+export function ordinalsToKeep(facts: ObservedReplicaSet): number[] {
   const { mongodb, set, pods } = facts;
   // In a new replica set, a member that was never scheduled must not hold up the others.
   const mayHaveData = (ordinal: number) =>
@@ -58,7 +64,7 @@ export function ordinalsToKeep(facts: Facts): number[] {
 }
 
 /** Returns undefined when the replica set matches the spec and all members are healthy. */
-export function plan(facts: Facts): Step | undefined {
+export function plan(facts: ObservedReplicaSet): ReconcileStep | undefined {
   const obstacle =
     restoreObstacle(facts) ??
     missingSnapshot(facts) ??
@@ -88,7 +94,7 @@ export function plan(facts: Facts): Step | undefined {
 }
 
 /** The set keeps its members as they are, for example after a mistake in `spec.template`. */
-function stalledSet({ set }: Facts): Step | undefined {
+function stalledSet({ set }: ObservedReplicaSet): ReconcileStep | undefined {
   const { reason, message = '' } = findCondition(set?.status?.conditions, 'Progressing') ?? {};
   const isCurrent = set?.status?.observedGeneration === set?.metadata.generation;
   if (!isCurrent || (reason !== 'InvalidSpec' && reason !== 'UpdateRefused')) return undefined;
@@ -96,7 +102,10 @@ function stalledSet({ set }: Facts): Step | undefined {
   return needsAction(reason, message.replaceAll('spec.overrides[0]: ', ''));
 }
 
-function missingSnapshot({ mongodb, isSnapshotMissing }: Facts): Step | undefined {
+function missingSnapshot({
+  mongodb,
+  isSnapshotMissing,
+}: ObservedReplicaSet): ReconcileStep | undefined {
   if (!isSnapshotMissing) return undefined;
   const message =
     `VolumeSnapshot ${mongodb.spec.restoreFrom} does not exist in this namespace. ` +
@@ -105,7 +114,7 @@ function missingSnapshot({ mongodb, isSnapshotMissing }: Facts): Step | undefine
   return { reason: 'SnapshotNotFound', message, needsHelp: true };
 }
 
-function keyfileMismatch({ mongodb, rejectingKey }: Facts): Step | undefined {
+function keyfileMismatch({ mongodb, rejectingKey }: ObservedReplicaSet): ReconcileStep | undefined {
   const [first] = rejectingKey;
   if (first === undefined) return undefined;
   const names = rejectingKey.map((ordinal) => podName(mongodb, ordinal)).join(', ');
@@ -117,7 +126,7 @@ function keyfileMismatch({ mongodb, rejectingKey }: Facts): Step | undefined {
   );
 }
 
-function planMembership({ mongodb, reports, diverged }: Facts, primary: Primary) {
+function planMembership({ mongodb, reports, diverged }: ObservedReplicaSet, primary: Primary) {
   const { config, peers = [] } = primary;
   // Only members that have no configuration or are `REMOVED` can join. Any other member still
   // follows an old configuration, and may still accept writes.
@@ -134,7 +143,10 @@ function planMembership({ mongodb, reports, diverged }: Facts, primary: Primary)
   });
 }
 
-function applyChange({ ordinal, config }: Primary, { description, members }: Change): Step {
+function applyChange(
+  { ordinal, config }: Primary,
+  { description, members }: MembershipChange,
+): ReconcileStep {
   // The primary fills in its own term.
   const replSetReconfig = { ...config, term: undefined, version: config.version + 1, members };
   return {
@@ -144,14 +156,17 @@ function applyChange({ ordinal, config }: Primary, { description, members }: Cha
   };
 }
 
-function holdChange(facts: Facts, { description, isSafe }: Change): Step {
+function holdChange(
+  facts: ObservedReplicaSet,
+  { description, isSafe }: MembershipChange,
+): ReconcileStep {
   const problems = describeProblems(facts, isHealthy);
   const until = isSafe ? 'the last change is committed' : 'enough remaining members are healthy';
   const message = `Waiting to ${description} until ${until}${problems && `: ${problems}`}`;
   return { reason: 'Held', message, needsHelp: !isSafe && failingOrdinals(facts).length > 0 };
 }
 
-function divergedMembers(facts: Facts): Step | undefined {
+function divergedMembers(facts: ObservedReplicaSet): ReconcileStep | undefined {
   const { mongodb } = facts;
   const diverged = [...facts.diverged].flatMap(([ordinal, { hasLasted }]) =>
     hasLasted ? ordinal : [],
@@ -168,7 +183,10 @@ function divergedMembers(facts: Facts): Step | undefined {
   );
 }
 
-function unhealthyMembers(facts: Facts, { peers = [] }: Primary): Step | undefined {
+function unhealthyMembers(
+  facts: ObservedReplicaSet,
+  { peers = [] }: Primary,
+): ReconcileStep | undefined {
   const problems = describeProblems(facts, isHealthy);
   if (problems) {
     const failing = failingOrdinals(facts);
@@ -195,7 +213,10 @@ function unhealthyMembers(facts: Facts, { peers = [] }: Primary): Step | undefin
  * Plans the operator's part of a rolling update: stepping down the primary when its pod is the last
  * outdated one. The OrdinalSet replaces the pods.
  */
-function planUpdate({ mongodb, set, pods }: Facts, primary: Primary): Step | undefined {
+function planUpdate(
+  { mongodb, set, pods }: ObservedReplicaSet,
+  primary: Primary,
+): ReconcileStep | undefined {
   const { members } = primary.config;
   const counts = [pods.size, members.length, set?.status?.readyReplicas];
   const isSettled =

@@ -3,7 +3,7 @@
 // which stage each pod has reached.
 import { isPodReady, ordinalsOf, podProblem } from 'ordinalset';
 import type { Certificates, ObjectMeta, Waiting } from 'ordinalset';
-import type { Facts } from './facts.ts';
+import type { ObservedReplicaSet } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 
 const TLS_MODE = 'databases.ordinal.dev/tls-mode';
@@ -19,7 +19,7 @@ export interface PodStage {
   readonly keyfileRevision: number;
 }
 
-type Members = Pick<Facts, 'set' | 'pods'>;
+type Members = Pick<ObservedReplicaSet, 'set' | 'pods'>;
 
 export const stageAnnotations = ({ tlsMode, keyfileRevision }: PodStage) => ({
   ...(tlsMode !== 'disabled' && { [TLS_MODE]: tlsMode }),
@@ -53,7 +53,7 @@ export const usesTls = (mode: string | undefined) => mode === 'preferTLS' || mod
  * True if every online member has a pod whose stage matches, and which is ready or failing. A
  * failing pod does not delay the next stage, because that stage may fix it.
  */
-export function haveAllPods(
+export function areAllPodsAtStage(
   { set, pods }: Members,
   matches: (stage: PodStage) => boolean,
 ): boolean {
@@ -70,7 +70,7 @@ export function haveAllPods(
  * the MongoDB waits for.
  */
 export function planTls(
-  facts: Members & Pick<Facts, 'mongodb'>,
+  facts: Members & Pick<ObservedReplicaSet, 'mongodb'>,
   certificates: Certificates | undefined,
   nowMs: number,
 ): { tlsMode: TlsMode; wait?: Waiting } {
@@ -83,12 +83,14 @@ export function planTls(
   return { tlsMode, wait: { reason: 'Updating', message: `Changing the TLS mode to ${wanted}` } };
 }
 
-function nextTlsMode(facts: Members & Pick<Facts, 'mongodb'>): TlsMode {
+function nextTlsMode(facts: Members & Pick<ObservedReplicaSet, 'mongodb'>): TlsMode {
   const wanted = finalStage(facts.mongodb).tlsMode;
   if (!facts.set) return wanted;
   const current = stageOf(facts.set.spec?.template).tlsMode;
   const index = TLS_MODES.indexOf(current);
   const next = TLS_MODES[index + Math.sign(TLS_MODES.indexOf(wanted) - index)] ?? current;
   const isGoingBack = [...facts.pods.values()].some((pod) => stageOf(pod).tlsMode === next);
-  return isGoingBack || haveAllPods(facts, ({ tlsMode }) => tlsMode === current) ? next : current;
+  return isGoingBack || areAllPodsAtStage(facts, ({ tlsMode }) => tlsMode === current)
+    ? next
+    : current;
 }

@@ -3,7 +3,7 @@ import { FIRST_VARIANT, memoryBytes, userIdsOf, podSecurityContext, withUserIds 
 import type { Container, LimitRange, PodTemplateSpec } from 'ordinalset';
 import type { ResourceQuota, ResourceRequirements } from 'ordinalset';
 import type { MongoDB } from './mongodb-kind.ts';
-import { HEALTHY_GATE, keyfileSecretName, labelsOf, PORT } from './names.ts';
+import { HEALTHY_READINESS_GATE, keyfileSecretName, labelsOf, PORT } from './names.ts';
 import {
   memberKeysSecretName,
   memberTlsSecretName,
@@ -85,7 +85,7 @@ function podTemplate(mongodb: MongoDB, variant: string, stage: PodStage): PodTem
     spec: {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 60,
-      readinessGates: [{ conditionType: HEALTHY_GATE }],
+      readinessGates: [{ conditionType: HEALTHY_READINESS_GATE }],
       securityContext: podSecurityContext(variant, USER_ID),
       affinity: {
         podAntiAffinity: {

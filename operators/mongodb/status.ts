@@ -2,11 +2,17 @@
 import { findCondition, isStalled, updateConditions, waitsForUser, withKstatus } from 'ordinalset';
 import type { Certificates, JobTimes, Waiting } from 'ordinalset';
 import { highestTerm } from './election-term.ts';
-import { primaryOf, wasInitiated, type Divergence, type Facts, type Step } from './facts.ts';
+import {
+  primaryOf,
+  wasInitiated,
+  type OplogDivergence,
+  type ObservedReplicaSet,
+  type ReconcileStep,
+} from './facts.ts';
 import { isHealthy } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { desiredOrdinals, hostOf, podName, REPLICA_SET_NAME, userSecretName } from './names.ts';
-import type { Context } from './observe.ts';
+import type { MongoDBContext } from './observe.ts';
 import { stageOf, usesTls } from './pod-stage.ts';
 
 /**
@@ -15,17 +21,17 @@ import { stageOf, usesTls } from './pod-stage.ts';
  */
 const MAX_HOSTS_IN_URI = 3;
 
-export interface Outcome {
+export interface ReconcileOutcome {
   /** Absent if the reconciliation ended before the members were asked. */
-  readonly facts?: Facts;
-  readonly step: Step | undefined;
+  readonly facts?: ObservedReplicaSet;
+  readonly step: ReconcileStep | undefined;
   readonly backup?: Waiting | string | undefined;
   readonly certificates?: Certificates | undefined;
   readonly snapshot?: JobTimes | undefined;
   readonly variant?: string | undefined;
 }
 
-export function buildStatus(mongodb: MongoDB, outcome: Outcome, context: Context) {
+export function buildStatus(mongodb: MongoDB, outcome: ReconcileOutcome, context: MongoDBContext) {
   const hosts = desiredOrdinals(mongodb)
     .slice(0, Math.min(MAX_HOSTS_IN_URI, mongodb.spec.members))
     .map((ordinal) => hostOf(mongodb, ordinal));
@@ -55,10 +61,10 @@ export function buildStatus(mongodb: MongoDB, outcome: Outcome, context: Context
   };
 }
 
-const divergenceField = (seen: Divergence | undefined) =>
+const divergenceField = (seen: OplogDivergence | undefined) =>
   seen && { lastWrite: seen.lastWrite, since: seen.since };
 
-function memberFields(facts: Facts) {
+function memberFields(facts: ObservedReplicaSet) {
   const { mongodb, reports, foreignReports } = facts;
   const primary = primaryOf(facts);
   const members = [...facts.pods.keys()].map((ordinal) => ({
@@ -82,7 +88,7 @@ function memberFields(facts: Facts) {
   };
 }
 
-function buildConditions(mongodb: MongoDB, outcome: Outcome, context: Context) {
+function buildConditions(mongodb: MongoDB, outcome: ReconcileOutcome, context: MongoDBContext) {
   const { facts, step, backup, certificates } = outcome;
   // Events are rate-limited, so they are kept for actions and for problems.
   const isQuiet = !step?.action && !step?.needsHelp;
@@ -103,7 +109,7 @@ function buildConditions(mongodb: MongoDB, outcome: Outcome, context: Context) {
 }
 
 /** Tells whether the data of a running replica set come from the snapshot in the spec. */
-function restoreState(facts: Facts): Waiting | string | undefined {
+function restoreState(facts: ObservedReplicaSet): Waiting | string | undefined {
   const { spec, status } = facts.mongodb;
   if (!spec.restoreFrom || !wasInitiated(facts)) return undefined;
   const restored = `The data were restored from VolumeSnapshot ${spec.restoreFrom}`;

@@ -5,7 +5,7 @@ import { BlockedError, needsAction } from 'ordinalset';
 import { passwordOf } from './credentials.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { userSecretName } from './names.ts';
-import type { Context } from './observe.ts';
+import type { MongoDBContext } from './observe.ts';
 import type { RunCommand } from './session.ts';
 
 const writeConcern = { w: 'majority', wtimeout: 10_000 };
@@ -41,7 +41,7 @@ const isSameUser = (desired: DesiredUser, stored: StoredUser) =>
 const fingerprint = (key: string, value: unknown) =>
   createHmac('sha256', key).update(JSON.stringify(value)).digest('hex');
 
-export async function syncUsers(database: Database, context: Context): Promise<void> {
+export async function syncUsers(database: Database, context: MongoDBContext): Promise<void> {
   const { mongodb, runOnPrimary } = database;
   const { users } = await runOnPrimary<{ users: StoredUser[] }>({ usersInfo: { forAllDBs: true } });
   // A problem with one user must not keep another from being created or dropped.
@@ -61,7 +61,7 @@ export async function syncUsers(database: Database, context: Context): Promise<v
 async function syncUser(
   { mongodb, key, runOnPrimary }: Database,
   { desired, stored }: { desired: DesiredUser; stored: StoredUser | undefined },
-  context: Context,
+  context: MongoDBContext,
 ): Promise<void> {
   const { name, database } = desired;
   refuseSharedSecret(mongodb, name);

@@ -1,7 +1,7 @@
 // The feature compatibility version (FCV) of the data decides which versions of mongod can open
 // them. Pods are not updated to any other version.
 import { needsAction, type Waiting } from 'ordinalset';
-import type { Facts, Primary, Step } from './facts.ts';
+import type { ObservedReplicaSet, Primary, ReconcileStep } from './facts.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { ACCEPTED_VERSION, desiredOrdinals, FCV } from './names.ts';
 
@@ -69,7 +69,7 @@ export function versionRefusal(
  * Returns a refusal if `spec.version` cannot open the members' data. Every member is checked,
  * because a delayed or stopped member may still have an earlier FCV.
  */
-export function incompatibleVersion(facts: Facts): Waiting | undefined {
+export function incompatibleVersion(facts: ObservedReplicaSet): Waiting | undefined {
   const { mongodb, set, reports, claims, volumeIds, replicaSetId } = facts;
   const accepted = set?.metadata.annotations?.[ACCEPTED_VERSION];
   const image = set?.spec?.template?.spec?.containers[0]?.image ?? '';
@@ -102,7 +102,7 @@ export function incompatibleVersion(facts: Facts): Waiting | undefined {
  * The FCV to record on a PVC. Null if the running image is not the version that its tag names,
  * because the recorded FCV would then block the member's next start.
  */
-export function fcvToRecord(facts: Facts, fcv: string): string | null {
+export function fcvToRecord(facts: ObservedReplicaSet, fcv: string): string | null {
   const isTagWrong = !incompatibleVersion(facts) && versionRefusal(facts.mongodb, undefined, [fcv]);
   return isTagWrong ? null : fcv;
 }
@@ -111,7 +111,10 @@ export function fcvToRecord(facts: Facts, fcv: string): string | null {
  * Plans the change to `spec.featureCompatibilityVersion`. Call it when all members are healthy and
  * up to date.
  */
-export function planFcv({ mongodb, reports }: Facts, primary: Primary): Step | undefined {
+export function planFcv(
+  { mongodb, reports }: ObservedReplicaSet,
+  primary: Primary,
+): ReconcileStep | undefined {
   const wanted = mongodb.spec.featureCompatibilityVersion;
   if (wanted === undefined || wanted === primary.fcv) return undefined;
   const versions = [...reports.values()].flatMap(({ version }) => version ?? []);

@@ -9,7 +9,7 @@ import {
 } from 'ordinalset';
 import type { PersistentVolumeClaim, Waiting } from 'ordinalset';
 import { UNSEEN_ELECTIONS_MAX } from './election-term.ts';
-import { configuredOrdinals, wasInitiated, type Facts } from './facts.ts';
+import { configuredOrdinals, wasInitiated, type ObservedReplicaSet } from './facts.ts';
 import { replicaSetIdIn, type MemberReport } from './member-report.ts';
 import type { MongoDB } from './mongodb-kind.ts';
 import { claimName, desiredOrdinals, nameOf, namespaceOf, OWNER_LABEL, podName } from './names.ts';
@@ -32,7 +32,7 @@ export function claimAnnotations(mongodb: MongoDB, claim: PersistentVolumeClaim,
  * Drops the replica set ID from the status after a restore in place, so that it is taken from the
  * restored volumes, and asks for an election term that running clients accept.
  */
-export function resetStatusAfterRestore(mongodb: MongoDB, set: Facts['set']): MongoDB {
+export function resetStatusAfterRestore(mongodb: MongoDB, set: ObservedReplicaSet['set']): MongoDB {
   const observedRestore = lastRestoreOf(set);
   if (!mongodb.status || !observedRestore || observedRestore === mongodb.status.observedRestore) {
     return mongodb;
@@ -47,9 +47,9 @@ export function resetStatusAfterRestore(mongodb: MongoDB, set: Facts['set']): Mo
  * another replica set's data.
  */
 export function identifyMembers(
-  { mongodb, pods, claims }: Pick<Facts, 'mongodb' | 'pods' | 'claims'>,
+  { mongodb, pods, claims }: Pick<ObservedReplicaSet, 'mongodb' | 'pods' | 'claims'>,
   allReports: ReadonlyMap<number, MemberReport>,
-): Pick<Facts, 'replicaSetId' | 'volumeIds' | 'reports' | 'foreignReports'> {
+): Pick<ObservedReplicaSet, 'replicaSetId' | 'volumeIds' | 'reports' | 'foreignReports'> {
   const volumeIds = new Map<number, string>();
   for (const ordinal of new Set([...claims.keys(), ...allReports.keys()])) {
     const report = allReports.get(ordinal);
@@ -70,7 +70,7 @@ export function identifyMembers(
 }
 
 /** The ordinals of the desired and the running members, by the replica set on their volumes. */
-function groupByReplicaSet(facts: Pick<Facts, 'mongodb' | 'pods' | 'volumeIds'>) {
+function groupByReplicaSet(facts: Pick<ObservedReplicaSet, 'mongodb' | 'pods' | 'volumeIds'>) {
   const groups = new Map<string, number[]>();
   for (const ordinal of new Set([...desiredOrdinals(facts.mongodb), ...facts.pods.keys()])) {
     const id = facts.volumeIds.get(ordinal);
@@ -80,7 +80,7 @@ function groupByReplicaSet(facts: Pick<Facts, 'mongodb' | 'pods' | 'volumeIds'>)
 }
 
 /** The members that the operator has already allowed to run. */
-function startedOrdinals({ mongodb, set, pods }: Facts): number[] {
+function startedOrdinals({ mongodb, set, pods }: ObservedReplicaSet): number[] {
   if (!set) return [];
   if (!isControlledBy(set, mongodb)) return [...pods.keys()];
   const offline = set.spec?.ordinals?.offline ?? [];
@@ -98,7 +98,7 @@ function wasUsedByDatabase(claim: PersistentVolumeClaim | undefined): boolean {
 }
 
 /** The ordinals whose member must not run on its present volume. */
-export function blockedOrdinals(facts: Facts, ordinals: readonly number[]): number[] {
+export function blockedOrdinals(facts: ObservedReplicaSet, ordinals: readonly number[]): number[] {
   const { mongodb, claims, volumeIds, replicaSetId } = facts;
   const started = startedOrdinals(facts);
   if (replicaSetConflict(facts)) {
@@ -124,7 +124,10 @@ const claimNames = (mongodb: MongoDB, ordinals: readonly number[]) =>
   ordinals.map((ordinal) => claimName(mongodb, ordinal)).join(', ');
 
 /** The command that discards the data of these members. A PVC is not deleted before its pod. */
-export function discardCommand({ mongodb, pods }: Facts, ordinals: readonly number[]): string {
+export function discardCommand(
+  { mongodb, pods }: ObservedReplicaSet,
+  ordinals: readonly number[],
+): string {
   const objects = ordinals.flatMap((ordinal) => [
     `pvc/${claimName(mongodb, ordinal)}`,
     ...(pods.has(ordinal) ? [`pod/${podName(mongodb, ordinal)}`] : []),
@@ -132,7 +135,7 @@ export function discardCommand({ mongodb, pods }: Facts, ordinals: readonly numb
   return `kubectl delete -n ${namespaceOf(mongodb)} ${objects.join(' ')}`;
 }
 
-export function foreignVolumes(facts: Facts): Waiting | undefined {
+export function foreignVolumes(facts: ObservedReplicaSet): Waiting | undefined {
   const blocked = blockedOrdinals(facts, desiredOrdinals(facts.mongodb));
   if (blocked.length === 0) return undefined;
   return needsAction(
@@ -150,7 +153,7 @@ export function foreignVolumes(facts: Facts): Waiting | undefined {
 }
 
 /** The volumes hold several replica sets, and nothing tells which of them this MongoDB is. */
-export function replicaSetConflict(facts: Facts): Waiting | undefined {
+export function replicaSetConflict(facts: ObservedReplicaSet): Waiting | undefined {
   const groups = [...groupByReplicaSet(facts).values()];
   if (facts.replicaSetId !== undefined || groups.length < 2) return undefined;
   const names = groups.map((ordinals) => `(${claimNames(facts.mongodb, ordinals)})`);
@@ -165,7 +168,7 @@ export function replicaSetConflict(facts: Facts): Waiting | undefined {
  * Reports existing PVCs that block `spec.restoreFrom`. A snapshot can only fill a new PVC, so the
  * members would otherwise silently start on the existing data.
  */
-export function restoreObstacle(facts: Facts): Waiting | undefined {
+export function restoreObstacle(facts: ObservedReplicaSet): Waiting | undefined {
   const { mongodb, claims } = facts;
   const { restoreFrom } = mongodb.spec;
   if (!restoreFrom || wasInitiated(facts)) return undefined;

@@ -4,7 +4,7 @@ import { startControlPlane } from 'ordinalset/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { syncCertificates } from '../../operators/cassandra/certificates.ts';
-import type { Context } from '../../operators/cassandra/observe.ts';
+import type { CassandraContext } from '../../operators/cassandra/observe.ts';
 import { secretsOf, userCertificate } from './certificates.ts';
 
 test("the user's CA stays published until no Cassandra node serves the user's certificate", async () => {
@@ -18,7 +18,7 @@ test("the user's CA stays published until no Cassandra node serves the user's ce
     const spec = { version: '5.0.9', storage: '1Gi', tls };
     const cassandra = cassandras.object({ namespace, name: 'shop' }, spec);
     const pod = { metadata: {}, spec: { volumes: [{ name: volume }] } } as Pod;
-    const context = { client, clock: systemClock, cassandra } as Context;
+    const context = { client, clock: systemClock, cassandra } as CassandraContext;
     await syncCertificates(context, new Map([['a-0', pod]]));
     return (await client.resource(configMaps).get({ namespace, name: 'shop-ca' })).data?.['ca.crt'];
   };

@@ -13,7 +13,7 @@ import {
 import type { KubernetesObject } from 'ordinalset';
 import { cassandras } from '../../operators/cassandra/cassandra-kind.ts';
 import { logIn, type Login } from '../../operators/cassandra/cql.ts';
-import { CQL_PORT, firstNodes, OWNER_LABEL } from '../../operators/cassandra/names.ts';
+import { CQL_PORT, nodesInJoinOrder, OWNER_LABEL } from '../../operators/cassandra/names.ts';
 import { until } from '../e2e/support/until.ts';
 import { secretsOf } from './certificates.ts';
 import { SLOWLY, type Site } from './verifying-client.ts';
@@ -40,7 +40,7 @@ const SPEC = {
 
 export const RACKS = ['a', 'b', 'c'];
 export const podNames = (nodes: number) =>
-  firstNodes(RACKS, nodes)
+  nodesInJoinOrder(RACKS, nodes)
     .map((node) => `shop-${node}`)
     .toSorted();
 

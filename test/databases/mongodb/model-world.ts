@@ -5,7 +5,7 @@ import { persistentVolumeClaims, pods, secrets, volumeSnapshots } from 'ordinals
 import { createController, defineCustomKind, field, splitKey, watchObjects } from 'ordinalset';
 import { silentLogger, systemClock, systemRandom, type Client, type Pod } from 'ordinalset';
 import { startControlPlane } from 'ordinalset/testing';
-import { HEALTHY_GATE, PORT } from '../../../operators/mongodb/names.ts';
+import { HEALTHY_READINESS_GATE, PORT } from '../../../operators/mongodb/names.ts';
 import { connectToModel } from './model-wire.ts';
 import { ReplicaSets, type Disk, type Mongod } from './replica-set-model.ts';
 import type { World } from './world.ts';
@@ -33,7 +33,8 @@ class PlayedNode {
     if (!pod) return;
     const wrong = pod.spec?.containers[0]?.args?.find((word) => word === '--wrong');
     const server = wrong ? undefined : (this.running.get(key) ?? (await this.#start(pod)));
-    const ready = server !== undefined && isConditionTrue(pod.status?.conditions, HEALTHY_GATE);
+    const ready =
+      server !== undefined && isConditionTrue(pod.status?.conditions, HEALTHY_READINESS_GATE);
     const status = ready ? 'True' : 'False';
     if (findCondition(pod.status?.conditions, 'Ready')?.status === status) return;
     const message = `Error parsing command line: unrecognised option '${wrong}'`;
