@@ -12,13 +12,13 @@ import {
   type VolumeDamageFlags,
 } from '../cluster/faults/damage-volume.ts';
 import {
-  breakTargets,
-  findBroken,
+  injectFaults,
+  findObjectsWithFaults,
   healTarget,
   targetsOf,
   formatTarget,
   type BrokenObject,
-  type Target,
+  type FaultTarget,
 } from '../cluster/faults/inject-faults.ts';
 import { durationText } from '../tools/explain/explanation-text.ts';
 import { forecastNodeLoss } from './node-loss.ts';
@@ -42,10 +42,10 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
     ).forEach(say);
   }
   if (words.length === 0 && wanted.length === 0) {
-    return printBroken(await findBroken(client), options);
+    return printBroken(await findObjectsWithFaults(client), options);
   }
   const targets = targetsOf(words, namespace);
-  await breakTargets(client, targets, wanted);
+  await injectFaults(client, targets, wanted);
   const what = wanted.map((breakage) => BROKEN_TEXT[breakage]).join(' and ');
   const lasts = wanted.some((breakage) => breakage !== 'kill');
   for (const target of targets) {
@@ -64,7 +64,7 @@ export async function healObjects(
   const { client, namespace } = openCluster(options);
   const targets =
     words.length === 0
-      ? (await findBroken(client)).map(({ target }) => target)
+      ? (await findObjectsWithFaults(client)).map(({ target }) => target)
       : targetsOf(words, namespace);
   if (targets.length === 0) say('no faults are injected');
   for (const target of targets) {
@@ -97,7 +97,10 @@ function printBroken(found: readonly BrokenObject[], { output }: BreakOptions): 
   process.stdout.write(textTable([['NAMESPACE', 'OBJECT', 'BROKEN', 'SINCE'], ...rows]));
 }
 
-function healCommandOf(target: Target, { namespace, context, kubeconfig }: ClusterOptions): string {
+function healCommandOf(
+  target: FaultTarget,
+  { namespace, context, kubeconfig }: ClusterOptions,
+): string {
   const option = (name: string, value?: string) => (value === undefined ? [] : [name, value]);
   return ordinalCommand(
     'heal',

@@ -6,7 +6,7 @@ import { withLocalInvocation } from '../core/shell/printed-commands.ts';
 import { probeSandbox } from '../cluster/node/runtime/sandbox/probe-sandbox.ts';
 import { processAbilities } from '../cluster/node/runtime/process/process-runtime.ts';
 import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
-import { findings } from '../cluster/host/machine/doctor-findings.ts';
+import { doctorFindings } from '../cluster/host/machine/doctor-findings.ts';
 import { readMachineFacts } from '../cluster/host/machine/machine-facts.ts';
 import { isInPath } from '../core/shell/is-in-path.ts';
 import { WITHOUT_KUBECTL } from './without-kubectl.ts';
@@ -40,7 +40,7 @@ export async function doctor(): Promise<void> {
       : `runtime: process (plain processes), because ${sandbox.refusal}`,
     ...WORDS.map(([ability, text]) => `  ${abilities[ability] ? 'yes' : 'no '}  ${text}`),
     ...abilities.notes.map((note) => `note: ${note}`),
-    ...findings(readMachineFacts(sandbox)).flatMap(({ problem, remedies }) => [
+    ...doctorFindings(readMachineFacts(sandbox)).flatMap(({ problem, remedies }) => [
       '',
       `${problem}:`,
       ...remedies.map((remedy) => `  ${remedy}`),

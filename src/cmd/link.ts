@@ -7,7 +7,7 @@ import { terminalLine } from '../core/base/terminal-text.ts';
 import { removeLink } from '../cluster/multicluster/link/link-account.ts';
 import {
   listLinks,
-  setsSpanning,
+  setsUsingLink,
   type ListedLink,
 } from '../cluster/multicluster/link/list-links.ts';
 import {
@@ -103,7 +103,7 @@ function openOther(context: string, { kubeconfig, otherKubeconfig }: LinkOptions
 /** Removes the local end of the link even if the other cluster no longer exists. */
 async function remove(own: LinkEnd, name: string, options: LinkOptions): Promise<string> {
   const known = (await listLinks(own.client)).find((one) => one.name === name);
-  if (known) await confirmSplit(await setsSpanning(own.client, name), name);
+  if (known) await confirmSplit(await setsUsingLink(own.client, name), name);
   const wasHere = await removeLink(own.client, name);
   const ownName = known?.ownName ?? own.name;
   try {

@@ -10,7 +10,7 @@ import { listObjects } from '../../src/cluster/apiserver/registry/object-store.t
 import { createTestApi } from '../../src/cluster/apiserver/testing/test-api.ts';
 import { seededRandom } from '../../src/core/base/random.ts';
 import { createDefaultObjects } from '../../src/cluster/embedded/defaults.ts';
-import { OUR_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
+import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
 import { createMemoryStore } from '../../src/cluster/storage/memory-store.ts';
 
 /** Without what is new in each object, and what a client does not send. */
@@ -49,7 +49,7 @@ test('the default objects equal those that API requests would create', async () 
     for (const object of objects) {
       const { namespace = '', name = '' } = object.metadata;
       await api.ok(
-        `POST ${resourcePath(resource, { namespace })}?fieldManager=${OUR_AGENT}`,
+        `POST ${resourcePath(resource, { namespace })}?fieldManager=${ADMIN_USER_AGENT}`,
         sent(object),
       );
       const made = await api.ok(`GET ${resourcePath(resource, { namespace, name })}`);

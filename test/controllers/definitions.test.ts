@@ -5,7 +5,7 @@ import { nameOf } from '../../src/core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../src/core/api/other-resources.ts';
 import { isAlreadyExists } from '../../src/core/api/meta/status-error.ts';
 import { definitionsFor, updateDefinition } from '../../src/cluster/embedded/defaults.ts';
-import { OUR_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
+import { ADMIN_USER_AGENT } from '../../src/cluster/embedded/in-process-transport.ts';
 import { useCluster } from './control-plane.ts';
 
 const cluster = useCluster();
@@ -20,7 +20,7 @@ const columnsOf = ({ spec }: CustomResourceDefinition) =>
 /** Brings it into the form of an older version. */
 async function makeOlder(definition: CustomResourceDefinition, fieldManager: string) {
   const api = cluster.client.resource(customResourceDefinitions);
-  await api.create(definition, { fieldManager: OUR_AGENT }).catch((error: unknown) => {
+  await api.create(definition, { fieldManager: ADMIN_USER_AGENT }).catch((error: unknown) => {
     if (!isAlreadyExists(error)) throw error;
   });
   const versions = definition.spec.versions.map((version) => ({
@@ -35,7 +35,7 @@ async function makeOlder(definition: CustomResourceDefinition, fieldManager: str
 test.each(all.map((definition) => [nameOf(definition), definition] as const))(
   'the built-in CRD %s is updated once from an older version',
   async (_name, definition) => {
-    const read = await makeOlder(definition, OUR_AGENT);
+    const read = await makeOlder(definition, ADMIN_USER_AGENT);
     await updateDefinition(cluster.client, definition);
     const updated = await read();
     expect(columnsOf(updated)).toBe(columnsOf(definition));
@@ -50,7 +50,7 @@ test.each(['httproutes', 'serviceimports'])(
   async (plural) => {
     const definition = all.find((one) => nameOf(one).startsWith(`${plural}.`));
     if (!definition) throw new Error('there is one');
-    const read = await makeOlder(definition, OUR_AGENT);
+    const read = await makeOlder(definition, ADMIN_USER_AGENT);
     await updateDefinition(cluster.client, definition);
     const { apiVersion, kind, spec } = definition;
     const annotations = { 'gateway.networking.k8s.io/bundle-version': 'v9.0.0' };

@@ -66,7 +66,7 @@ import type { NodeDialer, OutsideDialer } from './dialers.ts';
 import { createConvertingStore } from './registry/converting-store.ts';
 import { collectionPrefix } from './registry/object-keys.ts';
 import { builtinTable, type ResourceTable } from './registry/resource-table.ts';
-import type { PageExpiry } from './registry/expire-pages.ts';
+import type { ContinueTokenExpiry } from './registry/expire-pages.ts';
 import { createServiceAllocator } from './registry/service-allocator.ts';
 import type { ExtraCaSource } from './identity/trust.ts';
 import { createWebhookClient } from './webhooks/webhook-client.ts';
@@ -110,7 +110,7 @@ export interface ApiHandlerOptions {
   /** Aggregated API servers, if any. */
   readonly aggregation?: Aggregation | undefined;
   /** Decides when continue tokens expire. Default: when the store has compacted their revision. */
-  readonly pages?: Pick<PageExpiry, 'oldestRevision'>;
+  readonly pages?: Pick<ContinueTokenExpiry, 'oldestRevision'>;
 }
 
 export const DEFAULT_CLUSTER_IP_RANGE = '10.96.0.0/12';

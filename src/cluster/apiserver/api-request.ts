@@ -24,7 +24,7 @@ export const MASTERS_GROUP = 'system:masters';
  * policies, because no pod runs yet and the server must start so that a broken webhook can be
  * deleted. The user is compared by object identity, so no client can claim to be it.
  */
-export const STARTING_SERVER: UserInfo = {
+export const SERVER_STARTUP_USER: UserInfo = {
   name: 'system:apiserver',
   uid: '',
   groups: [MASTERS_GROUP],

@@ -20,7 +20,7 @@ import {
 } from '../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { systemPriorityClasses } from '../../core/api/scheduling/priority-class-rules.ts';
-import { type ApiHandler, type ApiRequest, STARTING_SERVER } from './api-request.ts';
+import { type ApiHandler, type ApiRequest, SERVER_STARTUP_USER } from './api-request.ts';
 import { FRONT_PROXY } from './identity/certificates.ts';
 
 const SYSTEM_NAMESPACES: readonly string[] = [
@@ -53,7 +53,7 @@ export async function bootstrapObjects(options: BootstrapOptions): Promise<void>
   const { handler, authorities } = options;
   await bootstrapNamespaces(handler);
   await Promise.all([
-    publishServer(options),
+    publishKubernetesService(options),
     ...[...systemPriorityClasses.keys()].map((name) =>
       ensure(handler, priorityClasses, priorityClassObject(name)),
     ),
@@ -69,7 +69,7 @@ async function bootstrapNamespaces(handler: ApiHandler): Promise<void> {
 }
 
 /** Publishes the Service `kubernetes` and its endpoints. */
-export async function publishServer(options: BootstrapOptions): Promise<void> {
+export async function publishKubernetesService(options: BootstrapOptions): Promise<void> {
   const { handler, apiServerIp, targetPort, endpoint } = options;
   await Promise.all([
     ensure(handler, services, kubernetesService(apiServerIp, targetPort)),
@@ -221,7 +221,7 @@ function request(method: string, path: string, body: object | undefined): ApiReq
     method,
     path,
     query: new URLSearchParams(),
-    user: STARTING_SERVER,
+    user: SERVER_STARTUP_USER,
     body,
     contentType: '',
     userAgent: 'ordinal-bootstrap',

@@ -15,11 +15,11 @@ import { createAuditor, type AuditedRequest, type Auditor, type AuditLog } from 
 import type { Authenticator } from './identity/authentication.ts';
 import { requestAttributes, type Attributes } from './authorization/attributes.ts';
 import { requireAllowed } from './authorization/authorizer.ts';
-import { asksForWebSocket, type Exchange } from './wire/exchange.ts';
-import { impersonated } from './identity/impersonation.ts';
+import { asksForWebSocket, type HttpExchange } from './wire/exchange.ts';
+import { resolveImpersonatedUser } from './identity/impersonation.ts';
 import type { RequestLabels } from './metrics.ts';
 import { errorFormat, mediaType, negotiate } from './wire/negotiation.ts';
-import type { Route } from './wire/negotiation.ts';
+import type { RouteClass } from './wire/negotiation.ts';
 import { builtinTable } from './registry/resource-table.ts';
 import { sendStatus } from './wire/reply.ts';
 import { readBody } from './wire/request-body.ts';
@@ -49,19 +49,19 @@ export interface LongRunningResponse {
 
 export interface Dispatcher {
   /** Answers a request. Never throws. `track` is called for long-running responses. */
-  handle(exchange: Exchange, track: (running: LongRunningResponse) => void): Promise<void>;
+  handle(exchange: HttpExchange, track: (running: LongRunningResponse) => void): Promise<void>;
   /**
    * Authenticates an upgrade request, and returns the handler's response without sending it. Throws
    * StatusError.
    */
-  ask(exchange: Exchange): Promise<ApiResponse>;
+  ask(exchange: HttpExchange): Promise<ApiResponse>;
   /**
    * True if this server handles the request's protocol upgrade itself, instead of proxying the
    * request to an extension server. Never throws.
    */
-  isUpgrade(exchange: Exchange): boolean;
+  isUpgrade(exchange: HttpExchange): boolean;
   /** Sends whatever was thrown as a Status. */
-  fail(exchange: Exchange, error: unknown): Promise<void>;
+  fail(exchange: HttpExchange, error: unknown): Promise<void>;
 }
 
 const SWITCHING_PROTOCOLS = 101;
@@ -86,7 +86,7 @@ function withinLimit<T>(clock: Clock, limitMs: number, work: Promise<T>): Promis
 const isOpaque = ({ subresource }: RequestInfo) => subresource === 'log' || subresource === 'proxy';
 
 async function apiRequest(
-  exchange: Exchange,
+  exchange: HttpExchange,
   user: UserInfo,
   { audited, info }: { audited: AuditedRequest; info?: RequestInfo },
 ): Promise<ApiRequest> {
@@ -134,7 +134,7 @@ function labelsOf(info: RequestInfo | undefined, known: ReadonlySet<string>): Re
 
 function toStatusError(
   error: unknown,
-  { exchange, logger }: { exchange: Exchange; logger: Logger },
+  { exchange, logger }: { exchange: HttpExchange; logger: Logger },
 ) {
   if (error instanceof StatusError) return error;
   const { method, path } = exchange;
@@ -149,7 +149,7 @@ function toStatusError(
 }
 
 /** Encodes the Status as YAML if the client asks for YAML, and otherwise returns undefined. */
-async function yamlOf({ headers }: Exchange, { status }: StatusError) {
+async function yamlOf({ headers }: HttpExchange, { status }: StatusError) {
   if (errorFormat(headers.accept) !== 'yaml') return undefined;
   const { encodeYaml } = await import('../../core/archive/yaml-writer.ts');
   return encodeYaml(status);
@@ -168,7 +168,7 @@ interface ResourceCall {
 const REVIEW_GROUPS = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
 /** Classifies a request for content negotiation. All custom resources share the class `custom`. */
-function routeOf(info: RequestInfo): Route {
+function routeOf(info: RequestInfo): RouteClass {
   if (!builtinTable.hasGroupVersion(info)) return 'custom';
   const isAnswer = info.subresource !== '' || REVIEW_GROUPS.has(info.group);
   if (info.verb === 'create' && isAnswer) return 'answer';
@@ -177,7 +177,7 @@ function routeOf(info: RequestInfo): Route {
 
 async function serveResource(
   { handler, clock, metrics, auditor }: Tools,
-  exchange: Exchange,
+  exchange: HttpExchange,
   { user, info, audited, track }: ResourceCall,
 ): Promise<void> {
   const { headers, query } = exchange;
@@ -210,7 +210,7 @@ interface PassedCall extends Omit<ResourceCall, 'info'> {
 async function serveRemote(
   { authorizer, clock, metrics, auditor }: Tools,
   { client }: Aggregation,
-  exchange: Exchange,
+  exchange: HttpExchange,
   { user, info, attributes, api, audited, track }: PassedCall,
 ): Promise<void> {
   requireAllowed(authorizer, user, attributes);
@@ -226,7 +226,7 @@ async function serveRemote(
   track(running);
 }
 
-function newAudit({ socket }: Exchange, receivedMs: number): AuditedRequest {
+function newAudit({ socket }: HttpExchange, receivedMs: number): AuditedRequest {
   return { receivedMs, sourceIP: socket?.remoteAddress ?? '' };
 }
 
@@ -235,7 +235,7 @@ function newAudit({ socket }: Exchange, receivedMs: number): AuditedRequest {
  */
 async function identify(
   { authenticator, authorizer, auditor }: Tools,
-  exchange: Exchange,
+  exchange: HttpExchange,
   audited: AuditedRequest,
 ) {
   const { headers, socket } = exchange;
@@ -247,13 +247,13 @@ async function identify(
     audited.attributes = info ? { ...attributes, version: info.version } : attributes;
     auditor.received(exchange, audited);
   }
-  const user = impersonated(own, headers, { authorizer, attributes });
+  const user = resolveImpersonatedUser(own, headers, { authorizer, attributes });
   if (user !== own) audited.impersonated = user;
   return { user, info, attributes };
 }
 
 /** Disconnects a client that is still sending its body after the timeout. */
-function hangUpOnSender(exchange: Exchange): void {
+function hangUpOnSender(exchange: HttpExchange): void {
   const { body } = exchange;
   if (!body.readableEnded) exchange.onClose(() => void body.destroy());
 }
@@ -261,7 +261,7 @@ function hangUpOnSender(exchange: Exchange): void {
 /** Routes a request to an extension server, a resource handler or a system path. */
 async function route(
   tools: Tools,
-  exchange: Exchange,
+  exchange: HttpExchange,
   { audited, track }: Pick<ResourceCall, 'audited' | 'track'>,
 ): Promise<RequestInfo | undefined> {
   const { aggregation, discovery } = tools;
@@ -288,7 +288,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
     options.resources.map(({ group, version, resource }) => `${group}/${version}/${resource}`),
   );
 
-  const fail = async (exchange: Exchange, thrown: unknown) => {
+  const fail = async (exchange: HttpExchange, thrown: unknown) => {
     const error = toStatusError(thrown, { exchange, logger });
     if (error.code === 504) hangUpOnSender(exchange);
     if (exchange.reply.headersSent) exchange.reply.destroy();
@@ -345,25 +345,25 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
 const STREAMING_PATH = /\/(exec|attach|portforward)$/;
 const LOG_PATH = /\/pods\/[^/]+\/log$/;
 
-function offersUpgrade(exchange: Exchange): boolean {
+function offersUpgrade(exchange: HttpExchange): boolean {
   const { path } = exchange;
   return STREAMING_PATH.test(path) || (LOG_PATH.test(path) && asksForWebSocket(exchange));
 }
 
 function remoteApi(
   aggregation: Aggregation | undefined,
-  { path }: Exchange,
+  { path }: HttpExchange,
   info: RequestInfo | undefined,
 ): RemoteApi | undefined {
   return info ? aggregation?.apis.find(info) : aggregation?.apis.findByPath(path);
 }
 
-function attributesOf(exchange: Exchange, info: RequestInfo | undefined): Attributes {
+function attributesOf(exchange: HttpExchange, info: RequestInfo | undefined): Attributes {
   if (info) return requestAttributes(info, exchange.query);
   return { verb: exchange.method.toLowerCase(), path: exchange.path };
 }
 
-function infoOrNothing(exchange: Exchange): RequestInfo | undefined {
+function infoOrNothing(exchange: HttpExchange): RequestInfo | undefined {
   try {
     return parseRequestInfo(exchange);
   } catch {

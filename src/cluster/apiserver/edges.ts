@@ -2,7 +2,7 @@
 import { builtinTypes } from '../../core/api/meta/type-model.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources } from '../../core/api/resources.ts';
-import { remoteDocuments } from './aggregation/remote-openapi.ts';
+import { fetchRemoteOpenApiUrls } from './aggregation/remote-openapi.ts';
 import { createLiveDiscovery } from './discovery/discovery.ts';
 import { createDispatcher, type Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { createHttpsServer, type HttpsServer, type Tls } from './https-edge.ts';
@@ -72,7 +72,7 @@ function dispatcherOf(options: HttpsServersOptions): Dispatcher {
         options.customResources,
       ),
       options.version.gitVersion,
-      aggregation && (() => remoteDocuments({ ...aggregation, clock })),
+      aggregation && (() => fetchRemoteOpenApiUrls({ ...aggregation, clock })),
     ),
     metrics: createMetrics(options.componentMetrics),
   });

@@ -10,9 +10,9 @@ import type { Logger } from '../../core/base/logger.ts';
 import type { Dispatcher, LongRunningResponse } from './dispatcher.ts';
 import { handleUpgrade } from './streaming/upgrade.ts';
 import { drainCancellingClients } from './wire/cancelled-requests.ts';
-import { createExchange, type Exchange } from './wire/exchange.ts';
+import { createHttpExchange, type HttpExchange } from './wire/exchange.ts';
 import { endIdleConnections } from './wire/idle-connections.ts';
-import { createLongHeaders } from './wire/long-headers.ts';
+import { createLongHeaderFallback } from './wire/long-headers.ts';
 import type { Reply } from './wire/reply.ts';
 import { handleMalformedRequests } from './wire/unreadable-requests.ts';
 
@@ -66,7 +66,7 @@ const HEADERS_MAX = HEADERS_BYTES_MAX / 32;
 const KEEP_ALIVE_MS = 120_000;
 
 function createHttpServer(tls: Tls, clock: Clock): Http2SecureServer {
-  const longHeaders = createLongHeaders(clock);
+  const longHeaders = createLongHeaderFallback(clock);
   const server = createSecureServer({
     ...tls,
     allowHTTP1: true,
@@ -150,12 +150,12 @@ function serveHttp(
   http: Http2SecureServer,
   { dispatcher, clock, open }: { dispatcher: Dispatcher; clock: Clock; open: Open },
 ): void {
-  const track = (exchange: Exchange) => (long: LongRunningResponse) => {
+  const track = (exchange: HttpExchange) => (long: LongRunningResponse) => {
     open.running.add(long);
     exchange.onClose(() => open.running.delete(long));
   };
   http.on('request', (request, reply) => {
-    const exchange = createExchange(request, reply);
+    const exchange = createHttpExchange(request, reply);
     open.replies.add(exchange.reply);
     exchange.onClose(() => open.replies.delete(exchange.reply));
     void dispatcher.handle(exchange, track(exchange));

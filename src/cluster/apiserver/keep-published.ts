@@ -6,7 +6,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { Store, Watch } from '../storage/store.ts';
-import { API_SERVICE_NAME, publishServer, type BootstrapOptions } from './bootstrap.ts';
+import { API_SERVICE_NAME, publishKubernetesService, type BootstrapOptions } from './bootstrap.ts';
 import { objectKey } from './registry/object-keys.ts';
 
 /**
@@ -33,7 +33,7 @@ export function createServiceRepair(options: ServiceRepairOptions): Runnable {
   const publish = async () => {
     timer = undefined;
     try {
-      await publishServer(options);
+      await publishKubernetesService(options);
     } catch (error) {
       logger.warn('cannot publish the Service "kubernetes"', { error: errorMessage(error) });
       publishIn(RETRY_MS);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isResourcePath, isTrue, parseRequestInfo } from './request-info.ts';
+import { isResourcePath, isQueryParameterTrue, parseRequestInfo } from './request-info.ts';
 
 function parse(method: string, target: string) {
   const url = new URL(target, 'https://localhost');
@@ -90,7 +90,18 @@ describe('isResourcePath()', () => {
 
 describe('isTrue()', () => {
   it('API-501: is true for every value except false and 0', () => {
-    expect(['1', 'true', 'T', '', 'yes'].map(isTrue)).toEqual([true, true, true, true, true]);
-    expect(['0', 'false', 'FALSE', null].map(isTrue)).toEqual([false, false, false, false]);
+    expect(['1', 'true', 'T', '', 'yes'].map(isQueryParameterTrue)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      true,
+    ]);
+    expect(['0', 'false', 'FALSE', null].map(isQueryParameterTrue)).toEqual([
+      false,
+      false,
+      false,
+      false,
+    ]);
   });
 });

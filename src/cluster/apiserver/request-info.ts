@@ -59,14 +59,14 @@ export function parseRequestInfo({ method, path, query }: RequestLine): RequestI
   );
   // The proxy subresource also accepts HEAD and OPTIONS, which count as GET.
   const isQuestion = subresource === 'proxy' && ['HEAD', 'OPTIONS'].includes(method);
-  const isWatch = oldWatch || isTrue(query.get('watch'));
+  const isWatch = oldWatch || isQueryParameterTrue(query.get('watch'));
   const asked = verbOf(isQuestion ? 'GET' : method, name, isWatch);
   const verb = oldWatch && asked === 'get' ? 'watch' : asked;
   return { verb, group, version, resource, namespace, name, subresource };
 }
 
 /** Go-style reading of a boolean parameter: present and neither `false` nor `0` (API-501). */
-export function isTrue(value: string | null): boolean {
+export function isQueryParameterTrue(value: string | null): boolean {
   return value !== null && value !== '0' && value.toLowerCase() !== 'false';
 }
 

@@ -11,9 +11,9 @@ import {
   type ApiResponse,
   type ApiWatchSink,
 } from './api-request.ts';
-import { startEdgeServer, type EdgeServer } from './testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from './testing/edge-server.ts';
 
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let lastRequest: ApiRequest | undefined;
 let sink: ApiWatchSink | undefined;
 let watchStopped = 0;
@@ -66,7 +66,7 @@ async function handler(request: ApiRequest): Promise<ApiResponse> {
 
 beforeAll(async () => {
   log = new PassThrough();
-  edge = await startEdgeServer(handler);
+  edge = await startTestHttpsServer(handler);
 });
 afterAll(() => edge.server.stop());
 
@@ -372,7 +372,7 @@ describe('HTTP/2', () => {
   }
 
   it('API-101: serves concurrent requests over one connection, and ends watches cleanly on shutdown', async () => {
-    const { server, port, certificates } = await startEdgeServer(handler);
+    const { server, port, certificates } = await startTestHttpsServer(handler);
     const session = connect(`https://127.0.0.1:${port}`, { ca: certificates.ca });
     const replies = await Promise.all(
       Array.from({ length: 20 }, (_, index) => get(session, `${CONFIG_MAPS}/cm?n=${index}`)),

@@ -6,7 +6,7 @@ import type { Attributes } from './authorization/attributes.ts';
 import { requireAllowed, type Authorizer } from './authorization/authorizer.ts';
 import { hashedDocument } from './discovery/discovery.ts';
 import type { Discovery, DiscoveryDocument } from './discovery/discovery.ts';
-import type { Exchange } from './wire/exchange.ts';
+import type { HttpExchange } from './wire/exchange.ts';
 import { healthReply, type HealthChecks } from './health.ts';
 import type { Metrics } from './metrics.ts';
 import type { OpenApi } from './openapi/openapi.ts';
@@ -28,7 +28,7 @@ export interface SystemPathsOptions {
 }
 
 /** Throws 405 for any method but GET. */
-function requireGet({ method }: Exchange): void {
+function requireGet({ method }: HttpExchange): void {
   if (method !== 'GET') throw methodNotAllowed();
 }
 
@@ -40,7 +40,7 @@ async function inYaml({ body, contentType }: DiscoveryDocument): Promise<Discove
 
 /** Sends a document with its hash, or 304 when the caller has it already (API-210, API-236). */
 async function sendHashed(
-  exchange: Exchange,
+  exchange: HttpExchange,
   { body, headers }: { body: Buffer | string; headers: OutgoingHttpHeaders },
 ): Promise<void> {
   const { etag } = headers;
@@ -52,7 +52,7 @@ async function sendHashed(
   exchange.reply.end();
 }
 
-async function sendDocument(exchange: Exchange, json: DiscoveryDocument): Promise<void> {
+async function sendDocument(exchange: HttpExchange, json: DiscoveryDocument): Promise<void> {
   const { body, etag, contentType } = json.wantsYaml ? await inYaml(json) : json;
   await sendHashed(exchange, {
     body,
@@ -60,7 +60,7 @@ async function sendDocument(exchange: Exchange, json: DiscoveryDocument): Promis
   });
 }
 
-async function serveHealth(exchange: Exchange, checks: HealthChecks): Promise<boolean> {
+async function serveHealth(exchange: HttpExchange, checks: HealthChecks): Promise<boolean> {
   const verbose = exchange.query.has('verbose');
   const excluded = exchange.query.getAll('exclude');
   const reply = await healthReply(exchange.path, { checks, verbose, excluded });
@@ -69,7 +69,7 @@ async function serveHealth(exchange: Exchange, checks: HealthChecks): Promise<bo
   return true;
 }
 
-async function serveOpenApi(exchange: Exchange, openApi: OpenApi): Promise<boolean> {
+async function serveOpenApi(exchange: HttpExchange, openApi: OpenApi): Promise<boolean> {
   const hash = exchange.query.get('hash');
   const reply = await openApi(exchange.path, { hash, accept: exchange.headers.accept });
   if (!reply) return false;
@@ -89,7 +89,7 @@ function indexPaths({ discovery, tokenKeys }: SystemPathsOptions): string[] {
   return [...fixed, ...tokens, '/readyz', '/version', ...discovery.paths()].toSorted();
 }
 
-async function serve(exchange: Exchange, options: SystemPathsOptions): Promise<boolean> {
+async function serve(exchange: HttpExchange, options: SystemPathsOptions): Promise<boolean> {
   const { path, host, headers } = exchange;
   const [, root = '', second = '', third = ''] = path.split('/', 4);
   switch (root) {
@@ -141,7 +141,7 @@ async function serve(exchange: Exchange, options: SystemPathsOptions): Promise<b
  * Answers a non-resource path; unknown ones get 404 in plain text (API-116). Throws 403, 405, 406.
  */
 export async function serveSystemPath(
-  exchange: Exchange,
+  exchange: HttpExchange,
   {
     user,
     attributes,

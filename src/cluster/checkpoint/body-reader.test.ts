@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { BodyReader, type Part } from './body-reader.ts';
+import { BodyReader, type ByteRange } from './body-reader.ts';
 
 const MIB = 2 ** 20;
 const content = randomBytes(5 * MIB + 3);
@@ -13,7 +13,7 @@ const path = join(folder, 'file');
 writeFileSync(path, content);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function bytesOf(body: BodyReader, part: Part): Promise<Buffer> {
+async function bytesOf(body: BodyReader, part: ByteRange): Promise<Buffer> {
   const copies: Buffer[] = [];
   for await (const piece of body.read(part)) copies.push(Buffer.from(piece));
   return Buffer.concat(copies);

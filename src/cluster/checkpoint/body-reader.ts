@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 
 const CHUNK_BYTES = 2 ** 20;
 
-export interface Part {
+export interface ByteRange {
   readonly offset: number;
   readonly bytes: number;
 }
@@ -45,7 +45,7 @@ export class BodyReader {
   }
 
   /** Reads a few bytes at any offset, without advancing the reader. */
-  async peek({ offset, bytes }: Part): Promise<Buffer> {
+  async peek({ offset, bytes }: ByteRange): Promise<Buffer> {
     const { buffer, bytesRead } = await this.#file.read(Buffer.allocUnsafe(bytes), {
       position: offset,
     });
@@ -56,7 +56,7 @@ export class BodyReader {
    * Yields the bytes of a part. Parts must be read in file order, and each buffer is valid only
    * until the next one is requested.
    */
-  async *read({ offset, bytes }: Part): AsyncIterable<Buffer> {
+  async *read({ offset, bytes }: ByteRange): AsyncIterable<Buffer> {
     for (let at = offset; at < offset + bytes;) {
       while (this.#end <= at) await this.#advance();
       const start = at - (this.#end - this.#chunk.length);

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { errorMessage, OrdinalError } from '../../core/base/errors.ts';
-import { BodyReader, type Part } from './body-reader.ts';
+import { BodyReader, type ByteRange } from './body-reader.ts';
 import type { SavedImages } from './saved-images.ts';
 
 const FORMAT = 1;
@@ -28,7 +28,7 @@ const TRAILER_BYTES = 8 + END_MARK.length;
 const INDEX_BYTES_MAX = 64 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 20;
 
-export interface Contents {
+export interface CheckpointContents {
   /** The version of Ordinal that wrote the checkpoint. */
   readonly version: string;
   readonly savedAt: string;
@@ -38,14 +38,14 @@ export interface Contents {
   readonly pki: Readonly<Record<string, string>>;
   /** The images that the pods name. */
   readonly imageNames: readonly string[];
-  readonly store: Part;
+  readonly store: ByteRange;
   /** A tar archive. Disk images in it can be mounted only by root. */
-  readonly volumes?: Part & { readonly hasDisks: boolean };
+  readonly volumes?: ByteRange & { readonly hasDisks: boolean };
   /** A tar archive of layers. */
-  readonly images?: Part & SavedImages;
+  readonly images?: ByteRange & SavedImages;
 }
 
-export interface Checkpoint extends Contents {
+export interface Checkpoint extends CheckpointContents {
   readonly path: string;
   /** The CRC-32 of everything before the index. */
   readonly body: { readonly bytes: number; readonly crc: number };
@@ -66,14 +66,14 @@ export class CheckpointWriter {
     );
   }
 
-  async addPart(write: (descriptor: number) => Promise<void> | void): Promise<Part> {
+  async addPart(write: (descriptor: number) => Promise<void> | void): Promise<ByteRange> {
     const offset = fstatSync(this.#descriptor).size;
     await write(this.#descriptor);
     return { offset, bytes: fstatSync(this.#descriptor).size - offset };
   }
 
   /** Writes the index and the trailer, flushes the file to disk, and returns its size. */
-  async finish(contents: Contents): Promise<number> {
+  async finish(contents: CheckpointContents): Promise<number> {
     const bytes = fstatSync(this.#descriptor).size;
     const body = { bytes, crc: await BodyReader.with(this.#path, bytes, (all) => all.crc()) };
     const index = Buffer.from(JSON.stringify({ ...contents, body }));
@@ -162,5 +162,5 @@ export async function verifyBody({ path, body }: Checkpoint, reader: BodyReader)
   if ((await reader.crc()) !== body.crc) throw unusable(path, 'is damaged');
 }
 
-export const readPart = (path: string, { offset, bytes }: Part): AsyncIterable<Buffer> =>
+export const readPart = (path: string, { offset, bytes }: ByteRange): AsyncIterable<Buffer> =>
   createReadStream(path, { start: offset, end: offset + bytes - 1, highWaterMark: CHUNK_BYTES });

@@ -17,7 +17,7 @@ import {
   dataDirectory,
   type DataDirectory,
 } from '../host/directory/data-directory.ts';
-import { assertUsable } from '../host/directory/directory-mark.ts';
+import { assertNoForeignFiles } from '../host/directory/directory-mark.ts';
 import { markDirectory, releaseDirectory } from '../host/directory/directory-owner.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 import { clusterLocationArguments } from '../host/lifecycle/cluster-location.ts';
@@ -27,7 +27,7 @@ import { takeDirectory } from '../host/lifecycle/take-directory.ts';
 import type { UpOptions } from '../host/lifecycle/up-options.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 import { importedLogPath } from '../storage/copy-store.ts';
-import { BodyReader, type Part } from './body-reader.ts';
+import { BodyReader, type ByteRange } from './body-reader.ts';
 import { openCheckpoint, readPart, verifyBody, type Checkpoint } from './checkpoint-file.ts';
 import { hasStore, memoryStoreError, containerUnsupportedError } from './local-cluster.ts';
 import { optionsAfterLoad, savedOptions } from './plan/saved-options.ts';
@@ -57,12 +57,12 @@ export async function loadCheckpoint(file: string, asked: UpOptions & LoadOption
   refuseCluster();
   const isNew = !existsSync(directory.root);
   createDataDirectory(directory);
-  assertUsable(directory);
+  assertNoForeignFiles(directory);
   markDirectory(directory);
   try {
     await withStaging(directory, async (staging) => {
-      await unpack(checkpoint, { directory, staging, warn });
-      await replaceData(checkpoint, { directory, staging }, refuseCluster);
+      await unpackCheckpoint(checkpoint, { directory, staging, warn });
+      await replaceClusterData(checkpoint, { directory, staging }, refuseCluster);
     });
   } catch (error) {
     const isInUse = error instanceof OrdinalError && error.code === 'ORD_DATA_DIR_IN_USE';
@@ -88,7 +88,7 @@ interface Target {
   readonly staging: Staging;
 }
 
-export async function unpack(
+export async function unpackCheckpoint(
   checkpoint: Checkpoint,
   target: Target & Pick<LoadOptions, 'warn'>,
 ): Promise<void> {
@@ -127,13 +127,13 @@ async function withoutDisks(
   { volumes }: Checkpoint,
   body: BodyReader,
   folder: string,
-): Promise<Part | undefined> {
+): Promise<ByteRange | undefined> {
   return volumes?.hasDisks ? await unpackDisks(body, volumes, folder) : volumes;
 }
 
 async function unpackVolumes(
   { path, volumes }: Checkpoint,
-  part: Part,
+  part: ByteRange,
   { staging, warn }: Target & Pick<LoadOptions, 'warn'>,
 ): Promise<void> {
   const files = await staging.files();
@@ -162,7 +162,7 @@ async function unpackImages(
  * Replaces the cluster's data with the unpacked checkpoint. The store is removed first and
  * installed last, so that an interrupted replacement cannot be mistaken for a cluster.
  */
-export async function replaceData(
+export async function replaceClusterData(
   checkpoint: Checkpoint,
   { directory, staging }: Target,
   check: () => void,

@@ -10,14 +10,14 @@ import { sandboxAbilities } from '../host/machine/known-abilities.ts';
 import { IS_LINUX } from '../host/process/known-process.ts';
 import { commandRunner, type CommandRunner } from '../node/runtime/command-runner.ts';
 import type { SandboxAbilities } from '../node/runtime/sandbox/probe-sandbox.ts';
-import type { Part } from './body-reader.ts';
+import type { ByteRange } from './body-reader.ts';
 
-export interface OwnedFiles {
+export interface PodFileArchiver {
   /** Undefined where pods have no sandbox. */
   readonly abilities: SandboxAbilities | undefined;
   readonly runner: CommandRunner;
   pack(descriptor: number, folder: string, names: readonly string[]): Promise<void>;
-  unpack(path: string, part: Part, folder: string): Promise<void>;
+  unpack(path: string, part: ByteRange, folder: string): Promise<void>;
 }
 
 /** The tar command, with large blocks to reduce the number of system calls. */
@@ -28,7 +28,7 @@ const TAR = ['tar', '--blocking-factor=2048', '--numeric-owner', '--xattrs', '--
  */
 const FROM_OFFSET = 'dd bs=1 skip="$1" count=0 2>/dev/null && shift && exec "$@"';
 
-export async function ownedFiles(directory: DataDirectory): Promise<OwnedFiles> {
+export async function createPodFileArchiver(directory: DataDirectory): Promise<PodFileArchiver> {
   const probed = IS_LINUX ? await sandboxAbilities(directory) : undefined;
   const abilities = probed?.refusal === undefined ? probed : undefined;
   const runner = commandRunner(abilities ? machineImages(directory, abilities).prefix : []);

@@ -5,7 +5,7 @@ import { discarded } from '../../core/volume-guard/plan/reason.ts';
 import { readServerRecord } from '../host/directory/server-record.ts';
 import { down } from '../host/lifecycle/down.ts';
 import { openCheckpoint } from './checkpoint-file.ts';
-import { replaceData, unpack, type LoadOptions } from './load.ts';
+import { replaceClusterData, unpackCheckpoint, type LoadOptions } from './load.ts';
 import { localCluster } from './local-cluster.ts';
 import { withStaging } from './staging.ts';
 
@@ -21,10 +21,10 @@ export async function resetCluster(
   const directory = localCluster(dataDir, 'reset');
   const { kubeconfig = directory.kubeconfig } = readServerRecord(directory)?.record ?? {};
   await withStaging(directory, async (staging) => {
-    await unpack(checkpoint, { directory, staging, warn });
+    await unpackCheckpoint(checkpoint, { directory, staging, warn });
     await down({ dataDir, now: true, wipe: false, isRestart: true });
     const replaced = discarded(directory, { is: 'asked', by: 'ordinal reset' });
-    await replaceData(checkpoint, { directory: replaced, staging }, () => {});
+    await replaceClusterData(checkpoint, { directory: replaced, staging }, () => {});
   });
   return kubeconfig === directory.kubeconfig ? {} : { kubeconfig };
 }

@@ -16,12 +16,12 @@ import { commandRunner, runOrThrow } from '../node/runtime/command-runner.ts';
 import { enterClusterNamespace } from '../node/runtime/sandbox/cluster-namespace.ts';
 import { volumeCopier } from '../node/volume/volume-copies.ts';
 import { copyStore, exportLog } from '../storage/copy-store.ts';
-import { assertReplaceable, CheckpointWriter, type Contents } from './checkpoint-file.ts';
+import { assertReplaceable, CheckpointWriter, type CheckpointContents } from './checkpoint-file.ts';
 import { hasStore, localCluster, memoryStoreError } from './local-cluster.ts';
-import type { OwnedFiles } from './owned-files.ts';
+import type { PodFileArchiver } from './owned-files.ts';
 import { whilePaused } from './pause.ts';
 import { savedOptions } from './plan/saved-options.ts';
-import { sortVolumeFiles } from './plan/volume-files.ts';
+import { classifyVolumeFiles } from './plan/volume-files.ts';
 import { prepareStore } from './prepare-store.ts';
 import { findImages, storeKindOf } from './saved-images.ts';
 import { withStaging, type Staging } from './staging.ts';
@@ -33,7 +33,7 @@ export interface SaveOptions {
   readonly warn: (message: string) => void;
 }
 
-export interface Saved {
+export interface SaveResult {
   readonly bytes: number;
   readonly volumes: number;
   readonly imageNames: readonly string[];
@@ -41,7 +41,7 @@ export interface Saved {
 }
 
 /** The file appears only when it is complete. Throws OrdinalError. */
-export async function saveCheckpoint(file: string, options: SaveOptions): Promise<Saved> {
+export async function saveCheckpoint(file: string, options: SaveOptions): Promise<SaveResult> {
   const directory = localCluster(options.dataDir, 'save');
   if (!hasStore(directory)) throw memoryStoreError();
   const path = resolve(file);
@@ -98,7 +98,7 @@ async function writeCheckpoint(
   writer: CheckpointWriter,
   source: Source,
   { withImages, warn }: SaveOptions,
-): Promise<Saved> {
+): Promise<SaveResult> {
   const { directory, staging } = source;
   const { imageNames, removedLinks } = await prepareStore(join(staging.path, 'store'));
   if (removedLinks > 0) warn('links to other clusters are not saved');
@@ -120,14 +120,14 @@ async function writeCheckpoint(
     ...(volumes && { volumes }),
     ...(images && { images }),
   });
-  const { live } = sortVolumeFiles(readDirectoryOrEmpty(join(staging.path, 'volumes')));
+  const { live } = classifyVolumeFiles(readDirectoryOrEmpty(join(staging.path, 'volumes')));
   return { bytes, volumes: live.length, imageNames, includedImages: images?.list.length ?? 0 };
 }
 
 async function addVolumes(
   writer: CheckpointWriter,
   staging: Staging,
-): Promise<Contents['volumes']> {
+): Promise<CheckpointContents['volumes']> {
   const folder = join(staging.path, 'volumes');
   const names = readDirectoryOrEmpty(folder);
   if (names.length === 0) return undefined;
@@ -144,7 +144,7 @@ async function addImages(
   writer: CheckpointWriter,
   { directory, staging }: Source,
   { imageNames, warn }: { imageNames: readonly string[]; warn: SaveOptions['warn'] },
-): Promise<Contents['images']> {
+): Promise<CheckpointContents['images']> {
   if (imageNames.length === 0) return undefined;
   const { list, folder, layers, missing } = await findImages(directory, imageNames);
   if (missing.length > 0)
@@ -162,9 +162,9 @@ async function addImages(
 async function copyVolumes(
   directory: DataDirectory,
   target: string,
-  files: OwnedFiles,
+  files: PodFileArchiver,
 ): Promise<void> {
-  const { live, unchanging } = sortVolumeFiles(readDirectoryOrEmpty(directory.volumes));
+  const { live, unchanging } = classifyVolumeFiles(readDirectoryOrEmpty(directory.volumes));
   mkdirSync(target);
   // The disks are mounted, and can be frozen, only in the cluster's namespace.
   const enter = enterClusterNamespace(directory.runtime);
@@ -183,7 +183,7 @@ async function copyVolumes(
  * which need not be stored or unpacked.
  */
 async function dropZeros(folder: string): Promise<void> {
-  const { live } = sortVolumeFiles(readDirectoryOrEmpty(folder));
+  const { live } = classifyVolumeFiles(readDirectoryOrEmpty(folder));
   const disks = readDirectoryOrEmpty(folder).filter((name) =>
     live.some((one) => name === `${one}.disk`),
   );

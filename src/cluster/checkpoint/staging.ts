@@ -6,7 +6,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import { CHECKPOINT_STAGING, type DataDirectory } from '../host/directory/data-directory.ts';
 import { isRunning, thisProcess, type KnownProcess } from '../host/process/known-process.ts';
 import { readRecord } from '../node/runtime/disk-record.ts';
-import { ownedFiles, type OwnedFiles } from './owned-files.ts';
+import { createPodFileArchiver, type PodFileArchiver } from './owned-files.ts';
 
 export interface Staging {
   readonly path: string;
@@ -14,7 +14,7 @@ export interface Staging {
    * Returns the tools for files that pods own. They are created on demand, because that probes the
    * machine, which a cluster without volumes does not need.
    */
-  files(): Promise<OwnedFiles>;
+  files(): Promise<PodFileArchiver>;
 }
 
 /** Throws OrdinalError `ORD_DATA_DIR_IN_USE`. */
@@ -32,9 +32,9 @@ export async function withStaging<T>(
   mkdirSync(path, { mode: 0o700 });
   writeFileSync(userFile, JSON.stringify(thisProcess()));
   try {
-    // Do not cache `ownedFiles`, because the command that enters the user namespace changes when
+    // Do not cache `createPodFileArchiver`, because the command that enters the user namespace changes when
     // the cluster stops.
-    return await use({ path, files: () => ownedFiles(directory) });
+    return await use({ path, files: () => createPodFileArchiver(directory) });
   } finally {
     await removeTree(directory, path);
   }
@@ -46,7 +46,7 @@ export async function removeTree(directory: DataDirectory, path: string): Promis
   try {
     rmSync(path, { recursive: true });
   } catch {
-    await (await ownedFiles(directory)).runner.run(['rm', '-rf', '--', path]);
+    await (await createPodFileArchiver(directory)).runner.run(['rm', '-rf', '--', path]);
     rmSync(path, { recursive: true, force: true });
   }
 }

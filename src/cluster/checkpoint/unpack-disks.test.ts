@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { BodyReader, type Part } from './body-reader.ts';
+import { BodyReader, type ByteRange } from './body-reader.ts';
 import { unpackDisks } from './unpack-disks.ts';
 
 const MIB = 2 ** 20;
@@ -32,7 +32,7 @@ function archiveOf(names: readonly string[], ...flags: string[]) {
   return { from, to, path, part: { offset: HEADER.length, bytes: tar.length } };
 }
 
-const unpack = (path: string, part: Part, folder: string) =>
+const unpack = (path: string, part: ByteRange, folder: string) =>
   BodyReader.with(path, fs.statSync(path).size, (body) => unpackDisks(body, part, folder));
 
 describe.skipIf(!hasGnuTar)('unpackDisks', () => {

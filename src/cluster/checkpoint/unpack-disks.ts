@@ -4,7 +4,7 @@ import { closeSync, fchmodSync, ftruncateSync, openSync, writeSync } from 'node:
 import { join } from 'node:path';
 import { BLOCK_BYTES, paddingOf, type TarEntry } from '../../core/archive/tar-entry.ts';
 import { TarReader } from '../../core/archive/tar-reader.ts';
-import type { Part, BodyReader } from './body-reader.ts';
+import type { ByteRange, BodyReader } from './body-reader.ts';
 
 /**
  * Size limits for a disk's tar headers and its map of extents. A disk that exceeds them is left to
@@ -14,7 +14,7 @@ const HEADERS_BYTES_MAX = 8 * BLOCK_BYTES;
 const MAP_BYTES_MAX = 2 ** 20;
 
 /** A range of a disk image that is not a hole. */
-type Extent = Part;
+type Extent = ByteRange;
 
 interface Disk {
   readonly name: string;
@@ -31,7 +31,11 @@ interface Disk {
  * Unpacks the disk images at the start of the archive. Returns the rest of the archive, from the
  * first entry that is not such an image.
  */
-export async function unpackDisks(body: BodyReader, archive: Part, folder: string): Promise<Part> {
+export async function unpackDisks(
+  body: BodyReader,
+  archive: ByteRange,
+  folder: string,
+): Promise<ByteRange> {
   const end = archive.offset + archive.bytes;
   let { offset } = archive;
   for (;;) {

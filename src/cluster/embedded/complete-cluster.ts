@@ -3,8 +3,8 @@
 import { builtinResources } from '../../core/api/resources.ts';
 import { bootstrapPolicy } from '../apiserver/authorization/bootstrap-policy.ts';
 import {
-  registerBuiltinServices,
-  registerCustomServices,
+  registerBuiltinApiServices,
+  registerCrdApiServices,
 } from '../apiserver/api-services/register-services.ts';
 import { loadSchemaCompilers } from '../apiserver/custom-resources/load-engines.ts';
 import { bootstrapDefaults } from '../apiserver/defaults/bootstrap-defaults.ts';
@@ -23,10 +23,10 @@ import { createControllers } from './controllers.ts';
 import { createDefaultObjects, definitionsFor, updateDefinition } from './defaults.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createIngress } from './http-routing.ts';
-import { measureOnNodes, runInPodViaNodes } from './hooks.ts';
-import { layOutNodes } from './lay-out-nodes.ts';
+import { measureVolumesViaNodes, runInPodViaNodes } from './hooks.ts';
+import { applyNodeLabelsAndTaints } from './lay-out-nodes.ts';
 import { createLinks } from './links.ts';
-import { createTraffic, createPolicies } from './network.ts';
+import { createServiceProxying, createNetworkPolicyEnforcement } from './network.ts';
 import {
   attachToMachines,
   machineFaultBackend,
@@ -72,7 +72,7 @@ export async function completeCluster(
 ): Promise<Runnable[]> {
   const { isNew, api, certificates, admin, starter, start } = core;
   const context = { ...options, client: admin, informers: core.context.informers };
-  const policies = await createPolicies(options, context);
+  const policies = await createNetworkPolicyEnforcement(options, context);
   const machines = await createKubelets(options, core, policies);
   const published = publishedBy(options, api, certificates);
   await Promise.all([
@@ -90,7 +90,7 @@ export async function completeCluster(
     ...createComponents(options, core, machines),
     ...createOperators(options, context, { url: core.server.url, certificates }),
   ];
-  const traffic = await createTraffic(options, context);
+  const traffic = await createServiceProxying(options, context);
   const ingress = createIngress(options, context, certificates);
   await start(context.informers);
   core.onSynced();
@@ -114,8 +114,8 @@ async function createKubelets(
 
 async function bootstrapServices(options: EmbeddedOptions): Promise<void> {
   await Promise.all([
-    registerBuiltinServices(options, builtinResources),
-    createDefaultObjects(options).then(() => registerCustomServices(options)),
+    registerBuiltinApiServices(options, builtinResources),
+    createDefaultObjects(options).then(() => registerCrdApiServices(options)),
   ]);
 }
 
@@ -161,7 +161,7 @@ function createComponents(
     links,
     snapshotBackend: options.snapshotBackend,
     runInPod: runInPodViaNodes(connections),
-    measureVolumes: measureOnNodes(connections),
+    measureVolumes: measureVolumesViaNodes(connections),
     breakageBackend: machineFaultBackend(machines, options.volumeDisks),
     attachDisk: attachToMachines(machines),
     rootCa: certificates.ca,
@@ -185,6 +185,6 @@ function createComponents(
 
 async function markNodes({ nodes: all, layout, clock }: EmbeddedOptions, client: Client) {
   const names = all.map(({ name }) => name);
-  if (layout) await layOutNodes({ client, clock }, names, layout);
+  if (layout) await applyNodeLabelsAndTaints({ client, clock }, names, layout);
   if (names[0]) await labelControlPlane(client, names[0]);
 }

@@ -1,6 +1,6 @@
 // Creates the controllers of the embedded cluster by name. Part of the composition root.
 import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
-import { createCleanerController } from '../controllers/certificates/cleaner-controller.ts';
+import { createCsrCleanerController } from '../controllers/certificates/cleaner-controller.ts';
 import type { SignCertificate } from '../controllers/certificates/signing-controller.ts';
 import { createClusterRoleAggregationController } from '../controllers/clusterroleaggregation/clusterroleaggregation-controller.ts';
 import { createDisruptionController } from '../controllers/disruption/disruption-controller.ts';
@@ -11,8 +11,8 @@ import { createEphemeralVolumeController } from '../controllers/ephemeralvolume/
 import { createGarbageCollector } from '../controllers/garbagecollector/garbagecollector-controller.ts';
 import { createPersistentVolumeController } from '../controllers/persistentvolume/persistentvolume-controller.ts';
 import { createResourceQuotaController } from '../controllers/resourcequota/resourcequota-controller.ts';
-import type { BreakageBackend } from '../faults/breakage-backend.ts';
-import { createBreakageController } from '../faults/breakage-controller.ts';
+import type { FaultBackend } from '../faults/breakage-backend.ts';
+import { createFaultController } from '../faults/breakage-controller.ts';
 import type { VolumeBackend } from '../controllers/persistentvolume/volume-backend.ts';
 import { createNamespaceController } from '../controllers/namespace/namespace-controller.ts';
 import {
@@ -77,7 +77,7 @@ export interface ControllerSettings extends Pick<RuleContext, 'featureGates' | '
   readonly snapshotBackend?: SnapshotBackend | undefined;
   readonly nodeMonitor: NodeMonitorPeriods;
   /** Without a backend, faults cannot be injected. */
-  readonly breakageBackend?: BreakageBackend;
+  readonly breakageBackend?: FaultBackend;
   /**
    * Takes a cloud disk away from all nodes except the one that it is attached to. Absent if no
    * embedded node runs that could still hold the disk.
@@ -182,7 +182,7 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
     return module.createHorizontalPodAutoscalerController;
   }),
   breakage: (context, { breakageBackend: backend }) =>
-    backend ? createBreakageController(context, { backend }) : inSequence([]),
+    backend ? createFaultController(context, { backend }) : inSequence([]),
   'ephemeral-volume': createEphemeralVolumeController,
   endpoints: createEndpointsController,
   'endpointslice-mirroring': createEndpointSliceMirroringController,
@@ -205,7 +205,7 @@ const FACTORIES: Readonly<Record<Name, Factory>> = {
     const module = await import('../controllers/certificates/approving-controller.ts');
     return module.createApprovingController;
   }),
-  'certificatesigningrequest-cleaner': createCleanerController,
+  'certificatesigningrequest-cleaner': createCsrCleanerController,
   'certificatesigningrequest-signing': whenNeeded(
     certificateSigningRequests,
     async ({ signCertificate }) => {

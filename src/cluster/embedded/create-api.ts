@@ -30,7 +30,7 @@ import {
   type ServiceAccountTokenIssuer,
 } from '../apiserver/identity/service-account-tokens.ts';
 import type { ExtraCaSource } from '../apiserver/identity/trust.ts';
-import type { PageExpiry } from '../apiserver/registry/expire-pages.ts';
+import type { ContinueTokenExpiry } from '../apiserver/registry/expire-pages.ts';
 import { getObject } from '../apiserver/registry/object-store.ts';
 import { createServer, type ListenAddress } from '../apiserver/server.ts';
 import { versionInfo } from '../apiserver/version.ts';
@@ -136,7 +136,7 @@ function createAuthentication(
 }
 
 export function createApi(
-  options: ApiOptions & { readonly pages: PageExpiry },
+  options: ApiOptions & { readonly pages: ContinueTokenExpiry },
   certificates: Certificates,
   connections: ReadonlyMap<string, NodeConnection>,
 ): Api {

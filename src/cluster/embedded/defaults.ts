@@ -40,7 +40,7 @@ import { ensureStored } from '../apiserver/registry/ensure-stored.ts';
 import { listObjects } from '../apiserver/registry/object-store.ts';
 import { formatTime } from '../../core/base/pure/time.ts';
 import type { Client } from '../../core/client/client.ts';
-import { OUR_AGENT } from './in-process-transport.ts';
+import { ADMIN_USER_AGENT } from './in-process-transport.ts';
 import { dnsObjects } from './network.ts';
 
 /** The annotation that identifies the version of a bundled CRD. */
@@ -52,7 +52,7 @@ const DEFINITION = 'apps.ordinal.dev/definition';
  */
 const ANNOTATION_OWNERSHIP = [
   {
-    manager: OUR_AGENT,
+    manager: ADMIN_USER_AGENT,
     operation: 'Update',
     apiVersion: 'apiextensions.k8s.io/v1',
     fieldsType: 'FieldsV1',
@@ -72,7 +72,7 @@ export interface DefaultObjects extends Omit<BundledObjectOptions, 'manager'> {
 
 /** Creates the default ServiceAccount, the StorageClasses and the CRDs if they are missing. */
 export async function createDefaultObjects(options: DefaultObjects): Promise<void> {
-  const known = { ...options, manager: OUR_AGENT };
+  const known = { ...options, manager: ADMIN_USER_AGENT };
   const create = <T extends KubernetesObject>(resource: ResourceDefinition<T>, objects: T[]) =>
     objects.map((object) => createBundledObject(known, resource, object));
   // A controller creates ServiceAccounts, but the first one must exist immediately.
@@ -183,7 +183,7 @@ function isOursAlone({ metadata }: CustomResourceDefinition): boolean {
   const writers = metadata.managedFields?.filter(({ fieldsV1 }) =>
     Object.hasOwn(Object(fieldsV1), 'f:spec'),
   );
-  return writers?.every(({ manager }) => manager === OUR_AGENT) ?? true;
+  return writers?.every(({ manager }) => manager === ADMIN_USER_AGENT) ?? true;
 }
 
 const SNAPSHOT_CLASSES = [volumeSnapshotClasses, volumeGroupSnapshotClasses];

@@ -4,13 +4,13 @@ import {
   MASTERS_GROUP,
   type ApiHandler,
   type UserInfo,
-  STARTING_SERVER,
+  SERVER_STARTUP_USER,
 } from '../apiserver/api-request.ts';
 import { ensureCertificates, type Certificates } from '../apiserver/identity/certificates.ts';
 import type { HealthChecks } from '../apiserver/health.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
 import { expireEvents } from '../apiserver/registry/expire-events.ts';
-import { expirePages } from '../apiserver/registry/expire-pages.ts';
+import { expireContinueTokens } from '../apiserver/registry/expire-pages.ts';
 import type { ApiServer } from '../apiserver/server.ts';
 import { createPeriodicTasks } from '../apiserver/upkeep.ts';
 import { versionInfo, type VersionInfo } from '../apiserver/version.ts';
@@ -24,7 +24,7 @@ import { createApi, createApiServer, type Api } from './create-api.ts';
 import { completeCluster, type ClusterCore } from './complete-cluster.ts';
 import type { EmbeddedOptions } from './embedded-options.ts';
 import { createDns } from './network.ts';
-import { createInProcessTransport, OUR_AGENT } from './in-process-transport.ts';
+import { createInProcessTransport, ADMIN_USER_AGENT } from './in-process-transport.ts';
 import type { Store } from '../storage/store.ts';
 
 export interface Embedded {
@@ -104,7 +104,7 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   const isNew = store.revision === 0;
 
   const connections = new Map<string, NodeConnection>();
-  const pages = expirePages(store);
+  const pages = expireContinueTokens(store);
   const api = createApi({ ...options, pages }, certificates, connections);
   const healthChecks = checksOf(state, store);
   const metrics = new MetricRegistry();
@@ -114,7 +114,11 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
   await start(createPeriodicTasks([expireEvents(options), pages], options));
 
   const version = versionInfo(options.emulatedVersion);
-  const admin = clientFor(api.handler, { name: 'kubernetes-admin', agent: OUR_AGENT, version });
+  const admin = clientFor(api.handler, {
+    name: 'kubernetes-admin',
+    agent: ADMIN_USER_AGENT,
+    version,
+  });
   const context = controllerContext(options, api, metrics);
   const { informers } = context;
   const synced = promised<void>();
@@ -126,7 +130,7 @@ async function startCore(options: EmbeddedOptions, { state, start, beforeServing
     api,
     certificates,
     admin,
-    starter: clientAs(api.handler, { user: STARTING_SERVER, agent: OUR_AGENT }),
+    starter: clientAs(api.handler, { user: SERVER_STARTUP_USER, agent: ADMIN_USER_AGENT }),
     context,
     connections,
     start,

@@ -34,7 +34,9 @@ export function runInPodViaNodes(connections: ReadonlyMap<string, NodeConnection
   };
 }
 
-export function measureOnNodes(connections: ReadonlyMap<string, NodeConnection>): MeasureVolumes {
+export function measureVolumesViaNodes(
+  connections: ReadonlyMap<string, NodeConnection>,
+): MeasureVolumes {
   return async (pod) => {
     const usage = await connections.get(pod.spec?.nodeName ?? '')?.usage();
     const own = usage?.pods.find(

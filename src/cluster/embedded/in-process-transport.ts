@@ -128,4 +128,4 @@ function openWatch(
 }
 
 /** The user agent of the administrator's client, and so the manager of the default objects. */
-export const OUR_AGENT = 'ordinal';
+export const ADMIN_USER_AGENT = 'ordinal';

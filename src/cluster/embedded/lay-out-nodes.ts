@@ -5,7 +5,7 @@ import type { Node } from '../../core/api/generated/types.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
 import { nodes } from '../../core/api/resources.ts';
 import { writeNodeWithRetry, type NodeWriter } from '../controllers/nodelifecycle/change-node.ts';
-import type { Layout, NodeLayout } from './layout.ts';
+import type { ClusterLayout, NodeLayout } from './layout.ts';
 
 /**
  * Records the labels and taints last applied, so that only these are removed when the file drops
@@ -16,10 +16,10 @@ const LAID_OUT = 'ordinal.dev/layout';
 type Marks = Pick<NodeLayout, 'labels' | 'taints'>;
 
 /** Call this once the nodes are registered. `names` lists them in order. */
-export async function layOutNodes(
+export async function applyNodeLabelsAndTaints(
   writer: NodeWriter,
   names: readonly string[],
-  layout: Layout,
+  layout: ClusterLayout,
 ): Promise<void> {
   const api = writer.client.resource(nodes);
   const { items } = await api.list();

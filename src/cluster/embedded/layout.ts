@@ -10,7 +10,7 @@ export interface NodeLayout {
   readonly mounts: readonly NodeMount[];
 }
 
-export interface Layout {
+export interface ClusterLayout {
   /** Ordered by node number. The cluster may have more or fewer nodes than entries. */
   readonly nodes: readonly NodeLayout[];
   readonly ports: readonly PortMapping[];

@@ -26,8 +26,8 @@ import type { InformerFactory } from '../../core/client/informer.ts';
 import type { Transport } from '../../core/client/transport.ts';
 import type { NodeMonitorPeriods } from '../controllers/nodelifecycle/nodelifecycle-controller.ts';
 import type { DiskAttacher } from '../controllers/attachdetach/disk-attacher.ts';
-import type { BreakageBackend, NodeBreakage } from '../faults/breakage-backend.ts';
-import { requireOwnDisks } from '../faults/require-own-disks.ts';
+import type { FaultBackend, NodeFault } from '../faults/breakage-backend.ts';
+import { assertPowerLossSupported } from '../faults/require-own-disks.ts';
 import { CLUSTER_DOMAIN, type ClusterNetworkOptions } from './network.ts';
 import { createInProcessTransport } from './in-process-transport.ts';
 import { abortableConnection } from '../node/connection-until.ts';
@@ -97,7 +97,7 @@ interface MachineOptions {
 /** The kubelet's dependencies that exist only while the node is powered on. */
 type AgentParts = Pick<NodeAgentOptions, 'client' | 'informers' | 'agentAddress'>;
 
-type PowerFault = Exclude<NodeBreakage, 'cut'>;
+type PowerFault = Exclude<NodeFault, 'cut'>;
 
 /** Upstream's default ratio: a Lease is renewed every 10 s, and the grace period is 50 s. */
 const HEARTBEATS_PER_GRACE_PERIOD = 5;
@@ -146,7 +146,7 @@ export class Machine implements Runnable {
   }
 
   /** Injects or heals a fault. Throws Error on failure. */
-  async break(breakage: NodeBreakage, isBroken: boolean): Promise<void> {
+  async break(breakage: NodeFault, isBroken: boolean): Promise<void> {
     await this.#inTurn(() =>
       breakage === 'cut' ? this.#setCable(isBroken) : this.#setPowerFault(breakage, isBroken),
     );
@@ -236,7 +236,7 @@ export class Machine implements Runnable {
       if (!this.#isOff) await this.#turnOn();
       return;
     }
-    if (fault === 'power-loss') await requireOwnDisks(admin, node.name);
+    if (fault === 'power-loss') await assertPowerLossSupported(admin, node.name);
     this.#powerFaults.add(fault);
     // Suspends the containers before stopping the kubelet, which takes a moment. Otherwise nodes
     // that lose power together could still flush data in that time.
@@ -397,7 +397,7 @@ export async function createMachines(
 export function machineFaultBackend(
   machines: ReadonlyMap<string, Machine>,
   disks: VolumeDisks | undefined,
-): BreakageBackend {
+): FaultBackend {
   const machineOf = (name: string) => {
     const machine = machines.get(name);
     if (machine) return machine;

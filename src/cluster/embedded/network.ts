@@ -7,7 +7,7 @@ import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import type { InformerFactory } from '../../core/client/informer.ts';
-import type { ZoneFollower } from '../net/dns/cluster-dns.ts';
+import type { ZoneMirror } from '../net/dns/cluster-dns.ts';
 import type { Forwarder } from '../net/dns/forwarder.ts';
 import type { DnsListener, DnsServer } from '../net/dns/server.ts';
 import type { DnsSettings } from '../node/plan/pod-dns.ts';
@@ -15,9 +15,9 @@ import {
   DNS_SERVICE_ADDRESS,
   KUBERNETES_SERVICE_ADDRESS,
 } from '../node/runtime/cluster-network.ts';
-import type { PolicyEnforcer, PolicyFeeder } from '../net/policy/policy-feeder.ts';
-import type { TrafficFollower } from '../net/services/traffic-feeder.ts';
-import type { Layout } from './layout.ts';
+import type { PolicyEnforcer, NetworkPolicyController } from '../net/policy/policy-feeder.ts';
+import type { TrafficSubscriber } from '../net/services/traffic-feeder.ts';
+import type { ClusterLayout } from './layout.ts';
 
 export const CLUSTER_DOMAIN = 'cluster.local';
 
@@ -36,14 +36,14 @@ export interface ClusterNetworkOptions {
      * Answers the pods' DNS queries while the server is down. This follower starts when the first
      * pod does.
      */
-    readonly follower?: ZoneFollower & { want(): void };
+    readonly follower?: ZoneMirror & { want(): void };
     /** Resolver settings for pods that use the host's DNS. Defaults to the host's resolv.conf. */
     readonly machine?: () => DnsSettings;
   };
   /** The settings from the cluster's configuration file. */
-  readonly layout?: Layout | undefined;
+  readonly layout?: ClusterLayout | undefined;
   /** Proxies connections to Services. Without it, they are not proxied. */
-  readonly traffic?: TrafficFollower | undefined;
+  readonly traffic?: TrafficSubscriber | undefined;
   /** Enforces NetworkPolicies, or reports why it cannot. Absent if no pods run. */
   readonly policies?: PolicyEnforcer | undefined;
 }
@@ -72,7 +72,7 @@ export async function createDns(
 }
 
 /** Creates the Service proxy, if the cluster has a backend for it. */
-export async function createTraffic(
+export async function createServiceProxying(
   { traffic: follower, layout }: ClusterNetworkOptions,
   context: ControllerContext,
 ): Promise<Runnable | undefined> {
@@ -83,10 +83,10 @@ export async function createTraffic(
 }
 
 /** Sets up NetworkPolicy enforcement, if the cluster runs pods. */
-export async function createPolicies(
+export async function createNetworkPolicyEnforcement(
   { policies: enforcer }: ClusterNetworkOptions,
   context: ControllerContext,
-): Promise<PolicyFeeder | undefined> {
+): Promise<NetworkPolicyController | undefined> {
   if (!enforcer) return undefined;
   const { createPolicyFeeder } = await import('../net/policy/policy-feeder.ts');
   return createPolicyFeeder(context, { enforcer, dnsAddress: DNS_SERVICE_ADDRESS });

@@ -1,14 +1,18 @@
 // The flags of kube-apiserver that enable, disable and configure admission plugins.
 import { dirname, resolve } from 'node:path';
 import {
-  FIXED_PLUGINS,
+  ALWAYS_ENABLED_PLUGINS,
   OPTIONAL_PLUGINS,
-  USUAL_PLUGINS,
+  DEFAULT_ENABLED_PLUGINS,
   type AdmissionSettings,
 } from '../apiserver/admission/admission-settings.ts';
 import { flagError, readFlagFile, type Flags } from './flags.ts';
 
-const KNOWN: readonly string[] = [...FIXED_PLUGINS, ...OPTIONAL_PLUGINS, ...USUAL_PLUGINS];
+const KNOWN: readonly string[] = [
+  ...ALWAYS_ENABLED_PLUGINS,
+  ...OPTIONAL_PLUGINS,
+  ...DEFAULT_ENABLED_PLUGINS,
+];
 const ENABLE = 'enable-admission-plugins';
 const CONFIGURATION = 'admission-control-config-file';
 

@@ -9,8 +9,8 @@ import { findDataDirectory } from './find-data-directory.ts';
 import { flagError, Flags } from './flags.ts';
 import { holdPort } from './hold-port.ts';
 import { printWarnings, runUntilStopped, type RunningProgram } from './run-until-stopped.ts';
-import { SAVED_AUTHORITIES } from './scripts.ts';
-import { readVariables } from './variables.ts';
+import { SAVED_CA_CERTS_VARIABLE } from './scripts.ts';
+import { readEnvtestVariables } from './variables.ts';
 
 const NAME = 'kube-apiserver';
 /**
@@ -22,7 +22,7 @@ const KEEP_CODE_AFTER_MS = 2000;
 const DEBUG_VERBOSITY = 4;
 
 export function main({ keepCompiledCode }: ProgramHost): Promise<never> {
-  const authorities = process.env[SAVED_AUTHORITIES];
+  const authorities = process.env[SAVED_CA_CERTS_VARIABLE];
   if (authorities) process.env[EXTRA_CA_VARIABLE] = authorities;
   return runUntilStopped(NAME, async () => {
     const started = await startApiServer(new Flags(process.argv.slice(2)));
@@ -32,7 +32,7 @@ export function main({ keepCompiledCode }: ProgramHost): Promise<never> {
 }
 
 async function startApiServer(flags: Flags): Promise<RunningProgram> {
-  const variables = readVariables(process.env);
+  const variables = readEnvtestVariables(process.env);
   if (flags.text('version') !== undefined) {
     process.stdout.write(`Kubernetes ${gitVersion(variables.emulatedVersion)}\n`);
     // Skip the exit handlers. They would save the code cache of this run, which lacks the server's

@@ -10,7 +10,7 @@ export const SCRIPT_MARK = '# Written by `ordinal envtest`.';
  * The variable that holds the value of NODE_EXTRA_CA_CERTS instead, because that variable would
  * slow down the start of Node.js.
  */
-export const SAVED_AUTHORITIES = 'ORDINAL_EXTRA_CA_CERTS';
+export const SAVED_CA_CERTS_VARIABLE = 'ORDINAL_EXTRA_CA_CERTS';
 
 const ETCD_HELP = `Ordinal's replacement for etcd in envtest. It answers health checks, and has no key-value API.
 
@@ -58,7 +58,7 @@ ${SCRIPT_MARK}
 for word; do
   case $word in -h | --help) printf '%s\\n' ${shellQuote(help)}; exit 0 ;; esac
 done
-export ${SAVED_AUTHORITIES}="\${${EXTRA_CA_VARIABLE}-}"
+export ${SAVED_CA_CERTS_VARIABLE}="\${${EXTRA_CA_VARIABLE}-}"
 unset ${EXTRA_CA_VARIABLE}
 exec ${command.map(shellQuote).join(' ')} "$@"
 `;

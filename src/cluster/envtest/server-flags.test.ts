@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { makeAuthority } from '../../core/pki/certificate-authority.ts';
 import { Flags } from './flags.ts';
 import { readServerFlags } from './server-flags.ts';
-import { readVariables } from './variables.ts';
+import { readEnvtestVariables } from './variables.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-flags-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -19,7 +19,7 @@ function fileWith(name: string, content: string | object): string {
 async function read(...words: string[]) {
   const flags = new Flags([`--cert-dir=${folder}`, ...words]);
   const address = { host: '127.0.0.1', port: 6443 };
-  const settings = await readServerFlags(flags, { address, variables: readVariables({}) });
+  const settings = await readServerFlags(flags, { address, variables: readEnvtestVariables({}) });
   return { ...settings, warnings: flags.warnings() };
 }
 
@@ -121,9 +121,14 @@ test.each([
 });
 
 test('ORDINAL_NODES enables all controllers, unless ORDINAL_CONTROLLERS selects some', () => {
-  expect(readVariables({}).controllers).toBe('');
-  expect(readVariables({ ORDINAL_NODES: '2' })).toMatchObject({ nodes: 2, controllers: '*' });
-  const selected = readVariables({ ORDINAL_NODES: '2', ORDINAL_CONTROLLERS: 'scheduler' });
+  expect(readEnvtestVariables({}).controllers).toBe('');
+  expect(readEnvtestVariables({ ORDINAL_NODES: '2' })).toMatchObject({
+    nodes: 2,
+    controllers: '*',
+  });
+  const selected = readEnvtestVariables({ ORDINAL_NODES: '2', ORDINAL_CONTROLLERS: 'scheduler' });
   expect(selected.controllers).toBe('scheduler');
-  expect(() => readVariables({ ORDINAL_NODES: 'two' })).toThrow('ORDINAL_NODES must be a whole');
+  expect(() => readEnvtestVariables({ ORDINAL_NODES: 'two' })).toThrow(
+    'ORDINAL_NODES must be a whole',
+  );
 });

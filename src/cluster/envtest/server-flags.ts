@@ -18,7 +18,7 @@ import {
   readTokens,
 } from './credential-flags.ts';
 import { flagError, parseBoolean, type Flags } from './flags.ts';
-import type { Variables } from './variables.ts';
+import type { EnvtestVariables } from './variables.ts';
 
 export interface ServerFlags {
   readonly apiServer: Omit<ApiServerSettings, 'warnings'>;
@@ -32,7 +32,7 @@ export interface ServerFlags {
 /** Throws OrdinalError for an invalid flag. What is not honoured is recorded in `flags`. */
 export async function readServerFlags(
   flags: Flags,
-  { address, variables }: { address: ApiServerSettings['address']; variables: Variables },
+  { address, variables }: { address: ApiServerSettings['address']; variables: EnvtestVariables },
 ): Promise<ServerFlags> {
   const hasNodes = variables.nodes > 0;
   const emulatedVersion = readVersion(flags) ?? variables.emulatedVersion;

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from '../../core/base/logger.ts';
 import type { ApiServerSettings } from '../embedded/api-server-settings.ts';
-import type { Layout } from '../embedded/layout.ts';
+import type { ClusterLayout } from '../embedded/layout.ts';
 import { startTemporaryCluster } from '../host/lifecycle/tied-cluster.ts';
 import type { RunningProgram } from './run-until-stopped.ts';
 import type { ServerFlags } from './server-flags.ts';
-import type { Variables } from './variables.ts';
+import type { EnvtestVariables } from './variables.ts';
 
 export interface WithNodesOptions {
-  readonly variables: Variables;
+  readonly variables: EnvtestVariables;
   readonly warnings: readonly string[];
   readonly logger: Logger;
 }
@@ -26,7 +26,7 @@ export async function startWithNodes(
   const folder = mkdtempSync(join(tmpdir(), 'ordinal-envtest-'));
   const apiServerFile = join(folder, 'api-server.json');
   const settings: ApiServerSettings = { ...apiServer, warnings };
-  const layout: Layout = { nodes: [], ports: [], admission, apiServerFile };
+  const layout: ClusterLayout = { nodes: [], ports: [], admission, apiServerFile };
   const gates = Object.entries(featureGates).map(([name, isOn]) => `${name}=${isOn}`);
   const options = {
     nodes: variables.nodes,

@@ -4,10 +4,10 @@ import { DEFAULT_VERSION, EMULATED_VERSIONS } from '../../core/api/emulated-vers
 import { OrdinalError } from '../../core/base/errors.ts';
 import { NODES_MAX } from '../host/lifecycle/up-options.ts';
 
-export type Variables = ReturnType<typeof readVariables>;
+export type EnvtestVariables = ReturnType<typeof readEnvtestVariables>;
 
 /** Throws OrdinalError `ORD_ENVTEST` for an invalid value. */
-export function readVariables(env: NodeJS.ProcessEnv) {
+export function readEnvtestVariables(env: NodeJS.ProcessEnv) {
   const oneOf = <Word extends string>(name: string, words: readonly Word[], usual: Word): Word => {
     const word = (env[name] || usual) as Word;
     if (words.includes(word)) return word;

@@ -7,7 +7,7 @@ import { cacheDirectory } from '../host/directory/cache-directory.ts';
 import { serverFlags } from '../host/lifecycle/process-settings.ts';
 import { programBuildHash, programPath } from '../host/program-path.ts';
 import { envtestScripts, SCRIPT_MARK } from './scripts.ts';
-import { readVariables } from './variables.ts';
+import { readEnvtestVariables } from './variables.ts';
 
 /**
  * Larger files are not read. The limit is far above the size of our scripts, and far below that of
@@ -25,7 +25,7 @@ export async function writeAssets(chosenFolder: string | undefined): Promise<str
   }
   // Validate the environment variables here, because envtest hides the output of the programs that
   // read them later.
-  const variables = readVariables(process.env);
+  const variables = readEnvtestVariables(process.env);
   if (variables.controllers !== '') {
     const { selectControllers } = await import('../embedded/controller-names.ts');
     selectControllers(variables.controllers, { hasNodes: variables.nodes > 0 });

@@ -2,10 +2,10 @@
 import type { PersistentVolume, Pod } from '../../core/api/generated/types.ts';
 import type { Breakage } from '../../core/api/ordinal/breakage.ts';
 
-export type NodeBreakage = Extract<Breakage, 'cut' | 'stop' | 'power-loss'>;
+export type NodeFault = Extract<Breakage, 'cut' | 'stop' | 'power-loss'>;
 
-export interface BreakageBackend {
-  breakNode(name: string, breakage: NodeBreakage, isBroken: boolean): Promise<void>;
+export interface FaultBackend {
+  breakNode(name: string, breakage: NodeFault, isBroken: boolean): Promise<void>;
   /** Sends SIGKILL to all running containers of the pod, and resolves when they have ended. */
   killPod(pod: Pod): Promise<void>;
   /**

@@ -26,9 +26,9 @@ import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext, ReconcileResult } from '../../core/client/controller-context.ts';
 import { createController } from '../../core/client/controller.ts';
 import { watchMapped } from '../../core/client/watches.ts';
-import type { BreakageBackend, NodeBreakage } from './breakage-backend.ts';
+import type { FaultBackend, NodeFault } from './breakage-backend.ts';
 import { createKillController } from './kill-controller.ts';
-import { nextFaultAnnotation, planBreakage, type BreakageOutcome } from './plan/plan-breakage.ts';
+import { nextFaultAnnotation, planFault, type FaultOutcome } from './plan/plan-breakage.ts';
 
 /** Faults are reapplied periodically, because a snapshot may have resumed a frozen process. */
 const POLL_MS = 10_000;
@@ -38,13 +38,13 @@ const POLL_MS = 10_000;
  */
 type Act<T> = (object: T | undefined, key: string, sinceMs: number | undefined) => Promise<boolean>;
 
-export function createBreakageController(
+export function createFaultController(
   context: ControllerContext,
-  { backend }: { backend: BreakageBackend },
+  { backend }: { backend: FaultBackend },
 ): Runnable {
   const volumes = context.informers.informer(persistentVolumes);
   const nodeAct =
-    (breakage: NodeBreakage): Act<KubernetesObject> =>
+    (breakage: NodeFault): Act<KubernetesObject> =>
     async (node, name, sinceMs) => {
       // Deleting a Node does not switch its machine on, so a permanent loss can be rehearsed.
       if (!node && breakage !== 'cut') return false;
@@ -111,8 +111,8 @@ function keeper<T extends KubernetesObject>(
       const object = informer.lister.get(splitKey(key));
       let isAnyBroken = false;
       for (const breakage of own) {
-        const plan = planBreakage(object, breakage, clock.now());
-        const outcome: BreakageOutcome = await acts[breakage]!(object, key, plan.sinceMs).then(
+        const plan = planFault(object, breakage, clock.now());
+        const outcome: FaultOutcome = await acts[breakage]!(object, key, plan.sinceMs).then(
           (isBroken) => ({ isBroken }),
           (error: unknown) => ({ isBroken: false, failure: errorMessage(error) }),
         );

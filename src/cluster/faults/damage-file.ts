@@ -11,7 +11,7 @@ import { poll } from '../../core/client/until-seen.ts';
 import { writable } from '../../core/volume-guard/plan/reason.ts';
 import { podsOfClaims } from './replace-volume.ts';
 
-export interface Damage {
+export interface FileDamage {
   readonly namespace: string;
   readonly claim: string;
   /** Relative to the top of the volume. */
@@ -54,7 +54,7 @@ try {
 }`;
 
 /** Returns the offset of the damage. Throws OrdinalError `ORD_BREAK`. */
-export async function damageFile(client: Client, damage: Damage): Promise<number> {
+export async function damageFile(client: Client, damage: FileDamage): Promise<number> {
   const { namespace, claim, file } = damage;
   const api = client.resource(pods);
   const [user] = await podsOfClaims(client, namespace, [claim]);
@@ -85,7 +85,7 @@ export async function damageFile(client: Client, damage: Damage): Promise<number
 }
 
 function damagingPod(
-  { namespace, claim, file, how, withinBytes = Infinity, labels }: Damage,
+  { namespace, claim, file, how, withinBytes = Infinity, labels }: FileDamage,
   nodeName: string | undefined,
 ): Pod {
   const container = {

@@ -5,7 +5,7 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
 import { isOrdinalCluster } from '../../core/client/is-ordinal-cluster.ts';
 import { damageFile } from './damage-file.ts';
-import { formatTarget, type Target } from './inject-faults.ts';
+import { formatTarget, type FaultTarget } from './inject-faults.ts';
 import { replaceVolumes } from './replace-volume.ts';
 
 export interface VolumeDamageFlags {
@@ -26,7 +26,7 @@ export const asksForVolumeDamage = (flags: VolumeDamageFlags): boolean => givenO
  */
 export async function damageVolume(
   client: Client,
-  [target, ...others]: readonly Target[],
+  [target, ...others]: readonly FaultTarget[],
   flags: VolumeDamageFlags & { readonly hasOtherFaults: boolean },
 ): Promise<string[]> {
   const isAlone = givenOf(flags).length === 1 && !flags.hasOtherFaults && others.length === 0;

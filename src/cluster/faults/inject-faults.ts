@@ -30,7 +30,7 @@ const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly R
 const WAIT_MS_MAX = 60_000;
 const POLL_MS = 50;
 
-export interface Target extends NamedObject {
+export interface FaultTarget extends NamedObject {
   readonly namespace?: string;
 }
 
@@ -47,7 +47,7 @@ export class FaultRefused extends OrdinalError {
 }
 
 /** Parses targets such as `pod/web-1`, `node ordinal-1`. Throws OrdinalError `ORD_OBJECT`. */
-export function targetsOf(words: readonly string[], namespace: string): Target[] {
+export function targetsOf(words: readonly string[], namespace: string): FaultTarget[] {
   return objectsOf(words, RESOURCES).map((object) => placed(object, namespace));
 }
 
@@ -55,9 +55,9 @@ export function targetsOf(words: readonly string[], namespace: string): Target[]
  * Resolves when all faults are injected. Throws StatusError for a missing target, and OrdinalError
  * for a fault that cannot be injected.
  */
-export async function breakTargets(
+export async function injectFaults(
   client: Client,
-  targets: readonly Target[],
+  targets: readonly FaultTarget[],
   wanted: readonly Breakage[],
 ): Promise<void> {
   for (const target of targets) assertFits(target, wanted);
@@ -71,7 +71,7 @@ export async function breakTargets(
   }
 }
 
-async function breakTarget(client: Client, target: Target, breakage: Breakage): Promise<void> {
+async function breakTarget(client: Client, target: FaultTarget, breakage: Breakage): Promise<void> {
   await write(client, target, { [breakageAnnotation(breakage)]: FAULT_REQUESTED });
   const state = await settled(client, target, breakage);
   if (breakage === 'kill' ? state === undefined : state?.phase === 'broken') return;
@@ -83,7 +83,7 @@ async function breakTarget(client: Client, target: Target, breakage: Breakage): 
 }
 
 /** Returns whether anything was broken. */
-export async function healTarget(client: Client, target: Target): Promise<boolean> {
+export async function healTarget(client: Client, target: FaultTarget): Promise<boolean> {
   const object = await read(client, target);
   const own = breakageNames.filter((name) => breakageState(object, name));
   if (own.length === 0) return false;
@@ -94,12 +94,12 @@ export async function healTarget(client: Client, target: Target): Promise<boolea
 }
 
 export interface BrokenObject {
-  readonly target: Target;
+  readonly target: FaultTarget;
   readonly states: readonly BreakageState[];
 }
 
 /** Lists the objects with faults in all namespaces. */
-export async function findBroken(client: Client): Promise<BrokenObject[]> {
+export async function findObjectsWithFaults(client: Client): Promise<BrokenObject[]> {
   const lists = RESOURCES.map(async (resource) => {
     const { items } = await client.resource(resource).list();
     return items.flatMap((object): BrokenObject[] => {
@@ -112,7 +112,7 @@ export async function findBroken(client: Client): Promise<BrokenObject[]> {
 }
 
 /** Throws OrdinalError unless these faults apply to the target's kind. */
-function assertFits({ resource, name }: Target, wanted: readonly Breakage[]): void {
+function assertFits({ resource, name }: FaultTarget, wanted: readonly Breakage[]): void {
   const possible = breakageNames.filter((breakage) => BREAKAGES[breakage] === resource.kind);
   if (wanted.length > 0 && wanted.every((breakage) => possible.includes(breakage))) return;
   const ways = possible.map((breakage) => `--${breakage}`).join(' or ');
@@ -126,7 +126,7 @@ const OUR_VERSION = /\+ordinal$/;
  * Throws if a pod is not running, or if the target is a third-party node or runs on one, where no
  * controller would inject the fault.
  */
-async function assertRunsHere(client: Client, target: Target): Promise<void> {
+async function assertRunsHere(client: Client, target: FaultTarget): Promise<void> {
   const object = await read(client, target);
   if (target.resource.kind === 'PersistentVolumeClaim') return;
   const { spec, status } = object as KubernetesObject & {
@@ -153,7 +153,7 @@ async function assertRunsHere(client: Client, target: Target): Promise<void> {
  */
 async function settled(
   client: Client,
-  target: Target,
+  target: FaultTarget,
   breakage: Breakage,
 ): Promise<BreakageState | undefined> {
   const look = async () => {
@@ -175,19 +175,19 @@ async function settled(
   );
 }
 
-function placed(object: NamedObject, namespace: string): Target {
+function placed(object: NamedObject, namespace: string): FaultTarget {
   return object.resource.namespaced ? { ...object, namespace } : object;
 }
 
-const nameFor = ({ name, namespace }: Target) =>
+const nameFor = ({ name, namespace }: FaultTarget) =>
   namespace === undefined ? { name } : { name, namespace };
 
-const read = (client: Client, target: Target) =>
+const read = (client: Client, target: FaultTarget) =>
   client.resource(target.resource).get(nameFor(target));
 
 async function write(
   client: Client,
-  target: Target,
+  target: FaultTarget,
   annotations: Readonly<Record<string, string | null>>,
 ): Promise<void> {
   const body = { metadata: { annotations } };

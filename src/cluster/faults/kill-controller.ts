@@ -14,13 +14,13 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import type { ControllerContext } from '../../core/client/controller-context.ts';
 import { createController } from '../../core/client/controller.ts';
 import { watchMapped } from '../../core/client/watches.ts';
-import type { BreakageBackend } from './breakage-backend.ts';
+import type { FaultBackend } from './breakage-backend.ts';
 
 const ANNOTATION = breakageAnnotation('kill');
 
 export function createKillController(
   { client, informers, clock, logger, metrics }: ControllerContext,
-  backend: Pick<BreakageBackend, 'killPod'>,
+  backend: Pick<FaultBackend, 'killPod'>,
 ): Runnable {
   const api = client.resource(pods);
   const keysOf = (pod: Pod) => (breakageState(pod, 'kill') ? [keyOf(pod)] : []);

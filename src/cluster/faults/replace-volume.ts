@@ -15,7 +15,7 @@ import type { Client } from '../../core/client/client.ts';
 import { poll } from '../../core/client/until-seen.ts';
 import { deleteClaim } from '../../core/volume-guard/guard.ts';
 
-export interface Replacement {
+export interface VolumeReplacement {
   readonly claim: string;
   /** The snapshot to restore. If absent, the new volume is empty. */
   readonly snapshot?: string | undefined;
@@ -53,7 +53,7 @@ export async function podsOfClaims(client: Client, namespace: string, claims: re
 export async function replaceVolumes(
   client: Client,
   namespace: string,
-  replacements: readonly Replacement[],
+  replacements: readonly VolumeReplacement[],
 ): Promise<void> {
   const api = client.resource(persistentVolumeClaims);
   const claims = await Promise.all(

@@ -9,7 +9,7 @@ import { hasOwnDisk, isBlock } from '../../core/api/storage/volume-disk.ts';
 import type { Client } from '../../core/client/client.ts';
 
 /** Throws Error for the first PVC in use on the node whose unflushed writes would survive. */
-export async function requireOwnDisks(client: Client, node: string): Promise<void> {
+export async function assertPowerLossSupported(client: Client, node: string): Promise<void> {
   const { items } = await client.resource(pods).list({ fieldSelector: `spec.nodeName=${node}` });
   const active = items.filter(({ status }) => !ENDED.includes(status?.phase ?? ''));
   for (const key of new Set(active.flatMap(claimKeys))) {

@@ -29,7 +29,7 @@ interface Starter {
 }
 
 /** The bundled operators that are among the enabled controllers. */
-export function operatorsAmong(controllers: ReadonlySet<string>): EmbeddedOperator[] {
+export function enabledBundledOperators(controllers: ReadonlySet<string>): EmbeddedOperator[] {
   return OPERATOR_NAMES.filter((name) => controllers.has(name)).map((name): EmbeddedOperator => {
     let definition: CustomResourceDefinition | undefined;
     return {

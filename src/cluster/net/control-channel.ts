@@ -3,8 +3,8 @@
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DnsRecord } from './dns/plan/record.ts';
-import type { Traffic } from './services/plan/traffic.ts';
-import type { TrafficContent } from './services/traffic-feeder.ts';
+import type { TrafficPlan } from './services/plan/traffic.ts';
+import type { TrafficByOwner } from './services/traffic-feeder.ts';
 import type { AccessPolicy } from './egress/plan/access.ts';
 
 /** The full configuration. Its DNS records and Service traffic replace all earlier ones. */
@@ -13,7 +13,7 @@ export interface NetworkConfig {
   /** `cluster.local` */
   readonly domain: string;
   readonly names: readonly (readonly [owner: string, records: readonly DnsRecord[]])[];
-  readonly traffic: TrafficContent;
+  readonly traffic: TrafficByOwner;
   /** The SOCKS port on the host's loopback interface; 0 disables it. */
   readonly socksPort: number;
 }
@@ -21,7 +21,7 @@ export interface NetworkConfig {
 export type ServerMessage =
   | ({ readonly kind: 'serve' } & NetworkConfig)
   | { readonly kind: 'names'; readonly owner: string; readonly records: readonly DnsRecord[] }
-  | { readonly kind: 'traffic'; readonly owner: string; readonly traffic: Traffic }
+  | { readonly kind: 'traffic'; readonly owner: string; readonly traffic: TrafficPlan }
   /** Whether the kernel routes the pods' Service traffic, which is the default. */
   | { readonly kind: 'carrier'; readonly isKernel: boolean }
   /** The pod CIDRs of linked clusters. They persist across server restarts. */

@@ -4,8 +4,8 @@ import { pods } from '../../core/api/resources.ts';
 import type { RemoteProcess } from '../../core/base/node-connection.ts';
 import {
   AgentHarness,
-  breathe,
-  isTrue,
+  yieldToEventLoop,
+  isPodConditionTrue,
   testContainer,
   testPod,
   until,
@@ -27,12 +27,14 @@ test('a restarted kubelet adopts running containers without a restart or a loss 
     .create(testPod('web-0', { containers: [testContainer('main', { readinessProbe })] }));
   await until('container', () => harness.runtime.listContainers().length === 1);
   await harness.advance(1000);
-  const before = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  const before = await harness.untilPod('web-0', 'ready', (one) =>
+    isPodConditionTrue(one, 'Ready'),
+  );
   await harness.stopAgent();
   await harness.startAgent();
   for (let turn = 0; turn < 50; turn++) {
-    await breathe();
-    expect(isTrue(harness.pod('web-0') ?? testPod('gone'), 'Ready')).toBe(true);
+    await yieldToEventLoop();
+    expect(isPodConditionTrue(harness.pod('web-0') ?? testPod('gone'), 'Ready')).toBe(true);
   }
   const after = harness.pod('web-0');
   expect(after?.status?.containerStatuses).toEqual(before.status?.containerStatuses);
@@ -41,7 +43,7 @@ test('a restarted kubelet adopts running containers without a restart or a loss 
 
 test("an exec during the kubelet's start waits until the running containers are known", async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
-  await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   await harness.stopAgent();
   const { runtime } = harness;
   const recovering = vi.spyOn(runtime, 'listContainers').mockReturnValue([]);
@@ -50,7 +52,7 @@ test("an exec during the kubelet's start waits until the running containers are 
     const address = { namespace: 'default', pod: 'web-0', container: 'main' };
     const request = { command: ['ok'], stdin: false, tty: false };
     process = harness.agent?.connection.exec(address, request);
-    await breathe();
+    await yieldToEventLoop();
     recovering.mockRestore();
   });
   await harness.startAgent();
@@ -59,7 +61,7 @@ test("an exec during the kubelet's start waits until the running containers are 
 
 test('a restarted kubelet removes the sandbox of a pod that was deleted while it was down', async () => {
   await harness.client.resource(pods).create(testPod('web-0'));
-  await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   await harness.stopAgent();
   await harness.client
     .resource(pods)

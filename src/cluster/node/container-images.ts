@@ -12,7 +12,12 @@ import {
   type NodeImage,
   type PullProgress,
 } from './image/image-service.ts';
-import { chooseRoot, HOST_IMAGE, fallBackToHost, type RootChoice } from './plan/choose-root.ts';
+import {
+  chooseRootFileSystem,
+  HOST_IMAGE,
+  fallBackToHost,
+  type RootChoice,
+} from './plan/choose-root.ts';
 import type { ImageState } from './plan/pod-snapshot.ts';
 import type { PodEvents } from './pod-events.ts';
 import type { ObjectReader } from './volume/object-reader.ts';
@@ -215,7 +220,7 @@ function chooseNow(
   const isMissing = mayBeHere && known === undefined;
   const outcome = pull?.outcome === 'running' ? undefined : pull?.outcome;
   const failure = known instanceof ImageFailure ? known : outcome;
-  const choice = chooseRoot({
+  const choice = chooseRootFileSystem({
     container,
     noImages,
     lacksProgram,

@@ -21,8 +21,8 @@ import { unwritableFolderMessage, mayWrite, writtenHostPaths } from './plan/clos
 import { containerUser, type UserDefaults } from './plan/container-user.ts';
 import { ConfigError, containerEnvironment, environmentReferences } from './plan/environment.ts';
 import type { EnvironmentSources } from './plan/environment.ts';
-import type { PodFacts } from './plan/field-ref.ts';
-import { hiddenClaims } from './plan/hidden-claims.ts';
+import type { DownwardApiValues } from './plan/field-ref.ts';
+import { hiddenClaimWarnings } from './plan/hidden-claims.ts';
 import { groupsOf, imageUser } from './plan/image-user.ts';
 import { oomScoreAdjust } from './plan/oom-score.ts';
 import { apiServerService, serviceEnvironment } from './plan/service-environment.ts';
@@ -58,7 +58,7 @@ export interface LaunchRequest {
   readonly attempt: number;
   readonly sandboxId: string;
   readonly hostname: string;
-  readonly facts: PodFacts;
+  readonly facts: DownwardApiValues;
   readonly volumes: MountedVolumes;
 }
 
@@ -81,7 +81,7 @@ export function createContainerLauncher(options: LauncherOptions): ContainerLaun
     tellStandIn(events, container, root);
     const config = await configOf(options, request, root);
     const anonymous = config.anonymousVolumes ? (config.imageVolumes ?? []) : [];
-    for (const message of hiddenClaims(pod, container, anonymous)) {
+    for (const message of hiddenClaimWarnings(pod, container, anonymous)) {
       events.warning('ImageVolumeHidesClaim', message);
     }
     const tellsFolders = root.image && runtime.abilities.ownFilesAreRoots;

@@ -7,7 +7,7 @@ import { errorMessage } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { runLifecycleHook } from './lifecycle-hook.ts';
 import type { PodEvents } from './pod-events.ts';
-import type { ProbeTools } from './probe/run-probe.ts';
+import type { ProbeDependencies } from './probe/run-probe.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 
 export interface ContainerStopOptions {
@@ -16,7 +16,7 @@ export interface ContainerStopOptions {
   readonly logger: Logger;
   readonly events: PodEvents;
   readonly userAgent: string;
-  readonly agentAddress?: ProbeTools['agentAddress'];
+  readonly agentAddress?: ProbeDependencies['agentAddress'];
 }
 
 export interface ContainerStopRequest {

@@ -4,7 +4,7 @@ import type { Pod } from '../../core/api/generated/types.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { ManualClock } from '../../core/base/manual-clock.ts';
 import { settle } from '../../core/client/testing/settle.ts';
-import { EvictionGuard, type GuardedPod } from './eviction-guard.ts';
+import { EvictionManager, type EvictablePod } from './eviction-guard.ts';
 import { podDirectories } from './pod-directories.ts';
 import { podConfig, shellContainer } from './runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from './testing/fake-runtime.ts';
@@ -14,10 +14,10 @@ const PLENTY = { totalBytes: 10_000 * MIB, freeBytes: 5000 * MIB };
 const SHORT = { ...PLENTY, freeBytes: 50 * MIB };
 
 let clock: ManualClock;
-let guard: EvictionGuard;
+let guard: EvictionManager;
 let memory: typeof PLENTY;
 let disk: typeof PLENTY;
-let running: GuardedPod[];
+let running: EvictablePod[];
 let seen: string[];
 /** In each place. */
 let usedMiB: number;
@@ -45,7 +45,7 @@ beforeEach(async () => {
     };
     running.push({ pod, evict });
   }
-  guard = new EvictionGuard({
+  guard = new EvictionManager({
     runtime,
     directories: podDirectories('/nowhere'),
     runner: {

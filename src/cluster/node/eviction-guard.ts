@@ -7,15 +7,15 @@ import type { Logger } from '../../core/base/logger.ts';
 import type { Runnable } from '../../core/base/runnable.ts';
 import { isUnderPressure, type FreeSpace } from './plan/node-pressure.ts';
 import { planEviction, type PodResourceUsage, type ScarceResource } from './plan/plan-eviction.ts';
-import type { PodVerdict } from './plan/pod-snapshot.ts';
+import type { PodFailure } from './plan/pod-snapshot.ts';
 import { exceededStorage, hasStorageLimits } from './plan/storage-limits.ts';
 import type { PodEventSink } from './pod-events.ts';
 import type { ContainerRuntime } from './runtime/runtime.ts';
 import { runningContainers, storageUse, type StorageUseOptions } from './storage-use.ts';
 
-export interface GuardedPod {
+export interface EvictablePod {
   readonly pod: Pod;
-  evict(verdict: PodVerdict): void;
+  evict(verdict: PodFailure): void;
 }
 
 /** How much the machine has left. */
@@ -24,7 +24,7 @@ export interface FreeSpaceReader {
   disk(): Promise<FreeSpace>;
 }
 
-export interface EvictionGuardOptions extends StorageUseOptions {
+export interface EvictionManagerOptions extends StorageUseOptions {
   readonly runtime: StorageUseOptions['runtime'] & Pick<ContainerRuntime, 'containerStats'>;
   readonly nodeName: string;
   readonly events: PodEventSink;
@@ -34,7 +34,7 @@ export interface EvictionGuardOptions extends StorageUseOptions {
   /** Removes unused images. Absent if the node has no images. */
   readonly removeImages?: (() => Promise<unknown>) | undefined;
   /** The running pods. */
-  pods(): readonly GuardedPod[];
+  pods(): readonly EvictablePod[];
 }
 
 /** The kubelet's monitoring interval. */
@@ -47,13 +47,13 @@ const RELIEF_MS = 30_000;
  */
 const IN_VAIN_MS = 60_000;
 
-export class EvictionGuard implements Runnable {
-  readonly #options: EvictionGuardOptions;
+export class EvictionManager implements Runnable {
+  readonly #options: EvictionManagerOptions;
   readonly #abort = new AbortController();
   #flight: Promise<void> | undefined;
   #restUntilMs = -Infinity;
 
-  constructor(options: EvictionGuardOptions) {
+  constructor(options: EvictionManagerOptions) {
     this.#options = options;
   }
 
@@ -102,7 +102,7 @@ export class EvictionGuard implements Runnable {
     const { room, runtime } = this.#options;
     const memory = await room.memory();
     if (!isUnderPressure(memory)) return false;
-    const uses: PodResourceUsage<GuardedPod>[] = [];
+    const uses: PodResourceUsage<EvictablePod>[] = [];
     for (const owner of this.#options.pods()) {
       const containers = new Map<string, number>();
       for (const { id, name } of runningContainers(this.#options, owner.pod)) {
@@ -136,7 +136,7 @@ export class EvictionGuard implements Runnable {
   #relieve(
     resource: ScarceResource,
     room: FreeSpace,
-    uses: readonly PodResourceUsage<GuardedPod>[],
+    uses: readonly PodResourceUsage<EvictablePod>[],
   ): boolean {
     const { clock, events, nodeName } = this.#options;
     const eviction = planEviction(resource, room, uses);

@@ -1,7 +1,7 @@
 // Pods and containers that do not start, against the fake API and a runtime in memory.
 import { afterEach, expect, test } from 'vitest';
 import { configMaps, events, pods } from '../../core/api/resources.ts';
-import { AgentHarness, isTrue, testPod, until } from './testing/agent-harness.ts';
+import { AgentHarness, isPodConditionTrue, testPod, until } from './testing/agent-harness.ts';
 
 let harness: AgentHarness;
 afterEach(() => harness.close());
@@ -47,7 +47,7 @@ test("SS-949: a force-deleted pod does not start, even if the kubelet's watch ha
   expect(runtime.listPodSandboxes()).toEqual([]);
   await client.resource(pods).create(testPod('web-0', { volumes }));
   api.resumeWatches();
-  await harness.untilPod('web-0', 'ready', (pod) => isTrue(pod, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (pod) => isPodConditionTrue(pod, 'Ready'));
 });
 
 test('no container starts before the NetworkPolicies of its pod are enforced', async () => {
@@ -64,6 +64,6 @@ test('no container starts before the NetworkPolicies of its pod are enforced', a
   await harness.advance(1000);
   expect(harness.runtime.listContainers()).toEqual([]);
   release();
-  const pod = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  const pod = await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   expect(addresses).toEqual([pod.status?.podIP]);
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { configMaps, pods } from '../../core/api/resources.ts';
-import { AgentHarness, isTrue, testPod } from './testing/agent-harness.ts';
+import { AgentHarness, isPodConditionTrue, testPod } from './testing/agent-harness.ts';
 
 test('the ConfigMap volume of an idle pod keeps following its ConfigMap', async () => {
   const harness = new AgentHarness();
@@ -14,7 +14,7 @@ test('the ConfigMap volume of an idle pod keeps following its ConfigMap', async 
   await harness.client
     .resource(pods)
     .create(testPod('web-0', { volumes: [{ name: 'own', configMap: { name: 'settings' } }] }));
-  await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+  await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   const files = readdirSync(harness.stateDir, { recursive: true, encoding: 'utf8' });
   const file = join(harness.stateDir, files.find((path) => path.endsWith('/own/a')) ?? '');
   for (const a of ['two', 'one']) {

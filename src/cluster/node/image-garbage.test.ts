@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../core/base/manual-clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
-import { ImageGarbage } from './image-garbage.ts';
+import { ImageGarbageCollector } from './image-garbage.ts';
 
 test('under disk pressure, node events name the images that were removed and those that had to be kept', async () => {
   const told: string[] = [];
   const made = { wantedBytes: 100, freedBytes: 40, names: ['a:1', 'b:1'], kept: ['mine:1'] };
-  const garbage = new ImageGarbage({
+  const garbage = new ImageGarbageCollector({
     service: { makeRoom: async () => made },
     nodeName: 'n',
     events: { event: (_, type, { reason, message }) => told.push(`${type} ${reason} ${message}`) },

@@ -7,7 +7,7 @@ import type { Runnable } from '../../core/base/runnable.ts';
 import type { ImageService, FreedImageSpace } from './image/image-service.ts';
 import type { PodEventSink } from './pod-events.ts';
 
-export interface ImageGarbageOptions {
+export interface ImageGarbageCollectorOptions {
   readonly service: Pick<ImageService, 'makeRoom'>;
   readonly nodeName: string;
   readonly events: PodEventSink;
@@ -23,8 +23,8 @@ const POLL_MS = 60_000;
 /** The most image names in one event, whose message is limited to 1024 bytes. */
 const NAMES_MAX = 8;
 
-export class ImageGarbage implements Runnable {
-  readonly #options: ImageGarbageOptions;
+export class ImageGarbageCollector implements Runnable {
+  readonly #options: ImageGarbageCollectorOptions;
   readonly #abort = new AbortController();
   #flight: Promise<void> | undefined;
   /**
@@ -32,7 +32,7 @@ export class ImageGarbage implements Runnable {
    */
   #isShort = false;
 
-  constructor(options: ImageGarbageOptions) {
+  constructor(options: ImageGarbageCollectorOptions) {
     this.#options = options;
   }
 

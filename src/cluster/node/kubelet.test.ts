@@ -8,7 +8,7 @@ import { configMaps, events, leases, nodes, pods } from '../../core/api/resource
 import {
   AgentHarness,
   NODE_NAME,
-  isTrue,
+  isPodConditionTrue,
   testContainer,
   testPod,
   until,
@@ -85,7 +85,7 @@ describe('node', () => {
   test('SS-941: a node that was marked Unknown reports itself and its pods Ready within 10 s', async () => {
     const { api, client, clock } = await start();
     await create(testPod('web-0'));
-    const pod = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    const pod = await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const name = { name: NODE_NAME };
     const silent = [{ type: 'Ready', status: 'Unknown', reason: 'NodeStatusUnknown' }];
     const node = await client.resource(nodes).get(name);
@@ -100,7 +100,7 @@ describe('node', () => {
     await until('node ready', () =>
       isConditionTrue(api.get(nodes, name)?.status?.conditions, 'Ready'),
     );
-    await harness.untilPod('web-0', 'ready again', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready again', (one) => isPodConditionTrue(one, 'Ready'));
   });
 });
 
@@ -108,7 +108,7 @@ describe('pod life', () => {
   test('a pod runs, becomes ready and shows its address', async () => {
     await start();
     await create(testPod('web-0'));
-    const pod = await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    const pod = await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     expect(pod.status).toMatchObject({
       phase: 'Running',
       hostIP: '10.244.0.1',
@@ -130,7 +130,7 @@ describe('pod life', () => {
   test('deleting stops with grace, writes the final status and removes the object', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const { signals } = harness.runtime.container('main');
     const seen: (string | undefined)[] = [];
     harness.api.beforeRequest = (request) => {
@@ -147,7 +147,7 @@ describe('pod life', () => {
   test('a second delete with a shorter grace period is honoured', async () => {
     await start({ onTerm: () => false });
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0', 300);
     await until('TERM', () => signals.length === 1);
@@ -161,7 +161,7 @@ describe('pod life', () => {
   test('a pod deleted by force is killed at once', async () => {
     await start({ onTerm: () => false });
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0', 0);
     await until('killed', () => signals.includes('KILL'));
@@ -171,7 +171,7 @@ describe('pod life', () => {
   test('SS-952: a crashing container waits in CrashLoopBackOff and counts its restarts', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     harness.runtime.exit('main', 3);
     await harness.untilPod(
       'web-0',
@@ -250,7 +250,7 @@ describe('pod life', () => {
       testContainer('init-2'),
     ];
     await create(testPod('web-0', { initContainers }));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     expect(started).toEqual(['init-1', 'side', 'init-2', 'main']);
   });
 
@@ -275,7 +275,7 @@ describe('pod life', () => {
     const resources = { requests: { cpu: '800m' } };
     const containers = [testContainer('main', { resources })];
     await create(testPod('one', { containers }));
-    await harness.untilPod('one', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('one', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await create(testPod('two', { containers }));
     const pod = await harness.untilPod('two', 'rejected', (one) => one.status?.phase === 'Failed');
     expect(pod.status).toMatchObject({
@@ -289,13 +289,13 @@ describe('pod life', () => {
   test('SS-949: a pod re-created under its name waits until the old one has gone', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await remove('web-0', 0);
     await create(testPod('web-0'));
     await harness.untilPod(
       'web-0',
       'ready again',
-      (one) => isTrue(one, 'Ready') && one.status?.podIP !== '127.9.0.1',
+      (one) => isPodConditionTrue(one, 'Ready') && one.status?.podIP !== '127.9.0.1',
     );
     expect(
       harness.runtime.listContainers().filter(({ state }) => state === 'running'),
@@ -311,7 +311,7 @@ describe('probes and hooks', () => {
     await start({ onExec: () => ({ exitCode: healthy ? 0 : 1, stdout: Buffer.from('sick') }) });
     const livenessProbe = { exec: { command: ['ok'] }, periodSeconds: 1, failureThreshold: 2 };
     await create(testPod('web-0', { containers: [testContainer('main', { livenessProbe })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     healthy = false;
     await harness.advance(3000);
     healthy = true;
@@ -337,10 +337,10 @@ describe('probes and hooks', () => {
     expect(status('web-0')?.ready).toBe(false);
     ready = true;
     await harness.advance(1000);
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     ready = false;
     await harness.advance(1000);
-    await harness.untilPod('web-0', 'unready', (one) => !isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'unready', (one) => !isPodConditionTrue(one, 'Ready'));
     expect(status('web-0')?.restartCount).toBe(0);
   });
 
@@ -358,7 +358,7 @@ describe('probes and hooks', () => {
     });
     const lifecycle = { preStop: { exec: { command: ['drain'] } } };
     await create(testPod('web-0', { containers: [testContainer('main', { lifecycle })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await remove('web-0');
     await until('object gone', () => harness.pod('web-0') === undefined);
     expect(order).toEqual(['drain', 'TERM']);
@@ -369,7 +369,7 @@ describe('probes and hooks', () => {
     await start();
     const lifecycle = { preStop: { sleep: { seconds: 5 } } };
     await create(testPod('web-0', { containers: [testContainer('main', { lifecycle })] }));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const { signals } = harness.runtime.container('main');
     await remove('web-0');
     await harness.advance(4500);
@@ -403,13 +403,13 @@ describe('volumes', () => {
       .resource(configMaps)
       .create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'b' } });
     await harness.advance(2000);
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   });
 
   test('a pod over its deadline fails', async () => {
     await start();
     await create(testPod('web-0', { activeDeadlineSeconds: 5 }));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await harness.advance(5500);
     const pod = await harness.untilPod('web-0', 'failed', (one) => one.status?.phase === 'Failed');
     expect(pod.status?.reason).toBe('DeadlineExceeded');
@@ -423,7 +423,7 @@ describe('writing statuses', () => {
   test('a pod that starts and stops quickly causes one status write for each', async () => {
     await start();
     await create(testPod('web-0'));
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     expect(statusWrites()).toBe(1);
     await remove('web-0');
     await until('end', () => harness.pod('web-0') === undefined);
@@ -454,7 +454,7 @@ describe('writing statuses', () => {
     await create(pod);
     await until('a try', () => failures < 3);
     await harness.advance(2000);
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     const current = harness.pod('web-0') ?? pod;
     const conditions = [...(current.status?.conditions ?? []), { type: 'x.y/z', status: 'True' }];
     await harness.client
@@ -466,7 +466,7 @@ describe('writing statuses', () => {
       'restarted',
       (one) => one.status?.containerStatuses?.[0]?.restartCount === 1,
     );
-    expect(isTrue(after, 'x.y/z')).toBe(true);
+    expect(isPodConditionTrue(after, 'x.y/z')).toBe(true);
   });
 });
 
@@ -481,15 +481,19 @@ describe('third-party conditions', () => {
       await harness.client.resource(pods).updateStatus({ ...pod, status });
     };
     await create(testPod('web-0', { readinessGates: [{ conditionType: 'x.y/gate' }] }));
-    await harness.untilPod('web-0', 'running', (one) => isTrue(one, 'ContainersReady'));
+    await harness.untilPod('web-0', 'running', (one) => isPodConditionTrue(one, 'ContainersReady'));
     await set('x.y/gate', 'True');
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await set('x.y/gate', 'False');
-    const closed = await harness.untilPod('web-0', 'unready', (one) => !isTrue(one, 'Ready'));
-    expect(isTrue(closed, 'x.y/gate')).toBe(false);
+    const closed = await harness.untilPod(
+      'web-0',
+      'unready',
+      (one) => !isPodConditionTrue(one, 'Ready'),
+    );
+    expect(isPodConditionTrue(closed, 'x.y/gate')).toBe(false);
     await set('x.y/gate', 'True');
-    await harness.untilPod('web-0', 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready', (one) => isPodConditionTrue(one, 'Ready'));
     await set('Ready', 'False');
-    await harness.untilPod('web-0', 'ready again', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod('web-0', 'ready again', (one) => isPodConditionTrue(one, 'Ready'));
   });
 });

@@ -18,9 +18,9 @@ import { createContainerLauncher } from './container-launcher.ts';
 import { createCsi } from './csi/create-csi.ts';
 import { hostDns, mayChangeOwner } from './host-files.ts';
 import type { ImageService } from './image/image-service.ts';
-import { ImageGarbage } from './image-garbage.ts';
+import { ImageGarbageCollector } from './image-garbage.ts';
 import type { NodeConnection } from '../../core/base/node-connection.ts';
-import { EvictionGuard, type FreeSpaceReader } from './eviction-guard.ts';
+import { EvictionManager, type FreeSpaceReader } from './eviction-guard.ts';
 import { NodeLogs } from './logs/node-logs.ts';
 import { diskSpace, memorySpace, nodeInfo } from './node-facts.ts';
 import { NodeStatusKeeper } from './node-status.ts';
@@ -167,8 +167,8 @@ function createSharedParts(
   const room: FreeSpaceReader = { memory: memorySpace, disk: () => diskSpace(stateDir) };
   const storage = { runtime, directories: podDirectories(stateDir), runner: commandRunner() };
   const garbage =
-    service && new ImageGarbage({ service, nodeName, events: recorder, clock, logger });
-  const guard = new EvictionGuard({
+    service && new ImageGarbageCollector({ service, nodeName, events: recorder, clock, logger });
+  const guard = new EvictionManager({
     ...options,
     ...storage,
     events: recorder,

@@ -4,7 +4,7 @@ import type { Container, LifecycleHandler } from '../../core/api/generated/types
 import { sleep } from '../../core/base/clock.ts';
 import { httpGet, httpTarget } from './probe/http-request.ts';
 import { portNumber } from './probe/run-probe.ts';
-import type { ProbeTools } from './probe/run-probe.ts';
+import type { ProbeDependencies } from './probe/run-probe.ts';
 
 export interface HookTarget {
   readonly container: Container;
@@ -20,7 +20,7 @@ export interface HookTarget {
  * omits the command and its output, which may contain secrets.
  */
 export async function runLifecycleHook(
-  tools: ProbeTools,
+  tools: ProbeDependencies,
   handler: LifecycleHandler,
   target: HookTarget,
 ): Promise<void> {

@@ -28,7 +28,7 @@ export type FileInspector = (
   size: number,
 ) => Promise<Pick<ListedFile, 'sqlite'>> | undefined;
 
-export interface Listing {
+export interface FileListing {
   readonly files: ListedFile[];
   truncated: boolean;
 }
@@ -45,8 +45,8 @@ interface ListOptions {
 export async function listFiles(
   source: string,
   { at, hidden, inspect, filesMax = FILES_MAX }: ListOptions,
-): Promise<Listing> {
-  const listing: Listing = { files: [], truncated: false };
+): Promise<FileListing> {
+  const listing: FileListing = { files: [], truncated: false };
   let entries = 0;
   const isFull = () => entries >= ENTRIES_PER_FILE * filesMax || listing.files.length >= filesMax;
   const visit = async (file: string, path: string, depth: number): Promise<void> => {

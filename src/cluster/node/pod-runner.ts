@@ -13,7 +13,7 @@ import type { ContainerImages } from './container-images.ts';
 import type { ContainerLauncher } from './container-launcher.ts';
 import { ContainerStop } from './container-stop.ts';
 import { runLifecycleHook } from './lifecycle-hook.ts';
-import type { PodFacts } from './plan/field-ref.ts';
+import type { DownwardApiValues } from './plan/field-ref.ts';
 import type { DnsContext } from './plan/pod-dns.ts';
 import type {
   ContainerResize,
@@ -27,7 +27,7 @@ import type { PodDirectories } from './pod-directories.ts';
 import type { PodEvents } from './pod-events.ts';
 import { podSandboxConfig } from './pod-sandbox-config.ts';
 import type { PodResult, PodState } from './pod-state.ts';
-import type { ProbeTools } from './probe/run-probe.ts';
+import type { ProbeDependencies } from './probe/run-probe.ts';
 import type { ContainerRuntime, PodSandbox } from './runtime/runtime.ts';
 import { VolumeError } from './volume/volume-error.ts';
 import type { VolumeManager } from './volume/volume-manager.ts';
@@ -37,7 +37,7 @@ export interface PodRunnerOptions {
   readonly hostIP: string;
   readonly allocatable: Readonly<Record<string, string>>;
   readonly userAgent: string;
-  readonly agentAddress?: ProbeTools['agentAddress'];
+  readonly agentAddress?: ProbeDependencies['agentAddress'];
   readonly guardPod?: ((pod: Pod, address: string) => Promise<void> | undefined) | undefined;
   readonly maxRestartDelayMs?: number | undefined;
   readonly dns: DnsContext;
@@ -149,7 +149,7 @@ export class PodRunner {
     await directories.remove(uidOf(pod));
   }
 
-  #facts(pod: Pod): PodFacts {
+  #facts(pod: Pod): DownwardApiValues {
     const { hostIP, allocatable } = this.#options;
     return { podIP: this.#sandbox(pod)?.ip ?? '', hostIP, allocatable };
   }

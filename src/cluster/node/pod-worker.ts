@@ -12,7 +12,7 @@ import { decidePod, type PodView } from './plan/decide-pod.ts';
 import type { PodAdmission } from './plan/grant-pod.ts';
 import { EVICTED, evictionOf } from './plan/storage-limits.ts';
 import { podLogName } from './plan/pod-snapshot.ts';
-import type { PodVerdict } from './plan/pod-snapshot.ts';
+import type { PodFailure } from './plan/pod-snapshot.ts';
 import { earliest } from './plan/pod-actions.ts';
 import type { ContainerWait } from './plan/pod-actions.ts';
 import type { PodEvents } from './pod-events.ts';
@@ -36,9 +36,9 @@ export interface PodWorkerOptions extends Omit<PodRunnerOptions, 'poke' | 'repor
    * Decides whether the pod may run on this node. Called once, before any of its containers has
    * run.
    */
-  readonly admit: (pod: Pod) => PodVerdict | undefined;
+  readonly admit: (pod: Pod) => PodFailure | undefined;
   /** Decides whether a running pod may be resized to the resources that it now requests. */
-  readonly admitResize: (pod: Pod) => PodVerdict | undefined;
+  readonly admitResize: (pod: Pod) => PodFailure | undefined;
   /** Checks that the pod still exists in the API. Called once, before anything of it runs. */
   exists(pod: Pod): Promise<boolean>;
   /** False while an earlier pod of the same name is still terminating. */
@@ -88,7 +88,7 @@ export class PodWorker {
   }
 
   /** Recovers an eviction or shutdown from before a kubelet restart. */
-  #earlierVerdict(pod: Pod): PodVerdict | undefined {
+  #earlierVerdict(pod: Pod): PodFailure | undefined {
     if (pod.status?.reason === EVICTED) return evictionOf(pod.status);
     // A pod that is marked as shut down but still runs is not failed: the server was killed before
     // it could stop the pod.
@@ -130,7 +130,7 @@ export class PodWorker {
     this.poke();
   }
 
-  evict(verdict: PodVerdict): void {
+  evict(verdict: PodFailure): void {
     this.#grant = { ...this.#grant, verdict: this.#grant.verdict ?? verdict };
     this.#options.events.warning(this.#pod, verdict.reason, verdict.message);
     this.poke();

@@ -15,7 +15,7 @@ import { createNodeAgent } from './kubelet.ts';
 import type { NodeAgent } from './kubelet.ts';
 import type { LogOptions } from '../../core/base/node-connection.ts';
 import { createProcessRuntime } from './runtime/process/process-runtime.ts';
-import { NODE_NAME, isTrue, testContainer, testPod } from './testing/agent-harness.ts';
+import { NODE_NAME, isPodConditionTrue, testContainer, testPod } from './testing/agent-harness.ts';
 
 const clock = systemClock;
 const random = systemRandom;
@@ -96,7 +96,7 @@ async function run(pod: Pod): Promise<Pod> {
   const name = pod.metadata.name ?? '';
   return until(`${name} ready`, () => {
     const now = podNow(name);
-    return now !== undefined && isTrue(now, 'Ready') ? now : undefined;
+    return now !== undefined && isPodConditionTrue(now, 'Ready') ? now : undefined;
   });
 }
 

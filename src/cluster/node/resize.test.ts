@@ -2,7 +2,12 @@
 import { afterEach, expect, test } from 'vitest';
 import type { Container, Pod } from '../../core/api/generated/types.ts';
 import { pods } from '../../core/api/resources.ts';
-import { AgentHarness, isTrue, testContainer, testPod } from './testing/agent-harness.ts';
+import {
+  AgentHarness,
+  isPodConditionTrue,
+  testContainer,
+  testPod,
+} from './testing/agent-harness.ts';
 
 let harness: AgentHarness;
 
@@ -19,7 +24,7 @@ const condition = (pod: Pod, wanted: string) =>
 async function startPod(name: string, more: Partial<Container> = {}): Promise<Pod> {
   const containers = [testContainer('main', { resources: cpu('1'), ...more })];
   await harness.client.resource(pods).create(testPod(name, { containers }));
-  return harness.untilPod(name, 'ready', (one) => isTrue(one, 'Ready'));
+  return harness.untilPod(name, 'ready', (one) => isPodConditionTrue(one, 'Ready'));
 }
 
 async function resize(name: string, text: string): Promise<void> {
@@ -44,7 +49,7 @@ test('API-706: the resources of a running container are resized in place', async
   expect(harness.runtime.container('main').config.limits).toMatchObject({ cpuMillis: 2000 });
   expect(status(after)).toMatchObject({ restartCount: 0, allocatedResources: { cpu: '2' } });
   expect(status(after)?.containerID).toBe(status(before)?.containerID);
-  await harness.untilPod('web-0', 'done', (one) => !isTrue(one, 'PodResizeInProgress'));
+  await harness.untilPod('web-0', 'done', (one) => !isPodConditionTrue(one, 'PodResizeInProgress'));
 });
 
 test('API-706: a container is restarted if its resizePolicy requires it', async () => {

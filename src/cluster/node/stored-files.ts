@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { listFiles, type FileInspector, type Listing } from './list-files.ts';
+import { listFiles, type FileInspector, type FileListing } from './list-files.ts';
 
 /** The most files to list. The response is then about 150 MB, and it must fit in one string. */
 const STORED_FILES_MAX = 1_000_000;
@@ -29,7 +29,7 @@ async function withFile<T>(file: string, use: (handle: FileHandle) => Promise<T>
 export type VolumeLister = (
   source: string,
   place: { readonly at: string; readonly hidden: ReadonlySet<string> },
-) => Promise<Listing>;
+) => Promise<FileListing>;
 
 /**
  * Returns a function that lists the volumes of one pod. A mount that several containers share is
@@ -37,7 +37,7 @@ export type VolumeLister = (
  */
 export function storedFileLister(): VolumeLister {
   const inspect = sqliteCopier();
-  const listings = new Map<string, Listing>();
+  const listings = new Map<string, FileListing>();
   return async (source, { at, hidden }) => {
     const key = [source, at, ...[...hidden].filter((path) => path.startsWith(at))].join('\0');
     const known = listings.get(key);

@@ -4,7 +4,7 @@ import { ManualClock } from '../../core/base/manual-clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { podConfig, shellContainer } from './runtime/testing/runtime-test-kit.ts';
 import { FakeRuntime } from './testing/fake-runtime.ts';
-import { bytesOf, UsageMeter } from './usage-meter.ts';
+import { fileSystemUsageOf, UsageMeter } from './usage-meter.ts';
 
 const SECOND_NS = 1_000_000_000;
 
@@ -114,7 +114,7 @@ test.each([
     { usedBytes: 100 * 4096, availableBytes: 0 },
   ],
 ])('used and available bytes are computed for a file system with %j', (free, bytes) => {
-  expect(bytesOf({ bsize: 4096, blocks: 100, ...free })).toEqual({
+  expect(fileSystemUsageOf({ bsize: 4096, blocks: 100, ...free })).toEqual({
     capacityBytes: 100 * 4096,
     ...bytes,
   });

@@ -121,7 +121,7 @@ export class UsageMeter {
       const stats = await statfs(path).catch(() => undefined);
       if (!stats) continue; // unmounted meanwhile
       const { files: inodes, ffree: inodesFree } = stats;
-      found.push({ name, claim, ...bytesOf(stats), inodes, inodesFree });
+      found.push({ name, claim, ...fileSystemUsageOf(stats), inodes, inodesFree });
     }
     return found;
   }
@@ -199,7 +199,7 @@ function machineCpuNanoseconds(): number {
  * A file system's capacity and usage. A full xfs that has just grown has negative free space, which
  * the kernel reports as a number near 2^64.
  */
-export function bytesOf({
+export function fileSystemUsageOf({
   bsize,
   blocks,
   bfree,

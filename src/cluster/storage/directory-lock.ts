@@ -28,7 +28,7 @@ interface Owner {
  * Identifies processes, so that a lock's owner is not confused with a later process that reuses its
  * PID.
  */
-export interface Identities {
+export interface ProcessIdentities {
   own(): string;
   isAlive(pid: number, identity: string): boolean;
 }
@@ -39,10 +39,10 @@ export interface LockOptions {
    * Identifies processes on systems without /proc, where the lock could otherwise compare only
    * PIDs.
    */
-  readonly identities?: Identities | undefined;
+  readonly identities?: ProcessIdentities | undefined;
 }
 
-const BY_PROC: Identities = {
+const BY_PROC: ProcessIdentities = {
   own: () => processIdentity(process.pid) ?? '',
   isAlive: (pid, identity) => isRunning(pid) && (processIdentity(pid) ?? identity) === identity,
 };
@@ -83,7 +83,7 @@ function tryLock(
     claim,
     isTakenOver,
     identities,
-  }: { claim: string; isTakenOver: boolean; identities: Identities },
+  }: { claim: string; isTakenOver: boolean; identities: ProcessIdentities },
 ): DirectoryLock | undefined {
   const highest = highestGeneration(directory);
   const last = join(directory, `lock.${highest}`);

@@ -1,7 +1,7 @@
 // The durable store: a directory with a log. See revisioned-store.ts for what a store does,
 // log-engine.ts for how it is kept.
 import type { Logger } from '../../core/base/logger.ts';
-import type { Identities } from './directory-lock.ts';
+import type { ProcessIdentities } from './directory-lock.ts';
 import { createLogEngine } from './log-engine.ts';
 import { RevisionedStore } from './revisioned-store.ts';
 import type { Store } from './store.ts';
@@ -19,7 +19,7 @@ export interface DiskStoreOptions {
   /** True if the previous owner may still be alive, and could resume in the middle of a write. */
   isTakenOver?: boolean;
   /** Identifies the processes that lock the directory. Default: through /proc. */
-  identities?: Identities | undefined;
+  identities?: ProcessIdentities | undefined;
 }
 
 /** A store whose acknowledged writes survive the end of the process and of the machine. */

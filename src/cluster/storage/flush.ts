@@ -24,7 +24,10 @@ export const flushWritten = WRITES_THROUGH ? undefined : promisify(fdatasync);
  * Makes a file's directory entry durable. With `withFolder`, also makes the entry of its newly
  * created parent directory durable.
  */
-export async function flushName(path: string, { withFolder = false } = {}): Promise<void> {
+export async function flushDirectoryEntry(
+  path: string,
+  { withFolder = false } = {},
+): Promise<void> {
   // Windows cannot flush a folder. Flushing the file also flushes the NTFS journal, in order.
   if (process.platform === 'win32') return await flushFile(path);
   const folders = withFolder ? [dirname(path), dirname(dirname(path))] : [dirname(path)];

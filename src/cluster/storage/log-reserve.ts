@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { open, rename, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { flushName } from './flush.ts';
+import { flushDirectoryEntry } from './flush.ts';
 
 /** Zeros are written in chunks of this size, so that other I/O can run in between. */
 const PIECE_BYTES = 1024 * 1024;
@@ -83,7 +83,7 @@ export class LogReserve {
       this.#beforeWrite();
       await rename(join(this.#directory, name), path);
       this.#spares.pop();
-      await flushName(path);
+      await flushDirectoryEntry(path);
     });
   }
 
@@ -147,7 +147,7 @@ export class LogReserve {
       this.#beforeWrite();
       const name = this.#freeName();
       await rename(staging, join(this.#directory, name));
-      await flushName(join(this.#directory, name));
+      await flushDirectoryEntry(join(this.#directory, name));
       this.#spares.push(name);
       await this.#look();
     } catch (error) {

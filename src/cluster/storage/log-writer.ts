@@ -5,7 +5,7 @@ import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
 import { present } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
-import { DURABLE_FLAGS, flushFile, flushName, flushWritten } from './flush.ts';
+import { DURABLE_FLAGS, flushFile, flushDirectoryEntry, flushWritten } from './flush.ts';
 import type { LiveRecords, Segment } from './kept-records.ts';
 import {
   encodeSegmentHeader,
@@ -109,7 +109,7 @@ export class LogWriter {
     const pathOf = ({ number }: Segment) => segmentPath(this.#options.directory, number);
     const written = this.#segments.findLast(({ end }) => end > 0);
     await Promise.all([
-      flushName(pathOf(this.#segment)),
+      flushDirectoryEntry(pathOf(this.#segment)),
       flushWritten && written && flushFile(pathOf(written)),
     ]);
   }

@@ -13,7 +13,7 @@ import { readLog, segmentNumbers, segmentPath, type LogState } from './read-log.
 import { EMPTY_HEAD } from './store-engine.ts';
 import type { StoreContents, StoreHead } from './store-engine.ts';
 import { StoreCorruptError } from './store-errors.ts';
-import { flushName } from './flush.ts';
+import { flushDirectoryEntry } from './flush.ts';
 
 /**
  * The text that overwrites the data file of format 1 after a migration. Without that file, releases
@@ -137,7 +137,7 @@ async function replaceFile(
   } finally {
     await rm(staging, { force: true });
   }
-  await flushName(path, { withFolder: true });
+  await flushDirectoryEntry(path, { withFolder: true });
 }
 
 /** Deletes the obsolete segments and unfinished files that a crash has left. */

@@ -4,7 +4,7 @@ import { createMemoryEngine } from './memory-store.ts';
 import { RevisionedStore } from './revisioned-store.ts';
 import { EMPTY_HEAD } from './store-engine.ts';
 import type { CommitGroup, StoreContents, StoreEngine, StoreRecord } from './store-engine.ts';
-import { recordingSink, text } from './testing/recording-sink.ts';
+import { recordingSink, textEncoder } from './testing/recording-sink.ts';
 
 const refused = { name: 'StoreWriteError', code: 'ORD_STORE_WRITE' };
 
@@ -45,7 +45,7 @@ async function open(historyLimit = 100) {
 describe('settled', () => {
   test('settled(key) waits for the pending write of that key, and not for writes of other keys', async () => {
     const { store, nextOrder } = await open();
-    const write = store.put('/a', text('a'));
+    const write = store.put('/a', textEncoder('a'));
     let isSettled = false;
     const settled = store.settled('/a').then(() => (isSettled = true));
     await store.settled('/b');
@@ -59,7 +59,7 @@ describe('settled', () => {
 
   test('settled(key) resolves even if the pending write fails', async () => {
     const { store, nextOrder } = await open();
-    const write = expect(store.put('/a', text('a'))).rejects.toMatchObject(refused);
+    const write = expect(store.put('/a', textEncoder('a'))).rejects.toMatchObject(refused);
     const settled = store.settled('/a');
     (await nextOrder()).refuse(new Error('disk full'));
     await Promise.all([write, settled]);
@@ -70,9 +70,9 @@ describe('settled', () => {
 describe('group commit', () => {
   test('writes of one event loop turn share a commit, and writes during that commit form the next one', async () => {
     const { store, nextOrder, sizes } = await open();
-    const first = [1, 2, 3].map((number) => store.put(`/${number}`, text('a')));
+    const first = [1, 2, 3].map((number) => store.put(`/${number}`, textEncoder('a')));
     const order = await nextOrder();
-    const second = [1, 2].map((number) => store.put(`/${number}`, text('b')));
+    const second = [1, 2].map((number) => store.put(`/${number}`, textEncoder('b')));
     expect(sizes).toEqual([3]);
     order.commit();
     await Promise.all(first);
@@ -88,7 +88,7 @@ describe('group commit', () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
-    const writing = store.put('/a', text('1'));
+    const writing = store.put('/a', textEncoder('1'));
     const order = await nextOrder();
     expect([store.revision, store.count(''), sink.groups]).toEqual([0, 0, []]);
     store.check();
@@ -103,13 +103,13 @@ describe('an engine that refuses', () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
-    const kept = store.put('/a', text('kept'));
+    const kept = store.put('/a', textEncoder('kept'));
     (await nextOrder()).commit();
     await kept;
 
-    const lost = [store.put('/a', text('lost')), store.put('/b', text('lost'))];
+    const lost = [store.put('/a', textEncoder('lost')), store.put('/b', textEncoder('lost'))];
     const order = await nextOrder();
-    lost.push(store.delete('/a', text('lost'), { ifRevision: 2 }));
+    lost.push(store.delete('/a', textEncoder('lost'), { ifRevision: 2 }));
     const compacting = store.compact(1);
     order.refuse(new Error('disk full'));
     for (const write of lost) await expect(write).rejects.toMatchObject(refused);
@@ -128,10 +128,10 @@ describe('an engine that refuses', () => {
     const { store, nextOrder } = await open();
     const sink = recordingSink();
     store.watch('', 0, sink);
-    const lost = store.put('/a', text('lost'), { ifRevision: 0 });
+    const lost = store.put('/a', textEncoder('lost'), { ifRevision: 0 });
     (await nextOrder()).refuse(new Error('disk full'));
     await expect(lost).rejects.toMatchObject(refused);
-    const kept = store.put('/a', text('kept'), { ifRevision: 0 });
+    const kept = store.put('/a', textEncoder('kept'), { ifRevision: 0 });
     (await nextOrder()).commit();
     expect(await kept).toMatchObject({ revision: 2, createRevision: 2 });
     expect(sink.groups).toEqual([['put /a@2 kept']]);
@@ -141,11 +141,11 @@ describe('an engine that refuses', () => {
   test('does not lose its history to a compaction that failed', async () => {
     const { store, nextOrder } = await open(1);
     for (const value of ['1', '2']) {
-      const writing = store.put('/a', text(value));
+      const writing = store.put('/a', textEncoder(value));
       (await nextOrder()).commit();
       await writing;
     }
-    const lost = store.put('/a', text('3'));
+    const lost = store.put('/a', textEncoder('3'));
     (await nextOrder()).refuse(new Error('disk full'));
     await expect(lost).rejects.toMatchObject(refused);
     expect(store.compactedRevision).toBe(1);
@@ -154,7 +154,7 @@ describe('an engine that refuses', () => {
 
   test('does not keep stop() from ending', async () => {
     const { store, nextOrder } = await open();
-    const lost = expect(store.put('/a', text('1'))).rejects.toMatchObject(refused);
+    const lost = expect(store.put('/a', textEncoder('1'))).rejects.toMatchObject(refused);
     const stopping = store.stop();
     (await nextOrder()).refuse(new Error('disk full'));
     await Promise.all([lost, stopping]);
@@ -188,8 +188,8 @@ describe('an engine that has no space for history', () => {
     for (let step = 0; step < 120; step++) {
       engine.isShort = step % 30 >= 15;
       const key = `/${step % 4}`;
-      if (step % 7 === 0 && store.get(key)) await store.delete(key, text('gone'));
-      else await store.put(key, text(`${step}`));
+      if (step % 7 === 0 && store.get(key)) await store.delete(key, textEncoder('gone'));
+      else await store.put(key, textEncoder(`${step}`));
       store.check();
       if (engine.isShort) expect(kept.size).toBe(store.count(''));
     }
@@ -211,7 +211,7 @@ describe('check()', () => {
   async function openWith(read: () => StoreContents): Promise<RevisionedStore> {
     const store = new RevisionedStore({ engine: { ...createMemoryEngine(), read } });
     await store.start();
-    await store.put('/a', text('1'));
+    await store.put('/a', textEncoder('1'));
     return store;
   }
 

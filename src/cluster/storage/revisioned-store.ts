@@ -14,7 +14,7 @@ import type { PlannedCommit } from './plan-commit.ts';
 import { planCommit } from './plan-commit.ts';
 import { replay } from './replay.ts';
 import type {
-  Encode,
+  ValueEncoder,
   ListOptions,
   ListResult,
   Store,
@@ -62,7 +62,7 @@ type Item = Write | Compaction;
 interface WriteRequest {
   type: StoreEvent['type'];
   key: string;
-  encode: Encode;
+  encode: ValueEncoder;
   condition: WriteCondition;
 }
 
@@ -148,11 +148,11 @@ export class RevisionedStore implements Store {
     return this.#index.range({ prefix, limit: 0 }).total;
   }
 
-  put(key: string, encode: Encode, condition: WriteCondition = {}): Promise<StoredEntry> {
+  put(key: string, encode: ValueEncoder, condition: WriteCondition = {}): Promise<StoredEntry> {
     return this.#write({ type: 'put', key, encode, condition });
   }
 
-  delete(key: string, encode: Encode, condition: WriteCondition = {}): Promise<StoredEntry> {
+  delete(key: string, encode: ValueEncoder, condition: WriteCondition = {}): Promise<StoredEntry> {
     return this.#write({ type: 'delete', key, encode, condition });
   }
 

@@ -29,7 +29,7 @@ export interface StoreEvent {
  * own version). The bytes belong to the store afterwards: they must not be changed. If it throws,
  * the write is not made and rejects with that error.
  */
-export type Encode = (revision: number) => Buffer;
+export type ValueEncoder = (revision: number) => Buffer;
 
 export interface WriteCondition {
   /**
@@ -111,13 +111,13 @@ export interface Store extends Runnable {
    * RevisionMismatchError, or with StoreWriteError if the disk refused the write. In that case
    * nothing was written, including any later writes that were pending at that moment.
    */
-  put(key: string, encode: Encode, condition?: WriteCondition): Promise<StoredEntry>;
+  put(key: string, encode: ValueEncoder, condition?: WriteCondition): Promise<StoredEntry>;
   /**
    * Deletes a key, and resolves with its tombstone. `encode` builds the tombstone's value, which
    * watchers receive. Rejects as `put` does, and with KeyNotFoundError if the key does not exist,
    * whatever the condition.
    */
-  delete(key: string, encode: Encode, condition?: WriteCondition): Promise<StoredEntry>;
+  delete(key: string, encode: ValueEncoder, condition?: WriteCondition): Promise<StoredEntry>;
 
   /**
    * Events of keys under `prefix` with a revision greater than `afterRevision`.

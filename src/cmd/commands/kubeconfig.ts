@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import {
-  addressedKubeconfig,
+  kubeconfigWithServerAddress,
   isAddress,
 } from '../../cluster/host/container/addressed-kubeconfig.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
@@ -30,7 +30,7 @@ export function kubeconfigCommand(): Command {
     )
     .action(({ server, ...place }: ClusterLocationOptions & { server?: string }) => {
       const own = readKubeconfig(resolveClusterLocation(place).dataDir);
-      const text = server === undefined ? own : addressedKubeconfig(own, server);
+      const text = server === undefined ? own : kubeconfigWithServerAddress(own, server);
       process.stdout.write(text, () => process.exit());
     });
 }

@@ -1,6 +1,6 @@
 // Declares the arguments and options of `ordinal ls`.
 import { Command } from 'commander';
-import type { Cluster } from '../../cluster/host/lifecycle/list-clusters.ts';
+import type { ListedCluster } from '../../cluster/host/lifecycle/list-clusters.ts';
 import { outputOption } from '../options.ts';
 import { textTable } from '../text-table.ts';
 
@@ -17,7 +17,7 @@ export function lsCommand(): Command {
     });
 }
 
-function table(clusters: readonly Cluster[]): string {
+function table(clusters: readonly ListedCluster[]): string {
   return textTable([
     ['NAME', 'STATE', 'SERVER', 'NODES', 'DATA'],
     ...clusters.map(({ name, state, server = '-', nodes = '-', dataDir }) => {

@@ -9,13 +9,13 @@ import {
 import type { StoredImage } from '../../cluster/node/image/store/image-records.ts';
 import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { openPresentImages } from '../../cluster/host/image/place-images.ts';
+import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
 import { textTable } from '../text-table.ts';
 
 const ID_LENGTH = 12;
 
 export async function listImages(dataDir: string, output: 'text' | 'json'): Promise<void> {
-  const present = await openPresentImages(dataDirectory(dataDir));
+  const present = await openExistingImageStore(dataDirectory(dataDir));
   const images = present?.store.list() ?? [];
   const users: Users = present?.store.users() ?? new Map();
   const sorted = images.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));

@@ -1,7 +1,11 @@
 // `ordinal image load`: imports images from archives and folders, or from the local Docker or
 // Podman.
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { canonicalName, loadSource, type Loaded } from '../../cluster/host/image/load-source.ts';
+import {
+  canonicalName,
+  loadImagesFromSource,
+  type ImageLoadResult,
+} from '../../cluster/host/image/load-source.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { printFirstLine } from '../first-line.ts';
@@ -24,7 +28,8 @@ export async function loadImages({ dataDir, sources, tag }: LoadImagesOptions): 
     const { store } = await openImages(dataDirectory(dataDir));
     for (const source of sources) {
       printFirstLine(`loading ${source === '-' ? 'standard input' : source}`);
-      for (const image of await loadSource(store, source, { signal, name })) report(image);
+      for (const image of await loadImagesFromSource(store, source, { signal, name }))
+        report(image);
     }
     // Removes the previous build, whose name has moved to the new image.
     await store.collectGarbage({ youngMs: YOUNG_MS });
@@ -35,7 +40,7 @@ export async function loadImages({ dataDir, sources, tag }: LoadImagesOptions): 
 /** Recent images are kept, because a container may be being created from one. */
 const YOUNG_MS = 120_000;
 
-function report({ image, names, isOld }: Loaded): void {
+function report({ image, names, isOld }: ImageLoadResult): void {
   const about = `${shortId(image)}, ${formatBytes(image.sizeBytes)}`;
   const known = names.map((name) => familiarReference(parseImageReference(name)));
   const what = known.join(', ') || 'an image without a name';

@@ -7,14 +7,14 @@ import type { StoredImage } from '../../cluster/node/image/store/image-records.t
 import type { ImageUser } from '../../cluster/node/runtime/images-in-use.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { findImage } from './image-list.ts';
-import { openPresentImages } from '../../cluster/host/image/place-images.ts';
+import { openExistingImageStore } from '../../cluster/host/image/place-images.ts';
 import { sharedImages } from '../../cluster/host/image/share-images.ts';
 import { prunePushed } from '../../cluster/host/registry/prune-pushed.ts';
 import { PushedImages } from '../../cluster/host/registry/pushed-images.ts';
 
 /** Removes all named images, or none of them. */
 export async function removeImages(dataDir: string, names: readonly string[]): Promise<void> {
-  const store = (await openPresentImages(dataDirectory(dataDir)))?.store;
+  const store = (await openExistingImageStore(dataDirectory(dataDir)))?.store;
   const images = store?.list() ?? [];
   const users = store?.users();
   const references = names.map((name) => {
@@ -49,7 +49,7 @@ export function podThatNeedsImage(
 /** With `all`, also removes unused images that have names. */
 export async function pruneImages(dataDir: string, all: boolean): Promise<void> {
   const directory = dataDirectory(dataDir);
-  const present = await openPresentImages(directory);
+  const present = await openExistingImageStore(directory);
   if (!present) return void process.stdout.write('no images found\n');
   // -1 includes images that were used in this very millisecond.
   const garbage = all ? { unusedMs: -1 } : {};

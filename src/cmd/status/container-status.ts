@@ -4,9 +4,9 @@ import { OrdinalError } from '../../core/base/errors.ts';
 import type { ContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { inspectContainer } from '../../cluster/host/container/container-state.ts';
 import {
-  type Counts,
-  innerStatus,
-  type InnerStatus,
+  type ClusterObjectCounts,
+  readStatusInContainer,
+  type StatusInContainer,
 } from '../../cluster/host/container/inner-status.ts';
 import {
   readForwardedPorts,
@@ -53,16 +53,16 @@ export async function statusInContainer(
     `ports       ${carried ? portsText(carried) : `are not forwarded to this machine; to retry, run: ${up}`}`,
     ...(record.registryPort ? [`registry    localhost:${record.registryPort}`] : []),
     `runtime     ${inner.runtime}`,
-    ...countLines(inner as Counts, directory),
+    ...countLines(inner as ClusterObjectCounts, directory),
   );
   return 0;
 }
 
-async function look(record: ContainerRecord): Promise<{ inner?: InnerStatus; why: string }> {
+async function look(record: ContainerRecord): Promise<{ inner?: StatusInContainer; why: string }> {
   try {
     const { engine, status } = await inspectContainer(record);
     if (status !== 'running') return { why: `its container is ${status}` };
-    return { inner: await innerStatus(engine, record), why: 'its server is down' };
+    return { inner: await readStatusInContainer(engine, record), why: 'its server is down' };
   } catch (error) {
     if (error instanceof OrdinalError && error.code === 'ORD_NO_ENGINE')
       return { why: error.message };

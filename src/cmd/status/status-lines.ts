@@ -1,13 +1,13 @@
 // The lines that `ordinal status` prints about a cluster's objects, whether or not it runs in a
 // container.
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import type { Counts } from '../../cluster/host/container/inner-status.ts';
+import type { ClusterObjectCounts } from '../../cluster/host/container/inner-status.ts';
 import type { ListedLink } from '../../cluster/multicluster/link/list-links.ts';
 import { isInContainer } from '../../cluster/host/container/container-record.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { ordinalCommand } from '../../core/shell/printed-commands.ts';
 
-export function countLines(counts: Counts, directory: DataDirectory): string[] {
+export function countLines(counts: ClusterObjectCounts, directory: DataDirectory): string[] {
   return [
     `nodes       ${counts.nodes}`,
     ...(counts.nodes === 0 ? [] : [`volumes     ${sizeText(counts.volumeSizes, directory)}`]),

@@ -7,7 +7,7 @@ import { silentLogger } from '../../core/base/logger.ts';
 import { createClient } from '../../core/client/create-client.ts';
 import { createHttpTransport } from '../../core/client/connection/http-transport.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
-import { findBroken, formatTarget } from '../../cluster/faults/inject-faults.ts';
+import { findObjectsWithFaults, formatTarget } from '../../cluster/faults/inject-faults.ts';
 import { listLinks } from '../../cluster/multicluster/link/list-links.ts';
 import { readContainerRecord } from '../../cluster/host/container/container-record.ts';
 import { dataDirectory, type DataDirectory } from '../../cluster/host/directory/data-directory.ts';
@@ -16,7 +16,7 @@ import { isRemoteOwner } from '../../cluster/host/directory/owner-record.ts';
 import { statusInContainer } from './container-status.ts';
 import { countLines } from './status-lines.ts';
 import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
-import { httpLine, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
+import { formatHttpStatus, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { sudoCommand } from '../../cluster/host/lifecycle/root-cluster.ts';
 import {
@@ -66,7 +66,7 @@ export async function status({ dataDir, output }: StatusOptions): Promise<number
     `server      ${record.server} (pid ${record.process.pid}, version ${record.version})`,
     `kubeconfig  ${record.kubeconfig}`,
     `dns         127.0.0.1:${record.dnsPort}`,
-    ...(http ? [httpLine(http)] : []),
+    ...(http ? [formatHttpStatus(http)] : []),
     ...(record.registryPort ? [`registry    localhost:${record.registryPort}`] : []),
     ...(socksPort === 0 ? [] : [`socks       127.0.0.1:${socksPort}`]),
     `data        ${record.ofRoot?.dataDir ?? directory.root}`,
@@ -127,7 +127,7 @@ async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord)
     client.resource(nodes).list(),
     client.resource(pods).list(),
     client.resource(statefulSets).list(),
-    findBroken(client),
+    findObjectsWithFaults(client),
     listLinks(client),
   ]);
   const broken = found.map(({ target }) => formatTarget(target));

@@ -1,10 +1,10 @@
 // The ready message of `up`: for people, or as JSON for programs.
-import type { Announcement } from '../../cluster/host/lifecycle/announcement.ts';
+import type { ReadyAnnouncement } from '../../cluster/host/lifecycle/announcement.ts';
 import { ordinalCommand, shell } from '../../core/shell/printed-commands.ts';
 import { isInPath } from '../../core/shell/is-in-path.ts';
 import { WITHOUT_KUBECTL } from '../without-kubectl.ts';
 
-export function announce(announcement: Announcement): void {
+export function announce(announcement: ReadyAnnouncement): void {
   const { ready, directory, context, output, isOld } = announcement;
   const { server, pid, dnsPort, runtime, nodes, engine, container } = ready;
   // The printed kubeconfig must select this server, even if the requested file has another current
@@ -31,7 +31,7 @@ export function announce(announcement: Announcement): void {
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-function describeNodes({ ready }: Announcement): string {
+function describeNodes({ ready }: ReadyAnnouncement): string {
   const { dnsPort, runtime, nodes, engine, container } = ready;
   const count = nodes === 0 ? 'without nodes' : `${nodes} node${nodes > 1 ? 's' : ''} (${runtime})`;
   return `${count}, ${container ? `in ${engine} as ${container}` : `DNS at 127.0.0.1:${dnsPort}`}`;
@@ -41,7 +41,7 @@ function describeNodes({ ready }: Announcement): string {
  * The lines that explain how to reach the cluster. `setKubeconfig` is always printed, because
  * scripts look for it.
  */
-function describeAccess({ context }: Announcement, setKubeconfig: string): string[] {
+function describeAccess({ context }: ReadyAnnouncement, setKubeconfig: string): string[] {
   const hasKubectl = isInPath('kubectl');
   const missing = hasKubectl ? [] : WITHOUT_KUBECTL.map((line) => `  ${line}`);
   if (!context) return [...missing, `Next: ${setKubeconfig}`];

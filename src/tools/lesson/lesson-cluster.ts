@@ -6,7 +6,7 @@ import { systemClock } from '../../core/base/clock.ts';
 import { silentLogger } from '../../core/base/logger.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { loadKubeconfig } from '../../core/client/connection/kubeconfig.ts';
-import { breakTargets, healTarget, targetsOf } from '../../cluster/faults/inject-faults.ts';
+import { injectFaults, healTarget, targetsOf } from '../../cluster/faults/inject-faults.ts';
 import { startTemporaryCluster } from '../../cluster/host/lifecycle/tied-cluster.ts';
 import { startLesson, type Lesson } from './lesson.ts';
 import { MANIFESTS } from './manifests.ts';
@@ -37,7 +37,7 @@ export async function startLessonCluster(runtime: string): Promise<RunningLesson
     const cluster: LessonCluster = {
       client,
       connection: loadKubeconfig({ path: kubeconfigPath }),
-      turnOff: (node) => breakTargets(client, targets(node), ['stop']),
+      turnOff: (node) => injectFaults(client, targets(node), ['stop']),
       async heal(node) {
         for (const target of targets(node)) await healTarget(client, target);
       },

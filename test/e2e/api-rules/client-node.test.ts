@@ -19,14 +19,14 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeConnection } from '../../../src/core/base/node-connection.ts';
 import {
-  startEdgeServer,
-  type EdgeServer,
+  startTestHttpsServer,
+  type TestHttpsServer,
 } from '../../../src/cluster/apiserver/testing/edge-server.ts';
 import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 
 const namespace = 'default';
 let api: TestApi;
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let config: KubeConfig;
 
 const absent = () => Promise.reject(new Error('not asked here'));
@@ -53,7 +53,7 @@ const node: NodeConnection = {
 
 beforeAll(async () => {
   api = await createTestApi({ dialNode: () => node });
-  edge = await startEdgeServer(api.handler);
+  edge = await startTestHttpsServer(api.handler);
   const { certificates, port } = edge;
   const caData = Buffer.from(certificates.ca).toString('base64');
   config = new KubeConfig();

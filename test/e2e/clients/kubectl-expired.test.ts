@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApiHandler } from '../../../src/cluster/apiserver/api-request.ts';
 import {
-  startEdgeServer,
-  type EdgeServer,
+  startTestHttpsServer,
+  type TestHttpsServer,
 } from '../../../src/cluster/apiserver/testing/edge-server.ts';
 import { createTestApi, type TestApi } from '../../../src/cluster/apiserver/testing/test-api.ts';
 import { createMemoryStore } from '../../../src/cluster/storage/memory-store.ts';
@@ -23,7 +23,7 @@ const kubectls = [kubectlPath, ...chosen].filter((path) => path !== undefined);
 
 describeWithKubectl('kubectl and what is gone', () => {
   let api: TestApi;
-  let edge: EdgeServer;
+  let edge: TestHttpsServer;
   let flags: string[];
   const home = mkdtempSync(join(tmpdir(), 'ordinal-expired-'));
   /** What the next requests of each kind meet: their revision is forgotten first. */
@@ -53,7 +53,7 @@ describeWithKubectl('kubectl and what is gone', () => {
     for (const name of ['a', 'b', 'c']) {
       await api.ok(`POST ${CONFIG_MAPS}`, { metadata: { name, labels: { seen: 'yes' } } });
     }
-    edge = await startEdgeServer(handler);
+    edge = await startTestHttpsServer(handler);
     const ca = join(home, 'ca.crt');
     writeFileSync(ca, edge.certificates.ca);
     const server = `https://127.0.0.1:${edge.port}`;

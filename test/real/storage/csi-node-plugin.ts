@@ -12,7 +12,12 @@ import {
   NOTIFY_REGISTRATION_STATUS,
 } from '../../../src/cluster/node/csi/csi-messages.ts';
 import { handler, serveGrpc } from '../../../src/cluster/node/csi/testing/grpc-server.ts';
-import { integer, message, parts, text } from '../../../src/cluster/node/grpc/message-codec.ts';
+import {
+  protoIntegerField,
+  message,
+  repeatedMessageField,
+  protoStringField,
+} from '../../../src/cluster/node/grpc/message-codec.ts';
 import { CLOUD_DRIVER, Disks, EXCLUSIVE_DRIVER, ONE_MODE_DRIVER } from './disks.ts';
 
 const [directory = '', nodeId = '', which] = process.argv.slice(2);
@@ -20,11 +25,16 @@ const disks = new Disks(directory);
 
 const GET_VOLUME_STATS_CAPABILITY = 2;
 const UNIT = { bytes: 1, inodes: 2 };
-const usage = { available: integer(1), total: integer(2), used: integer(3), unit: integer(4) };
+const usage = {
+  available: protoIntegerField(1),
+  total: protoIntegerField(2),
+  used: protoIntegerField(3),
+  unit: protoIntegerField(4),
+};
 const NODE_GET_VOLUME_STATS = {
   path: '/csi.v1.Node/NodeGetVolumeStats',
-  request: message({ volumeId: text(1), volumePath: text(2) }),
-  reply: message({ usage: parts(1, message(usage)) }),
+  request: message({ volumeId: protoStringField(1), volumePath: protoStringField(2) }),
+  reply: message({ usage: repeatedMessageField(1, message(usage)) }),
 };
 
 const isMounted = (path: string) => spawnSync('mountpoint', ['-q', path]).status === 0;

@@ -93,7 +93,10 @@ export function asSubresourceRequest<T extends KubernetesObject>(
 }
 
 /** Builds a 403 error that names the request's object. */
-export function refuse({ target, object }: AdmissionRequest, why: string): StatusError {
+export function admissionForbiddenError(
+  { target, object }: AdmissionRequest,
+  why: string,
+): StatusError {
   const { name = '', generateName = '' } = object.metadata;
   return forbidden(target.resource, name || generateName || 'Unknown', why);
 }

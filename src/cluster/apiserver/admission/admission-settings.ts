@@ -7,7 +7,7 @@ export const OPTIONAL_PLUGINS = [
 ] as const;
 
 /** The plugins that are enabled by default, and that users may disable. */
-export const USUAL_PLUGINS = [
+export const DEFAULT_ENABLED_PLUGINS = [
   'DefaultIngressClass',
   'DefaultStorageClass',
   'DefaultTolerationSeconds',
@@ -38,9 +38,13 @@ const CORE_PLUGINS = [
   'ValidatingAdmissionWebhook',
 ] as const;
 
-export const FIXED_PLUGINS: readonly string[] = CORE_PLUGINS;
+export const ALWAYS_ENABLED_PLUGINS: readonly string[] = CORE_PLUGINS;
 
-export type Plugin = (typeof OPTIONAL_PLUGINS | typeof USUAL_PLUGINS | typeof CORE_PLUGINS)[number];
+export type Plugin = (
+  | typeof OPTIONAL_PLUGINS
+  | typeof DEFAULT_ENABLED_PLUGINS
+  | typeof CORE_PLUGINS
+)[number];
 
 export interface AdmissionSettings {
   /** Overrides the default of each plugin; true enables it. */

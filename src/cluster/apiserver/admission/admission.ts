@@ -2,7 +2,7 @@
 // and they run in the order of the lists below. They only read the store, so a write completes in
 // one turn of the event loop. Configured webhooks run after them.
 import { StatusError } from '../../../core/api/meta/status-error.ts';
-import { STARTING_SERVER } from '../api-request.ts';
+import { SERVER_STARTUP_USER } from '../api-request.ts';
 import type { AdmissionRequest, AdmissionStep } from './admission-request.ts';
 import { isEnabled, type Plugin } from './admission-settings.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
@@ -12,25 +12,25 @@ import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultStorageClass } from './default-storage-class.ts';
 import { defaultTolerations } from './default-tolerations.ts';
 import { checkDevicePermissions } from './device-rights.ts';
-import { checkSelectors } from './device-selectors.ts';
-import { limitBounds, limitDefaults } from './limit-ranger.ts';
+import { checkDeviceSelectors } from './device-selectors.ts';
+import { enforceLimitRanges, applyLimitRangeDefaults } from './limit-ranger.ts';
 import { protectSystemNamespaces, namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { nodeTaint } from './node-taint.ts';
 import { ownerPermissions } from './owner-permissions.ts';
 import { podSecurity } from './pod-security.ts';
-import { onlyDefaultPriority, priority } from './priority.ts';
+import { refuseSecondDefaultPriorityClass, setPodPriority } from './priority.ts';
 import { rbacEscalation } from './rbac-escalation.ts';
 import { resourceQuota } from './resource-quota.ts';
 import { overheadOfClass, runtimeClass } from './runtime-class.ts';
-import { secretLimits } from './secret-limits.ts';
+import { enforceMountableSecrets } from './secret-limits.ts';
 import { awaitDefaultAccount, serviceAccount } from './service-account.ts';
 import { checkExpressions } from './policies/check-expressions.ts';
 import { mutateByPolicies } from './policies/mutating-policies.ts';
 import { validateByPolicies } from './policies/validating-policies.ts';
 import { mutateByWebhooks } from './webhooks/mutating-webhooks.ts';
 import { validateByWebhooks } from './webhooks/validating-webhooks.ts';
-import { thenOrNow } from './when-done.ts';
+import { thenMaybeAsync } from './when-done.ts';
 import { storageProtection } from './storage-protection.ts';
 
 const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, context.admission);
@@ -40,7 +40,7 @@ const isOn = (name: Plugin, { context }: AdmissionRequest) => isEnabled(name, co
  * own writes at startup bypass these plugins.
  */
 const isConsulted = (name: Plugin, request: AdmissionRequest) =>
-  request.target.request.user !== STARTING_SERVER && isOn(name, request);
+  request.target.request.user !== SERVER_STARTUP_USER && isOn(name, request);
 
 /** A step that runs only if its plugin is enabled. */
 const plugin =
@@ -51,12 +51,12 @@ const plugin =
 
 const mutatingSteps: readonly AdmissionStep[] = [
   plugin('NamespaceLifecycle', namespaceLifecycle),
-  plugin('LimitRanger', limitDefaults),
+  plugin('LimitRanger', applyLimitRangeDefaults),
   plugin('AlwaysPullImages', alwaysPullImages),
   plugin('ServiceAccount', serviceAccount),
-  plugin('ServiceAccount', secretLimits),
+  plugin('ServiceAccount', enforceMountableSecrets),
   plugin('TaintNodesByCondition', nodeTaint),
-  plugin('Priority', priority),
+  plugin('Priority', setPodPriority),
   plugin('DefaultTolerationSeconds', defaultTolerations),
   plugin('DefaultStorageClass', defaultStorageClass),
   plugin('StorageObjectInUseProtection', storageProtection),
@@ -66,10 +66,10 @@ const mutatingSteps: readonly AdmissionStep[] = [
 
 const validatingSteps: readonly AdmissionStep[] = [
   plugin('NamespaceLifecycle', protectSystemNamespaces),
-  plugin('LimitRanger', limitBounds),
-  plugin('ServiceAccount', secretLimits),
+  plugin('LimitRanger', enforceLimitRanges),
+  plugin('ServiceAccount', enforceMountableSecrets),
   plugin('PodSecurity', podSecurity),
-  plugin('Priority', onlyDefaultPriority),
+  plugin('Priority', refuseSecondDefaultPriorityClass),
   plugin('RuntimeClass', overheadOfClass),
   plugin('OwnerReferencesPermissionEnforcement', ownerPermissions),
   plugin('PersistentVolumeClaimResize', claimResize),
@@ -83,7 +83,7 @@ const validatingSteps: readonly AdmissionStep[] = [
  * Runs before defaults are final and before validation. Returns a promise only if it has to wait,
  * for example for a webhook.
  */
-export function mutate(request: AdmissionRequest): void | Promise<void> {
+export function runMutatingAdmission(request: AdmissionRequest): void | Promise<void> {
   const own = () => {
     if (request.operation === 'delete' || request.kind) return;
     for (const step of mutatingSteps) step(request);
@@ -92,11 +92,11 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     isConsulted('MutatingAdmissionPolicy', request) && mutateByPolicies(request, round);
   const again = () => {
     own();
-    return thenOrNow(byPolicies({ again: true }), () => undefined);
+    return thenMaybeAsync(byPolicies({ again: true }), () => undefined);
   };
   const all = () => {
     own();
-    return thenOrNow(byPolicies({ again: false }), (changed) => {
+    return thenMaybeAsync(byPolicies({ again: false }), (changed) => {
       if (changed) own();
       if (!isConsulted('MutatingAdmissionWebhook', request)) return undefined;
       return mutateByWebhooks(request, again);
@@ -107,7 +107,7 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
     const waiting = isOn('ServiceAccount', request) ? awaitDefaultAccount(request) : undefined;
     // Check for privilege escalation after all mutations, so that the check sees the permissions
     // that will be stored.
-    return thenOrNow(thenOrNow(waiting, all), () => rbacEscalation(request));
+    return thenMaybeAsync(thenMaybeAsync(waiting, all), () => rbacEscalation(request));
   });
 }
 
@@ -115,17 +115,17 @@ export function mutate(request: AdmissionRequest): void | Promise<void> {
  * Runs after validation, and like `mutate` may return a promise. Quotas come last, so that only
  * writes that will be stored are charged.
  */
-export function admit(request: AdmissionRequest): void | Promise<void> {
+export function runValidatingAdmission(request: AdmissionRequest): void | Promise<void> {
   return withWarnings(request, () => {
     if (!request.kind) for (const step of validatingSteps) step(request);
-    const checked = thenOrNow(checkExpressions(request), () => checkSelectors(request));
-    const byPolicies = thenOrNow(checked, () =>
+    const checked = thenMaybeAsync(checkExpressions(request), () => checkDeviceSelectors(request));
+    const byPolicies = thenMaybeAsync(checked, () =>
       isConsulted('ValidatingAdmissionPolicy', request) ? validateByPolicies(request) : undefined,
     );
-    const byWebhooks = thenOrNow(byPolicies, () =>
+    const byWebhooks = thenMaybeAsync(byPolicies, () =>
       isConsulted('ValidatingAdmissionWebhook', request) ? validateByWebhooks(request) : undefined,
     );
-    return thenOrNow(byWebhooks, () => {
+    return thenMaybeAsync(byWebhooks, () => {
       if (!request.kind && isOn('ResourceQuota', request)) resourceQuota(request);
     });
   });

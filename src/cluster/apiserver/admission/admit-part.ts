@@ -4,8 +4,8 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { HandlerContext, ResourceRequest } from '../handlers/handler-context.ts';
 import { admissionRequest } from './admission-request.ts';
-import { admit, mutate } from './admission.ts';
-import { thenOrNow } from './when-done.ts';
+import { runValidatingAdmission, runMutatingAdmission } from './admission.ts';
+import { thenMaybeAsync } from './when-done.ts';
 
 export interface SubresourceAdmission {
   readonly operation: 'create' | 'connect';
@@ -22,7 +22,7 @@ export function admitSubresource(
   part: SubresourceAdmission,
 ): void | Promise<void> {
   const request = admissionRequest(context, target, { ...part, old: undefined });
-  return thenOrNow(mutate(request), () => admit(request));
+  return thenMaybeAsync(runMutatingAdmission(request), () => runValidatingAdmission(request));
 }
 
 const CONNECT_OPTIONS: Readonly<Record<string, string>> = {

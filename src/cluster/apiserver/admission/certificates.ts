@@ -7,7 +7,7 @@ import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { MASTERS_GROUP } from '../api-request.ts';
 import {
-  refuse,
+  admissionForbiddenError,
   asRequestFor,
   asSubresourceRequest,
   type AdmissionRequest,
@@ -43,7 +43,7 @@ function requireRight(
   const wildcard = `${name.split('/', 1)[0] ?? ''}/*`;
   if ([name, wildcard].some((signer) => isAllowed(request, verb, signer))) return;
   const why = `user not permitted to ${verb} requests with signerName ${goQuote(name)}`;
-  throw refuse(request, why);
+  throw admissionForbiddenError(request, why);
 }
 
 function isAllowed({ context, target }: AdmissionRequest, verb: string, name: string): boolean {
@@ -58,9 +58,9 @@ function refuseMasters(request: AdmissionRequest<CertificateSigningRequest> | un
   try {
     ({ organizations } = parseCertificateRequest(request.object.spec.request));
   } catch (error) {
-    throw refuse(request, `failed to parse CSR: ${(error as Error).message}`);
+    throw admissionForbiddenError(request, `failed to parse CSR: ${(error as Error).message}`);
   }
   if (!organizations.includes(MASTERS_GROUP)) return;
   const why = `use of ${KUBE_CLIENT_SIGNER} signer with ${MASTERS_GROUP} group is not allowed`;
-  throw refuse(request, why);
+  throw admissionForbiddenError(request, why);
 }

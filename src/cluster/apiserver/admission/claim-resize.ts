@@ -3,7 +3,7 @@ import type { PersistentVolumeClaim, StorageClass } from '../../../core/api/gene
 import { compareQuantities, parseQuantity } from '../../../core/api/meta/quantity.ts';
 import { storageClasses } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, asRequestFor } from './admission-request.ts';
+import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Throws 403 for growth of an unbound claim or one whose class does not allow it. */
@@ -14,7 +14,7 @@ export function claimResize(request: AdmissionRequest): void {
   if (!update || before === undefined || after === undefined || before === after) return;
   if (compareQuantities(parseQuantity(after), parseQuantity(before)) <= 0) return;
   if (update.old?.status?.phase !== 'Bound') {
-    throw refuse(request, 'Only bound persistent volume claims can be expanded');
+    throw admissionForbiddenError(request, 'Only bound persistent volume claims can be expanded');
   }
   const name = update.object.spec?.storageClassName ?? '';
   const target = { resource: storageClasses, namespace: '', name };
@@ -23,5 +23,5 @@ export function claimResize(request: AdmissionRequest): void {
   const why =
     'only dynamically provisioned pvc can be resized and ' +
     'the storageclass that provisions the pvc must support resize';
-  throw refuse(request, why);
+  throw admissionForbiddenError(request, why);
 }

@@ -17,7 +17,7 @@ import { invalid } from '../../../core/api/meta/status-error.ts';
 import { selectorFault } from '../../../core/api/resource/compile-selector.ts';
 import { asRequestFor, type AdmissionRequest } from './admission-request.ts';
 import { whenExpressionsLoad } from './expressions.ts';
-import { thenOrNow } from './when-done.ts';
+import { thenMaybeAsync } from './when-done.ts';
 
 interface Placed {
   readonly path: FieldPath;
@@ -27,12 +27,12 @@ interface Placed {
 /**
  * Throws 422 for selectors that can't be compiled. Returns a promise only if CEL has to be loaded.
  */
-export function checkSelectors(request: AdmissionRequest): void | Promise<void> {
+export function checkDeviceSelectors(request: AdmissionRequest): void | Promise<void> {
   const { object, target } = request;
   if (target.resource.group !== 'resource.k8s.io') return undefined;
   const placed = selectorsOf(request);
   if (placed.length === 0) return undefined;
-  return thenOrNow(whenExpressionsLoad(), () => {
+  return thenMaybeAsync(whenExpressionsLoad(), () => {
     const causes = placed.flatMap(causeOf);
     if (causes.length > 0) throw invalid(target.resource, object.metadata.name ?? '', causes);
   });

@@ -8,18 +8,22 @@ import {
 } from '../../../core/api/core/limit-range-constraints.ts';
 import { limitRanges } from '../../../core/api/other-resources.ts';
 import { listObjects } from '../registry/object-store.ts';
-import { refuse, asRequestFor, asSubresourceRequest } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  asRequestFor,
+  asSubresourceRequest,
+} from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Sets the default requests and limits of the LimitRanges on containers that lack them. */
-export function limitDefaults(request: AdmissionRequest): void {
+export function applyLimitRangeDefaults(request: AdmissionRequest): void {
   const pod = podOf(request);
   if (!pod) return;
   for (const range of rangesFor(request)) applyLimitDefaults(range, pod);
 }
 
 /** Runs after validation. Throws 403 if a resource is outside the LimitRange. */
-export function limitBounds(request: AdmissionRequest): void {
+export function enforceLimitRanges(request: AdmissionRequest): void {
   const pod = podOf(request);
   const claim = asRequestFor<PersistentVolumeClaim>(
     request,
@@ -31,8 +35,8 @@ export function limitBounds(request: AdmissionRequest): void {
   for (const range of rangesFor(request)) {
     const errors = pod ? podLimitErrors(range, pod) : claim ? claimLimitErrors(range, claim) : [];
     const texts = [...new Set(errors)];
-    if (texts.length === 1) throw refuse(request, texts[0] ?? '');
-    if (texts.length > 1) throw refuse(request, `[${texts.join(', ')}]`);
+    if (texts.length === 1) throw admissionForbiddenError(request, texts[0] ?? '');
+    if (texts.length > 1) throw admissionForbiddenError(request, `[${texts.join(', ')}]`);
   }
 }
 

@@ -12,8 +12,12 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import { getObject } from '../registry/object-store.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { equivalentForms, requestedForm, type ResourceVersionForm } from './object-forms.ts';
-import { thenOrNow } from './when-done.ts';
+import {
+  equivalentApiVersions,
+  requestedApiVersion,
+  type ConvertibleApiVersion,
+} from './object-forms.ts';
+import { thenMaybeAsync } from './when-done.ts';
 
 /** The attributes of a request that rules are matched against and that AdmissionReviews report. */
 export interface MatchAttributes {
@@ -31,7 +35,7 @@ const CONFIGURATION = 'admissionregistration.k8s.io';
 
 /** A request in the API version that matched. */
 export interface MatchedRequest {
-  readonly form: ResourceVersionForm;
+  readonly form: ConvertibleApiVersion;
   readonly subject: MatchAttributes;
 }
 
@@ -53,8 +57,8 @@ export function matchRequest(
   match: MatchResources,
   request: AdmissionRequest,
 ): MatchedRequest | undefined {
-  const own = requestedForm(request);
-  const others = match.matchPolicy === 'Exact' ? [] : equivalentForms(request);
+  const own = requestedApiVersion(request);
+  const others = match.matchPolicy === 'Exact' ? [] : equivalentApiVersions(request);
   const forms = [own, ...others];
   const { resourceRules = [], excludeResourceRules = [] } = match;
   const subjects = forms.map((form) => ({ form, subject: subjectOf(request, form.resource) }));
@@ -73,8 +77,8 @@ export function convertMatched(
 ): ConvertedRequest | Promise<ConvertedRequest> {
   const isDeletion = operation === 'delete';
   const before = isDeletion ? object : old;
-  return thenOrNow(isDeletion ? undefined : form.to(object), (converted) =>
-    thenOrNow(before && form.to(before), (oldObject) => ({
+  return thenMaybeAsync(isDeletion ? undefined : form.to(object), (converted) =>
+    thenMaybeAsync(before && form.to(before), (oldObject) => ({
       form,
       subject,
       object: converted,

@@ -3,7 +3,7 @@ import { namespaces } from '../../../core/api/resources.ts';
 import type { Namespace } from '../../../core/api/generated/types.ts';
 import { notFound, StatusError } from '../../../core/api/meta/status-error.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse } from './admission-request.ts';
+import { admissionForbiddenError } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const IMMORTAL: readonly string[] = ['default', 'kube-system', 'kube-public'];
@@ -20,7 +20,7 @@ export function namespaceLifecycle(request: AdmissionRequest): void {
   if (!stored) throw notFound(namespaces, namespace);
   if (stored.object.status?.phase !== 'Terminating') return;
   const what = `unable to create new content in namespace ${namespace}`;
-  const { status } = refuse(request, `${what} because it is being terminated`);
+  const { status } = admissionForbiddenError(request, `${what} because it is being terminated`);
   const cause = {
     reason: 'NamespaceTerminating',
     message: `namespace ${namespace} is being terminated`,
@@ -33,5 +33,6 @@ export function namespaceLifecycle(request: AdmissionRequest): void {
 export function protectSystemNamespaces(request: AdmissionRequest): void {
   const { resource, info } = request.target;
   if (request.operation !== 'delete' || resource !== namespaces) return;
-  if (IMMORTAL.includes(info.name)) throw refuse(request, 'this namespace may not be deleted');
+  if (IMMORTAL.includes(info.name))
+    throw admissionForbiddenError(request, 'this namespace may not be deleted');
 }

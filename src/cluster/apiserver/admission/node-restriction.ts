@@ -23,7 +23,11 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { nodes, pods } from '../../../core/api/resources.ts';
 import { nodeOfUser } from '../authorization/node-identity.ts';
 import { requireObject } from '../registry/object-store.ts';
-import { refuse, type AdmissionRequest, type AdmissionStep } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  type AdmissionRequest,
+  type AdmissionStep,
+} from './admission-request.ts';
 import { audiencesOf } from './token-audiences.ts';
 
 const LEASES_NAMESPACE = 'kube-node-lease';
@@ -65,7 +69,7 @@ export const nodeRestriction: AdmissionStep = (request) => {
   if (node === undefined) return;
   if (node === '') {
     const { name } = request.target.request.user;
-    throw refuse(request, `could not determine node from user ${goQuote(name)}`);
+    throw admissionForbiddenError(request, `could not determine node from user ${goQuote(name)}`);
   }
   const { group, resource } = request.target.resource;
   CHECKS.get(group === '' ? resource : `${resource}.${group}`)?.(request, node);
@@ -89,7 +93,7 @@ function checkPods(request: AdmissionRequest, node: string): void {
     default: {
       const part = goQuote(info.subresource);
       const why = `unexpected pod subresource ${part}, only 'status' and 'eviction' are allowed`;
-      throw refuse(request, why);
+      throw admissionForbiddenError(request, why);
     }
   }
 }
@@ -102,7 +106,7 @@ function requireOwn(
   const { namespace } = request.target.info;
   const target = { resource: pods, namespace, name };
   const pod = requireObject<Pod>(request.context.store, target).object;
-  if (pod.spec?.nodeName !== node) throw refuse(request, why);
+  if (pod.spec?.nodeName !== node) throw admissionForbiddenError(request, why);
 }
 
 function checkPod(request: AdmissionRequest, node: string): void {
@@ -118,7 +122,7 @@ function checkPod(request: AdmissionRequest, node: string): void {
     default: {
       const operation = goQuote(request.operation.toUpperCase());
       const why = `unexpected operation ${operation}, node ${quoted} can only create and delete`;
-      throw refuse(request, `${why} mirror pods`);
+      throw admissionForbiddenError(request, `${why} mirror pods`);
     }
   }
 }
@@ -128,15 +132,18 @@ function checkMirrorPod(request: AdmissionRequest<Pod>, node: string): void {
   const who = `node ${goQuote(node)}`;
   const can = `${who} can only create`;
   if (!isMirrorPod(request.object)) {
-    throw refuse(request, `pod does not have "${MIRROR}" annotation, ${can} mirror pods`);
+    throw admissionForbiddenError(
+      request,
+      `pod does not have "${MIRROR}" annotation, ${can} mirror pods`,
+    );
   }
   if (spec?.nodeName !== node) {
-    throw refuse(request, `${can} pods with spec.nodeName set to itself`);
+    throw admissionForbiddenError(request, `${can} pods with spec.nodeName set to itself`);
   }
   checkOwner(request, node);
   const named = referredKind(request.object);
   if (named === undefined) return;
-  throw refuse(request, `${who} can not create pods that reference ${named}`);
+  throw admissionForbiddenError(request, `${who} can not create pods that reference ${named}`);
 }
 
 function checkOwner(request: AdmissionRequest<Pod>, node: string): void {
@@ -144,43 +151,52 @@ function checkOwner(request: AdmissionRequest<Pod>, node: string): void {
   const can = `${who} can only create pods with`;
   const [owner, ...others] = request.object.metadata.ownerReferences ?? [];
   if (others.length > 0) {
-    throw refuse(request, `${can} a single owner reference set to itself`);
+    throw admissionForbiddenError(request, `${can} a single owner reference set to itself`);
   }
   if (owner?.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== node) {
-    throw refuse(request, `${can} an owner reference set to itself`);
+    throw admissionForbiddenError(request, `${can} an owner reference set to itself`);
   }
   if (owner.controller !== true) {
-    throw refuse(request, `${can} a controller owner reference set to itself`);
+    throw admissionForbiddenError(request, `${can} a controller owner reference set to itself`);
   }
   if (owner.blockOwnerDeletion === true) {
-    throw refuse(request, `${who} must not set blockOwnerDeletion on an owner reference`);
+    throw admissionForbiddenError(
+      request,
+      `${who} must not set blockOwnerDeletion on an owner reference`,
+    );
   }
   const target = { resource: nodes, namespace: '', name: node };
   const uid = requireObject<Node>(request.context.store, target).object.metadata.uid ?? '';
   if (owner.uid === uid) return;
-  throw refuse(request, `node ${node} UID mismatch: expected ${owner.uid} got ${uid}`);
+  throw admissionForbiddenError(
+    request,
+    `node ${node} UID mismatch: expected ${owner.uid} got ${uid}`,
+  );
 }
 
 function checkPodStatus(request: AdmissionRequest, node: string): void {
   const { operation, object, old } = request;
   if (operation !== 'update' || !old) {
-    throw refuse(request, `unexpected operation ${goQuote(operation.toUpperCase())}`);
+    throw admissionForbiddenError(
+      request,
+      `unexpected operation ${goQuote(operation.toUpperCase())}`,
+    );
   }
   const who = `node ${goQuote(node)}`;
   if ((old as Pod).spec?.nodeName !== node) {
     const why = 'can only update pod status for pods with spec.nodeName set to itself';
-    throw refuse(request, `${who} ${why}`);
+    throw admissionForbiddenError(request, `${who} ${why}`);
   }
   if (!semanticEqual(object.metadata.labels, old.metadata.labels)) {
-    throw refuse(request, `${who} cannot update labels through pod status`);
+    throw admissionForbiddenError(request, `${who} cannot update labels through pod status`);
   }
   const claims = (pod: KubernetesObject) => (pod as Pod).status?.resourceClaimStatuses;
   if (!semanticEqual(claims(object), claims(old))) {
-    throw refuse(request, `${who} cannot update resource claim statues`);
+    throw admissionForbiddenError(request, `${who} cannot update resource claim statues`);
   }
   const extended = (pod: KubernetesObject) => (pod as Pod).status?.extendedResourceClaimStatus;
   if (!semanticEqual(extended(object), extended(old))) {
-    throw refuse(request, `${who} cannot update extended resource claim status`);
+    throw admissionForbiddenError(request, `${who} cannot update extended resource claim status`);
   }
 }
 
@@ -189,22 +205,25 @@ function checkNode(request: AdmissionRequest, node: string): void {
   const who = `node ${goQuote(node)}`;
   const name = target.info.name || (object.metadata.name ?? '');
   if (name !== node) {
-    throw refuse(request, `${who} is not allowed to modify node ${goQuote(name)}`);
+    throw admissionForbiddenError(request, `${who} is not allowed to modify node ${goQuote(name)}`);
   }
   if (operation === 'create') {
     const bad = forbiddenLabels(object.metadata.labels, {});
     if (bad === '') return;
-    throw refuse(request, `${who} is not allowed to set the following labels: ${bad}`);
+    throw admissionForbiddenError(
+      request,
+      `${who} is not allowed to set the following labels: ${bad}`,
+    );
   }
   if (operation !== 'update' || !old) return;
   if (!semanticEqual((object as Node).spec?.taints, (old as Node).spec?.taints)) {
-    throw refuse(request, `${who} is not allowed to modify taints`);
+    throw admissionForbiddenError(request, `${who} is not allowed to modify taints`);
   }
   if (!semanticEqual(object.metadata.ownerReferences, old.metadata.ownerReferences)) {
-    throw refuse(request, `${who} is not allowed to modify ownerReferences`);
+    throw admissionForbiddenError(request, `${who} is not allowed to modify ownerReferences`);
   }
   const bad = forbiddenLabels(object.metadata.labels, old.metadata.labels);
-  if (bad !== '') throw refuse(request, `is not allowed to modify labels: ${bad}`);
+  if (bad !== '') throw admissionForbiddenError(request, `is not allowed to modify labels: ${bad}`);
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -227,15 +246,18 @@ function isForbidden(label: string): boolean {
 
 function checkClaim(request: AdmissionRequest, node: string): void {
   if (request.target.info.subresource !== 'status') {
-    throw refuse(request, 'may only update PVC status');
+    throw admissionForbiddenError(request, 'may only update PVC status');
   }
   const { operation, object, old } = request;
   if (operation !== 'update' || !old) {
-    throw refuse(request, `unexpected operation ${goQuote(operation.toUpperCase())}`);
+    throw admissionForbiddenError(
+      request,
+      `unexpected operation ${goQuote(operation.toUpperCase())}`,
+    );
   }
   if (semanticEqual(withoutSize(object), withoutSize(old))) return;
   const why = 'is not allowed to update fields other than status.quantity and status.conditions';
-  throw refuse(request, `node ${goQuote(node)} ${why}`);
+  throw admissionForbiddenError(request, `node ${goQuote(node)} ${why}`);
 }
 
 /** A PVC without the resize status that a kubelet may change. */
@@ -256,31 +278,35 @@ function checkToken(request: AdmissionRequest): void {
   const { spec } = request.object as TokenRequest;
   const bound = spec?.boundObjectRef;
   if (bound?.apiVersion !== 'v1' || bound.kind !== 'Pod' || !bound.name) {
-    throw refuse(request, 'node requested token not bound to a pod');
+    throw admissionForbiddenError(request, 'node requested token not bound to a pod');
   }
   if (!bound.uid) {
-    throw refuse(request, 'node requested token with a pod binding without a uid');
+    throw admissionForbiddenError(request, 'node requested token with a pod binding without a uid');
   }
   const { context, target } = request;
   const name = { resource: pods, namespace: target.info.namespace, name: bound.name };
   const pod = requireObject<Pod>(context.store, name).object;
   const uid = pod.metadata.uid ?? '';
   if (bound.uid !== uid) {
-    throw refuse(
+    throw admissionForbiddenError(
       request,
       `the UID in the bound object reference (${bound.uid}) does not match the UID in record. ` +
         'The object might have been deleted and then recreated',
     );
   }
   if (pod.spec?.nodeName !== nodeOfUser(target.request.user)) {
-    throw refuse(request, 'node requested token bound to a pod scheduled on a different node');
+    throw admissionForbiddenError(
+      request,
+      'node requested token bound to a pod scheduled on a different node',
+    );
   }
   checkAudience(request, pod, spec?.audiences ?? []);
 }
 
 /** A kubelet may request tokens only for the audiences of the pod's volumes. */
 function checkAudience(request: AdmissionRequest, pod: Pod, audiences: readonly string[]): void {
-  if (audiences.length > 1) throw refuse(request, 'node may only request 0 or 1 audiences');
+  if (audiences.length > 1)
+    throw admissionForbiddenError(request, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
   const { context, target } = request;
   if (audiencesOf(context.store, pod).includes(audience)) return;
@@ -294,7 +320,7 @@ function checkAudience(request: AdmissionRequest, pod: Pod, audiences: readonly 
     name: target.info.name,
   });
   if (allowed.allowed) return;
-  throw refuse(
+  throw admissionForbiddenError(
     request,
     `audience ${goQuote(audience)} not found in pod spec volume, ` +
       `${user.name} is not authorized to request tokens for this audience`,
@@ -305,7 +331,7 @@ function checkLease(request: AdmissionRequest, node: string): void {
   const { info } = request.target;
   if (info.namespace !== LEASES_NAMESPACE) {
     const why = `can only access leases in the "${LEASES_NAMESPACE}" system namespace`;
-    throw refuse(request, why);
+    throw admissionForbiddenError(request, why);
   }
   requireOwnName(request, node, 'node lease');
 }
@@ -322,13 +348,16 @@ function checkSlice(request: AdmissionRequest, node: string): void {
   const { operation, object } = request;
   if (operation === 'update' || (object as ResourceSlice).spec.nodeName === node) return;
   const why = `can only ${operation} ResourceSlice with the same NodeName as the requesting node`;
-  throw refuse(request, why);
+  throw admissionForbiddenError(request, why);
 }
 
 function requireOwnName(request: AdmissionRequest, node: string, what: string): void {
   const { target, object } = request;
   if ((target.info.name || object.metadata.name) === node) return;
-  throw refuse(request, `can only access ${what} with the same name as the requesting node`);
+  throw admissionForbiddenError(
+    request,
+    `can only access ${what} with the same name as the requesting node`,
+  );
 }
 
 function checkSigningRequest(request: AdmissionRequest, node: string): void {
@@ -340,8 +369,8 @@ function checkSigningRequest(request: AdmissionRequest, node: string): void {
   try {
     ({ commonName } = parseCertificateRequest(spec.request));
   } catch (error) {
-    throw refuse(request, `unable to parse csr: ${(error as Error).message}`);
+    throw admissionForbiddenError(request, `unable to parse csr: ${(error as Error).message}`);
   }
   if (commonName === `system:node:${node}`) return;
-  throw refuse(request, `can only create a node CSR with CN=system:node:${node}`);
+  throw admissionForbiddenError(request, `can only create a node CSR with CN=system:node:${node}`);
 }

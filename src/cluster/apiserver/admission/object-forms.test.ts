@@ -1,5 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { DEFINITIONS, version, widget, widgets } from '../custom-resources/definitions.fixture.ts';
+import {
+  DEFINITIONS,
+  crdVersion,
+  widget,
+  widgets,
+} from '../custom-resources/definitions.fixture.ts';
 import type { Widget } from '../custom-resources/definitions.fixture.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import { patchWith, startWebhookServer, type WebhookReply } from '../testing/webhook-server.ts';
@@ -35,7 +40,7 @@ async function setUp({ admit = () => ({ allowed: true }), ...setting }: Setting 
     await Promise.all([converter.stop(), hooks.stop(), api.store.stop()]);
   });
   const versionWith = (field: string, more: object) =>
-    version(
+    crdVersion(
       { type: 'object', properties: { [field]: { type: 'integer' } } },
       {
         subresources: {

@@ -18,14 +18,14 @@ import type { AdmissionRequest } from './admission-request.ts';
 type Convert = (object: KubernetesObject) => KubernetesObject | Promise<KubernetesObject>;
 
 /** One version of a resource, with the conversions from and to the version of the request. */
-export interface ResourceVersionForm {
+export interface ConvertibleApiVersion {
   readonly resource: ResourceDefinition;
   readonly to: Convert;
   readonly from: Convert;
 }
 
 /** The request's own API version. */
-export function requestedForm(request: AdmissionRequest): ResourceVersionForm {
+export function requestedApiVersion(request: AdmissionRequest): ConvertibleApiVersion {
   const { face, target } = request;
   const { resource } = target;
   const same = (object: KubernetesObject) => object;
@@ -34,15 +34,15 @@ export function requestedForm(request: AdmissionRequest): ResourceVersionForm {
 }
 
 /** The other groups and versions of the same objects. */
-export function equivalentForms(request: AdmissionRequest): readonly ResourceVersionForm[] {
+export function equivalentApiVersions(request: AdmissionRequest): readonly ConvertibleApiVersion[] {
   const { resource } = request.target;
   if (isCustom(resource)) return customForms(request, resource);
   return request.face ? [] : builtinForms(resource);
 }
 
-const formsByResource = new WeakMap<ResourceDefinition, ResourceVersionForm[]>();
+const formsByResource = new WeakMap<ResourceDefinition, ConvertibleApiVersion[]>();
 
-function builtinForms(resource: ResourceDefinition): readonly ResourceVersionForm[] {
+function builtinForms(resource: ResourceDefinition): readonly ConvertibleApiVersion[] {
   const known = formsByResource.get(resource);
   if (known) return known;
   const own = formConversion(resource);
@@ -57,14 +57,14 @@ function builtinForms(resource: ResourceDefinition): readonly ResourceVersionFor
   return others;
 }
 
-function customForms(request: AdmissionRequest, own: CustomResource): ResourceVersionForm[] {
+function customForms(request: AdmissionRequest, own: CustomResource): ConvertibleApiVersion[] {
   const { subresource } = request.target.info;
   return allVersionsOf(own.custom.definition)
     .filter(({ version }) => version !== own.version)
     .filter(({ subresources }) => subresource === '' || subresources.includes(subresource))
-    .map((resource): ResourceVersionForm => {
+    .map((resource): ConvertibleApiVersion => {
       // A Scale is the same in every version.
-      if (request.face) return { ...requestedForm(request), resource };
+      if (request.face) return { ...requestedApiVersion(request), resource };
       const defaulted = (object: KubernetesObject) =>
         withDefaults(object as unknown as Json, resource.custom.schema) as unknown as typeof object;
       return {

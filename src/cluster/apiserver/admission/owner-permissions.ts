@@ -5,7 +5,11 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { builtinResources, pods } from '../../../core/api/resources.ts';
 import type { ResourceAttributes } from '../authorization/attributes.ts';
-import { refuse, type AdmissionRequest, type AdmissionStep } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  type AdmissionRequest,
+  type AdmissionStep,
+} from './admission-request.ts';
 
 const ANY_FINALIZER = {
   verb: 'update',
@@ -50,7 +54,10 @@ function requireFinalizing(
   if (!owner) {
     const cause = `no matches for kind "${kind}" in version "${apiVersion}"`;
     const mapping = `cannot find RESTMapping for APIVersion ${apiVersion} Kind ${kind}: ${cause}`;
-    throw refuse(request, `cannot set blockOwnerDeletion in this case because ${mapping}`);
+    throw admissionForbiddenError(
+      request,
+      `cannot set blockOwnerDeletion in this case because ${mapping}`,
+    );
   }
   const namespace = owner.namespaced ? request.target.info.namespace : '';
   requirePermission(
@@ -67,5 +74,5 @@ function requirePermission(
 ): void {
   const { context, target } = request;
   const { allowed, reason } = context.authorizer.decide(target.request.user, attributes);
-  if (!allowed) throw refuse(request, `${refusal}: ${reason}, <nil>`);
+  if (!allowed) throw admissionForbiddenError(request, `${refusal}: ${reason}, <nil>`);
 }

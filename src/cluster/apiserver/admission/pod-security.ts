@@ -16,7 +16,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { invalid, qualifiedResource } from '../../../core/api/meta/status-error.ts';
 import { namespaces, pods } from '../../../core/api/resources.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { refuse, asRequestFor } from './admission-request.ts';
+import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Subresources that cannot change a pod's privileges. */
@@ -76,7 +76,7 @@ function checkPodRequest(request: AdmissionRequest): void {
   request.audit(`${AUDIT_PREFIX}enforce-policy`, policyText(enforce));
   if (findings.length > 0) {
     const what = `violates PodSecurity ${JSON.stringify(policyText(enforce))}`;
-    throw refuse(request, `${what}: ${findingsDetail(findings)}`);
+    throw admissionForbiddenError(request, `${what}: ${findingsDetail(findings)}`);
   }
   warnAndAudit(request, checked, policies);
 }

@@ -3,7 +3,7 @@ import type { Pod, PodSpec, PriorityClass } from '../../../core/api/generated/ty
 import { priorityClasses } from '../../../core/api/other-resources.ts';
 import type { Store } from '../../storage/store.ts';
 import { getObject, listObjects } from '../registry/object-store.ts';
-import { refuse, asRequestFor } from './admission-request.ts';
+import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const DEFAULT_PREEMPTION = 'PreemptLowerPriority';
@@ -12,7 +12,7 @@ const DEFAULT_PREEMPTION = 'PreemptLowerPriority';
  * Sets spec.priority and preemptionPolicy; an update keeps them. Throws 403 for an unknown class,
  * and for values that are not those of the class.
  */
-export function priority(request: AdmissionRequest): void {
+export function setPodPriority(request: AdmissionRequest): void {
   const update = asRequestFor<Pod>(request, 'pods', 'update');
   if (update) {
     keepPriority(update.object.spec, update.old?.spec);
@@ -38,11 +38,11 @@ function setPriority(request: AdmissionRequest, spec: PodSpec): void {
   const from = 'from the given PriorityClass name';
   if (spec.priority !== undefined && spec.priority !== wanted.priority) {
     const what = `the integer value of priority (${spec.priority})`;
-    throw refuse(request, `${what} ${rest}${wanted.priority} ${from}`);
+    throw admissionForbiddenError(request, `${what} ${rest}${wanted.priority} ${from}`);
   }
   if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== wanted.preemptionPolicy) {
     const what = `the string value of PreemptionPolicy (${spec.preemptionPolicy})`;
-    throw refuse(request, `${what} ${rest}${wanted.preemptionPolicy} ${from}`);
+    throw admissionForbiddenError(request, `${what} ${rest}${wanted.preemptionPolicy} ${from}`);
   }
   if (priorityClass) spec.priorityClassName = priorityClass.metadata.name;
   Object.assign(spec, wanted);
@@ -54,7 +54,8 @@ function classOf(request: AdmissionRequest, name: string): PriorityClass | undef
   if (name === '') return defaultClass(store);
   const target = { resource: priorityClasses, namespace: '', name };
   const found = getObject<PriorityClass>(store, target);
-  if (!found) throw refuse(request, `no PriorityClass with name ${name} was found`);
+  if (!found)
+    throw admissionForbiddenError(request, `no PriorityClass with name ${name} was found`);
   return found.object;
 }
 
@@ -66,11 +67,11 @@ function defaultClass(store: Store): PriorityClass | undefined {
 }
 
 /** After validation. Throws 403 for a second default class. */
-export function onlyDefaultPriority(request: AdmissionRequest): void {
+export function refuseSecondDefaultPriorityClass(request: AdmissionRequest): void {
   const own = asRequestFor<PriorityClass>(request, 'priorityclasses', 'create', 'update')?.object;
   if (own?.globalDefault !== true) return;
   const { name } = defaultClass(request.context.store)?.metadata ?? {};
   if (name === undefined || name === own.metadata.name) return;
   const why = `PriorityClass ${name} is already marked as default. Only one default can exist`;
-  throw refuse(request, why);
+  throw admissionForbiddenError(request, why);
 }

@@ -24,7 +24,11 @@ import {
 } from '../../../core/api/resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { MASTERS_GROUP } from '../api-request.ts';
-import { refuse, type AdmissionRequest, type AdmissionStep } from './admission-request.ts';
+import {
+  admissionForbiddenError,
+  type AdmissionRequest,
+  type AdmissionStep,
+} from './admission-request.ts';
 
 const ROLES: readonly ResourceDefinition[] = [roles, clusterRoles];
 const BINDINGS: readonly ResourceDefinition[] = [roleBindings, clusterRoleBindings];
@@ -67,7 +71,10 @@ function checkRole(request: AdmissionRequest): void {
   requireHeld(request, role.rules ?? []);
   if (!aggregates(role) && !aggregates(request.old as ClusterRole | undefined)) return;
   if (uncovered(request, FULL_AUTHORITY).length === 0) return;
-  throw refuse(request, 'must have cluster-admin privileges to use the aggregationRule');
+  throw admissionForbiddenError(
+    request,
+    'must have cluster-admin privileges to use the aggregationRule',
+  );
 }
 
 function aggregates(role: Role | ClusterRole | undefined): boolean {
@@ -106,7 +113,7 @@ function requireHeld(request: AdmissionRequest, rules: readonly PolicyRule[]): v
   const missing = uncovered(request, rules);
   if (missing.length === 0) return;
   const { name, groups } = request.target.request.user;
-  throw refuse(
+  throw admissionForbiddenError(
     request,
     `user ${goQuote(name)} (groups=${quotedList(groups)}) is attempting to grant RBAC permissions ` +
       `not currently held:\n${describeRules(missing).join('\n')}`,

@@ -7,7 +7,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { decodeBody } from '../handlers/body.ts';
 import { ruleContextAt } from '../handlers/handler-context.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import type { ResourceVersionForm } from './object-forms.ts';
+import type { ConvertibleApiVersion } from './object-forms.ts';
 
 /**
  * Replaces the request's object with `body`, converted from `form`, and returns whether it changed.
@@ -16,7 +16,7 @@ import type { ResourceVersionForm } from './object-forms.ts';
 export async function replaceRequestObject(
   request: AdmissionRequest,
   body: Json,
-  form: ResourceVersionForm,
+  form: ConvertibleApiVersion,
 ): Promise<boolean> {
   const { target, context, object } = request;
   const changed = await inOwnForm(request, body as object, form);
@@ -34,7 +34,7 @@ export async function replaceRequestObject(
 async function inOwnForm(
   request: AdmissionRequest,
   body: object,
-  form: ResourceVersionForm,
+  form: ConvertibleApiVersion,
 ): Promise<KubernetesObject> {
   const { resource } = request.target;
   const object = await decoded(request, body, form.resource);

@@ -10,7 +10,7 @@ import { errorMessage } from '../../../core/base/errors.ts';
 import type { StoredEntry } from '../../storage/store.ts';
 import { collectionPrefix } from '../registry/object-keys.ts';
 import { encodeObject, storedObjectOf } from '../registry/stored-view.ts';
-import { refuse } from './admission-request.ts';
+import { admissionForbiddenError } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 interface Payment {
@@ -51,7 +51,7 @@ function entriesOf({ context, target }: AdmissionRequest): StoredEntry[] {
 function pay(request: AdmissionRequest, entry: StoredEntry, charge: QuotaCharge): Payment[] {
   const quota = storedObjectOf(entry).object as ResourceQuota;
   const result = chargeQuota(quota, charge);
-  if ('refusal' in result) throw refuse(request, result.refusal);
+  if ('refusal' in result) throw admissionForbiddenError(request, result.refusal);
   if (result.used === undefined) return [];
   return [{ entry, quota: { ...quota, status: { ...quota.status, used: result.used } } }];
 }

@@ -3,7 +3,7 @@ import type { Pod, PodSpec, RuntimeClass } from '../../../core/api/generated/typ
 import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { runtimeClasses } from '../../../core/api/other-resources.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, asRequestFor } from './admission-request.ts';
+import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 /** Throws 403 for a class that doesn't exist, and for a pod that contradicts its class. */
@@ -14,7 +14,10 @@ export function runtimeClass(request: AdmissionRequest): void {
   const target = { resource: runtimeClasses, namespace: '', name };
   const found = getObject<RuntimeClass>(request.context.store, target);
   if (!found) {
-    throw refuse(request, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`);
+    throw admissionForbiddenError(
+      request,
+      `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`,
+    );
   }
   addOverhead(request, spec, found.object);
   addScheduling(request, spec, found.object);
@@ -28,7 +31,7 @@ export function overheadOfClass(request: AdmissionRequest): void {
   const found = getObject<RuntimeClass>(request.context.store, target);
   if (found?.object.overhead) return;
   const why = 'Pod Overhead set without corresponding RuntimeClass defined Overhead';
-  throw refuse(request, `pod rejected: ${why}`);
+  throw admissionForbiddenError(request, `pod rejected: ${why}`);
 }
 
 function addOverhead(request: AdmissionRequest, spec: PodSpec, { overhead }: RuntimeClass): void {
@@ -36,7 +39,7 @@ function addOverhead(request: AdmissionRequest, spec: PodSpec, { overhead }: Run
   const fixed = overhead.podFixed;
   if (spec.overhead !== undefined && !semanticEqual(spec.overhead, fixed)) {
     const why = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead";
-    throw refuse(request, why);
+    throw admissionForbiddenError(request, why);
   }
   if (fixed) spec.overhead = { ...fixed };
 }
@@ -51,7 +54,7 @@ function addScheduling(
   for (const [key, value] of Object.entries(scheduling.nodeSelector ?? {})) {
     if (own[key] === undefined || own[key] === value) continue;
     const why = `pod rejected: conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own[key]}`;
-    throw refuse(request, why);
+    throw admissionForbiddenError(request, why);
   }
   const selector = { ...own, ...scheduling.nodeSelector };
   if (Object.keys(selector).length > 0) spec.nodeSelector = selector;

@@ -7,7 +7,7 @@ import { podReferences } from '../../../core/api/core/pod/pod-references.ts';
 import { serviceAccounts } from '../../../core/api/resources.ts';
 import { getObject } from '../registry/object-store.ts';
 import {
-  refuse,
+  admissionForbiddenError,
   asRequestFor,
   asSubresourceRequest,
   type AdmissionStep,
@@ -17,13 +17,13 @@ const ENFORCED = 'kubernetes.io/enforce-mountable-secrets';
 const TRUE: readonly string[] = ['1', 't', 'T', 'true', 'TRUE', 'True'];
 
 /** Throws 403. */
-export const secretLimits: AdmissionStep = (request) => {
+export const enforceMountableSecrets: AdmissionStep = (request) => {
   const fresh = asRequestFor<Pod>(request, 'pods', 'create')?.object;
   const pod = fresh ?? asSubresourceRequest<Pod>(request, 'pods', 'ephemeralcontainers')?.object;
   if (!pod?.spec) return;
   if (fresh && isMirrorPod(fresh)) {
     const what = forbiddenInMirror(fresh);
-    if (what !== undefined) throw refuse(request, `a mirror pod may not ${what}`);
+    if (what !== undefined) throw admissionForbiddenError(request, `a mirror pod may not ${what}`);
     return;
   }
   const name = pod.spec.serviceAccountName ?? '';
@@ -33,7 +33,7 @@ export const secretLimits: AdmissionStep = (request) => {
   const refuseFirst = ([foreign]: readonly string[], kind: string) => {
     if (foreign === undefined) return;
     const why = `because service account ${name} does not reference that ${kind}`;
-    throw refuse(request, `${foreign} is not allowed ${why}`);
+    throw admissionForbiddenError(request, `${foreign} is not allowed ${why}`);
   };
   const own = namesIn(account.secrets);
   if (!fresh) {

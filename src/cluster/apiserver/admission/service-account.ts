@@ -12,7 +12,7 @@ import { namespaces, serviceAccounts } from '../../../core/api/resources.ts';
 import { nameSuffix } from '../../../core/base/random.ts';
 import { objectKey } from '../registry/object-keys.ts';
 import { getObject } from '../registry/object-store.ts';
-import { refuse, asRequestFor } from './admission-request.ts';
+import { admissionForbiddenError, asRequestFor } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
 const DEFAULT_NAME = 'default';
@@ -81,7 +81,10 @@ function lookUp(request: AdmissionRequest, name: string): ServiceAccount {
   const stored = getObject<ServiceAccount>(request.context.store, target);
   if (stored) return stored.object;
   const why = `serviceaccount ${JSON.stringify(name)} not found`;
-  throw refuse(request, `error looking up service account ${namespace}/${name}: ${why}`);
+  throw admissionForbiddenError(
+    request,
+    `error looking up service account ${namespace}/${name}: ${why}`,
+  );
 }
 
 function mountToken(spec: PodSpec, newName: string): void {

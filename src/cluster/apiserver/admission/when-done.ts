@@ -2,7 +2,7 @@
 // other write can come between its admission and its commit.
 
 /** Calls `next` synchronously, unless the value is a promise. */
-export function thenOrNow<T, R>(
+export function thenMaybeAsync<T, R>(
   value: T | Promise<T>,
   next: (value: T) => R | Promise<R>,
 ): R | Promise<R> {
@@ -10,6 +10,6 @@ export function thenOrNow<T, R>(
 }
 
 /** Like `Promise.all`, but returns the values synchronously if none of them is a promise. */
-export function allOrNow<T>(values: readonly (T | Promise<T>)[]): T[] | Promise<T[]> {
+export function allMaybeAsync<T>(values: readonly (T | Promise<T>)[]): T[] | Promise<T[]> {
   return values.some((value) => value instanceof Promise) ? Promise.all(values) : (values as T[]);
 }

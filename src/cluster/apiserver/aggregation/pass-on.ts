@@ -4,14 +4,14 @@ import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import { pipeline, type Duplex, type Writable } from 'node:stream';
 import type { UserInfo } from '../api-request.ts';
 import { failureText } from '../wire/connection-failure.ts';
-import type { Exchange } from '../wire/exchange.ts';
-import { headersFor, proxiedHeaders } from '../wire/forwarded-headers.ts';
+import type { HttpExchange } from '../wire/exchange.ts';
+import { proxyRequestHeaders, proxiedHeaders } from '../wire/forwarded-headers.ts';
 import { sendText } from '../wire/reply.ts';
 import type { RemoteApi } from './remote-apis.ts';
 import type { RemoteAnswer, RemoteClient } from './remote-client.ts';
 
 export interface ProxiedRequest {
-  readonly exchange: Exchange;
+  readonly exchange: HttpExchange;
   readonly api: RemoteApi;
   readonly user: UserInfo;
   readonly sourceIP: string;
@@ -42,7 +42,7 @@ export async function forwardToRemote(
     method,
     uri: path + exchange.uri.slice(exchange.path.length),
     user,
-    headers: { ...headersFor({ forwarded: { headers, sourceIP }, path }), ...upgrade },
+    headers: { ...proxyRequestHeaders({ forwarded: { headers, sourceIP }, path }), ...upgrade },
     ...(hasBody && !exchange.upgrade ? { body } : {}),
     signal: exchange.signal(),
   };
@@ -74,7 +74,7 @@ function plainPath(path: string): string {
  * Forwards the response to the caller. The returned `stop` aborts the body or the upgraded
  * connection.
  */
-export function forwardResponse(exchange: Exchange, answer: RemoteAnswer): { stop(): void } {
+export function forwardResponse(exchange: HttpExchange, answer: RemoteAnswer): { stop(): void } {
   const { message, upgraded } = answer;
   const stop = () => void (upgraded?.socket ?? message).destroy();
   if (isRedirect(message)) {
@@ -99,7 +99,7 @@ function isRedirect({ statusCode = 0, headers }: IncomingMessage): boolean {
 
 /** Completes a protocol upgrade, and pipes the two sockets into each other. */
 function join(
-  caller: NonNullable<Exchange['upgrade']>,
+  caller: NonNullable<HttpExchange['upgrade']>,
   { message, socket, head }: { message: IncomingMessage; socket: Duplex; head: Buffer },
 ): void {
   caller.release();

@@ -14,7 +14,7 @@ import {
   type ServiceEndpoint,
   type ServiceNetwork,
 } from '../service-endpoint.ts';
-import { createTrust, type Trust } from '../identity/trust.ts';
+import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
 import type { RemoteApi } from './remote-apis.ts';
 
 export interface RemoteCall {
@@ -99,7 +99,7 @@ function opened(
 
 export function createRemoteClient(options: RemoteClientOptions): RemoteClient {
   const { certificate: cert, key } = options.identity;
-  const trust = createTrust(options.moreAuthorities, { cert, key });
+  const trust = createTlsOptionsForCaBundle(options.moreAuthorities, { cert, key });
   const open = (target: Target) => openConnection(target, { clock: options.clock, trust });
   const pool = new ConnectionPool(open);
   return {
@@ -130,7 +130,7 @@ export function createRemoteClient(options: RemoteClientOptions): RemoteClient {
 
 async function openConnection(
   { endpoint: { host, port, dial }, spec }: Target,
-  { clock, trust }: { clock: Clock; trust: Trust },
+  { clock, trust }: { clock: Clock; trust: TlsOptionsForCaBundle },
 ): Promise<Duplex> {
   const { service, caBundle = '', insecureSkipTLSVerify } = spec;
   const servername = `${service?.name}.${service?.namespace}.svc`;

@@ -65,7 +65,7 @@ const AGGREGATOR: UserInfo = {
 };
 
 /** Reads a document of the server. Throws Error. */
-export async function readRemote(
+export async function fetchRemoteDocument(
   { client, clock }: { readonly client: RemoteClient; readonly clock: Clock },
   api: RemoteApi,
   path: string,
@@ -135,7 +135,7 @@ export function createRemoteDiscovery(options: {
     async check(name) {
       const api = apis.list().find((one) => one.name === name);
       if (!api) return;
-      const document = await readRemote(options, api, `/apis/${groupVersion(api)}`);
+      const document = await fetchRemoteDocument(options, api, `/apis/${groupVersion(api)}`);
       const resources = resourcesIn(document);
       const { service } = api.spec;
       if (jsonEqual(learned.get(name), { service, resources })) return;

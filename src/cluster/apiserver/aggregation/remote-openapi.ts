@@ -3,24 +3,24 @@ import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { RemoteApis } from './remote-apis.ts';
 import type { RemoteClient } from './remote-client.ts';
-import { readRemote } from './remote-discovery.ts';
+import { fetchRemoteDocument } from './remote-discovery.ts';
 
 /**
  * The document URLs, keyed by `apis/<group>/<version>`. A value is undefined if the group version
  * currently has no document.
  */
-export type RemoteDocuments = ReadonlyMap<string, { serverRelativeURL: string } | undefined>;
+export type RemoteOpenApiUrls = ReadonlyMap<string, { serverRelativeURL: string } | undefined>;
 
 /** Asks all servers at once. Never throws. */
-export async function remoteDocuments(options: {
+export async function fetchRemoteOpenApiUrls(options: {
   readonly apis: RemoteApis;
   readonly client: RemoteClient;
   readonly clock: Clock;
-}): Promise<RemoteDocuments> {
+}): Promise<RemoteOpenApiUrls> {
   const entries = options.apis.list().map(async (api) => {
     const path = `apis/${groupVersion(api)}`;
     const index = api.isAvailable
-      ? await readRemote(options, api, '/openapi/v3').catch(() => undefined)
+      ? await fetchRemoteDocument(options, api, '/openapi/v3').catch(() => undefined)
       : undefined;
     const { paths } = Object(index) as { paths?: Record<string, { serverRelativeURL?: string }> };
     const url = paths?.[path]?.serverRelativeURL ?? '';

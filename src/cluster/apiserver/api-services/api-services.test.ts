@@ -3,10 +3,10 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { APIService, CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { seededRandom } from '../../../core/base/random.ts';
-import { define, DEFINITIONS } from '../custom-resources/definitions.fixture.ts';
+import { createWidgetCrd, DEFINITIONS } from '../custom-resources/definitions.fixture.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import { MANAGED_LABEL } from './local-services.ts';
-import { registerBuiltinServices } from './register-services.ts';
+import { registerBuiltinApiServices } from './register-services.ts';
 
 const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
 const CUSTOM = `${SERVICES}/v1.example.com`;
@@ -16,7 +16,8 @@ const names = async () => {
   const { items } = await api.ok<{ items: APIService[] } & APIService>(`GET ${SERVICES}`);
   return items.map(({ metadata }) => metadata.name);
 };
-const start = () => registerBuiltinServices({ ...api, random: seededRandom(2) }, builtinResources);
+const start = () =>
+  registerBuiltinApiServices({ ...api, random: seededRandom(2) }, builtinResources);
 const remote = (spec: object = {}): APIService => ({
   apiVersion: 'apiregistration.k8s.io/v1',
   kind: 'APIService',
@@ -77,7 +78,7 @@ describe('APIServices of built-in groups', () => {
 
 describe('APIServices of CRDs', () => {
   test('are created with the CRD, recreated when deleted, and removed with the CRD', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     expect(await api.ok<APIService>(`GET ${CUSTOM}`)).toMatchObject({
       metadata: { labels: { [MANAGED_LABEL]: 'true' } },
       spec: { group: 'example.com', groupPriorityMinimum: 1000, versionPriority: 100 },

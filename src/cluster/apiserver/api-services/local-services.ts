@@ -75,7 +75,7 @@ function localService(
 }
 
 /** The APIServices of built-in resources. As upstream, apiregistration.k8s.io itself has none. */
-export function builtinServices(resources: readonly ResourceDefinition[]): APIService[] {
+export function builtinApiServices(resources: readonly ResourceDefinition[]): APIService[] {
   const versions = new Map(resources.map((resource) => [nameOf(resource), resource]));
   return [...versions].flatMap(([name, served]) => {
     const priority = PRIORITIES[name];
@@ -84,7 +84,7 @@ export function builtinServices(resources: readonly ResourceDefinition[]): APISe
 }
 
 /** The APIServices of the served versions of CRDs. */
-export function customServices(definitions: readonly CustomResourceDefinition[]): APIService[] {
+export function crdApiServices(definitions: readonly CustomResourceDefinition[]): APIService[] {
   const services = new Map<string, APIService>();
   for (const { spec } of definitions) {
     for (const { name: version } of spec.versions.filter(({ served }) => served)) {

@@ -9,8 +9,8 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { changeIfExists, listObjects } from '../registry/object-store.ts';
 import {
-  builtinServices,
-  customServices,
+  builtinApiServices,
+  crdApiServices,
   MANAGED_LABEL,
   type AutoManagedValue,
 } from './local-services.ts';
@@ -21,17 +21,17 @@ interface Wanted {
 }
 
 /** Reconciles the APIServices of the current CRDs. */
-export function registerCustomServices(options: EnsureOptions): Promise<void> {
+export function registerCrdApiServices(options: EnsureOptions): Promise<void> {
   const definitions = listObjects(options.store, customResourceDefinitions, '');
-  return registerServices(options, { managed: 'true', services: customServices(definitions) });
+  return registerServices(options, { managed: 'true', services: crdApiServices(definitions) });
 }
 
 /** Reconciles the APIServices of built-in resources. */
-export function registerBuiltinServices(
+export function registerBuiltinApiServices(
   options: EnsureOptions,
   resources: readonly ResourceDefinition[],
 ): Promise<void> {
-  return registerServices(options, { managed: 'onstart', services: builtinServices(resources) });
+  return registerServices(options, { managed: 'onstart', services: builtinApiServices(resources) });
 }
 
 /** Creates, updates and deletes the APIServices whose `MANAGED_LABEL` has the value `managed`. */

@@ -53,7 +53,7 @@ const NOT_LOGGED: AuditDecision = {
 };
 
 /** The default policy, which logs each request once, on completion, at the level Metadata. */
-export const plainPolicy: AuditPolicy = () => METADATA;
+export const defaultAuditPolicy: AuditPolicy = () => METADATA;
 
 const METADATA: AuditDecision = {
   level: 'Metadata',

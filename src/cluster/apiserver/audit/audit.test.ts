@@ -5,16 +5,16 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { readAuditPolicy } from './audit-policy.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
 const events: object[] = [];
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 beforeAll(async () => {
   const handler = async () => {
     throw notFound(pods, 'web-0');
   };
-  edge = await startEdgeServer(handler, { audit: (event) => events.push(event) });
+  edge = await startTestHttpsServer(handler, { audit: (event) => events.push(event) });
 });
 afterAll(() => edge.server.stop());
 
@@ -109,11 +109,11 @@ describe('with a policy', () => {
       { level: 'Metadata', omitStages: ['RequestReceived'] },
     ],
   });
-  let own: EdgeServer;
+  let own: TestHttpsServer;
   beforeAll(async () => {
     const api = await createTestApi();
     const audit = (event: object) => written.push(event as Record<string, unknown>);
-    own = await startEdgeServer(api.handler, { audit, auditPolicy: policy });
+    own = await startTestHttpsServer(api.handler, { audit, auditPolicy: policy });
   });
   afterAll(() => own.server.stop());
 

@@ -8,14 +8,14 @@ import { formatMicroTime } from '../../../core/base/pure/time.ts';
 import type { ApiRequest, ApiResponse, UserInfo } from '../api-request.ts';
 import {
   LEVELS,
-  plainPolicy,
+  defaultAuditPolicy,
   type AuditDecision,
   type AuditLevel,
   type AuditPolicy,
   type AuditStage,
 } from './audit-policy.ts';
 import type { Attributes } from '../authorization/attributes.ts';
-import type { Exchange } from '../wire/exchange.ts';
+import type { HttpExchange } from '../wire/exchange.ts';
 import { bodyValue } from '../handlers/body-text.ts';
 
 /** The sink for audit events. It must not throw or block. */
@@ -51,25 +51,25 @@ export interface AuditedRequest {
 /** Writes the audit events that the policy requires at each stage of a request. */
 export interface Auditor {
   /** Called when the user and the request attributes are known. */
-  received(exchange: Exchange, request: AuditedRequest): void;
+  received(exchange: HttpExchange, request: AuditedRequest): void;
   /** Called when the headers of a long-running response have been sent. */
-  started(exchange: Exchange, request: AuditedRequest): void;
+  started(exchange: HttpExchange, request: AuditedRequest): void;
   /** When the request has been answered with `code`. */
-  complete(exchange: Exchange, request: AuditedRequest, code: number): void;
+  complete(exchange: HttpExchange, request: AuditedRequest, code: number): void;
 }
 
 const USER_AGENT_MAX = 1024;
 
 /** An auditor that writes to a log (API-117). */
 export function createAuditor(log: AuditLog, clock: Clock): Auditor {
-  const { random, policy = plainPolicy } = log;
+  const { random, policy = defaultAuditPolicy } = log;
   const decide = (request: AuditedRequest): AuditDecision =>
     (request.decision ??= policy(request.user, request.attributes));
   const isWanted = (request: AuditedRequest, stage: AuditStage) => {
     const { level, omitStages } = decide(request);
     return level !== 'None' && !omitStages.has(stage);
   };
-  const write = (exchange: Exchange, request: AuditedRequest, rest: Stage) => {
+  const write = (exchange: HttpExchange, request: AuditedRequest, rest: Stage) => {
     request.auditID ??= random.uuid();
     log.write(auditEvent(exchange, request, { ...rest, nowMs: clock.now() }));
   };
@@ -101,7 +101,7 @@ interface Stage {
 }
 
 function auditEvent(
-  exchange: Exchange,
+  exchange: HttpExchange,
   request: AuditedRequest,
   { stage, code, bodies, nowMs }: Stage & { nowMs: number },
 ): object {

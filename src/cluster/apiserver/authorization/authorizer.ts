@@ -18,7 +18,7 @@ import { createNodeAuthorizer } from './node-authorizer.ts';
 import { nodeOfUser } from './node-identity.ts';
 import { createRbacIndex, type AppliedBinding } from './rbac-index.ts';
 
-export interface Decision {
+export interface AuthorizationDecision {
   readonly allowed: boolean;
   /** Which binding allows it, or what is wrong with the bindings; often empty. */
   readonly reason: string;
@@ -31,7 +31,7 @@ export interface GrantedRules {
 }
 
 export interface Authorizer {
-  decide(user: UserInfo, attributes: Attributes): Decision;
+  decide(user: UserInfo, attributes: Attributes): AuthorizationDecision;
   /** The rules that hold for the user in a namespace, the cluster-wide ones included. */
   rulesFor(user: UserInfo, namespace: string): GrantedRules;
   /**
@@ -45,8 +45,8 @@ export interface Authorizer {
 export const AUTHORIZATION_MODES = ['AlwaysAllow', 'AlwaysDeny', 'Node', 'RBAC'] as const;
 export type AuthorizationMode = (typeof AUTHORIZATION_MODES)[number];
 
-const NO_OPINION: Decision = { allowed: false, reason: '' };
-const ALLOWED: Decision = { allowed: true, reason: '' };
+const NO_OPINION: AuthorizationDecision = { allowed: false, reason: '' };
+const ALLOWED: AuthorizationDecision = { allowed: true, reason: '' };
 const NO_NODE_RULES = 'node authorizer does not support user rule resolution';
 
 /**
@@ -68,7 +68,7 @@ export function createAuthorizer(
     ...(namespace === '' ? [] : index.bindingsOf(user, namespace)),
   ];
 
-  const decideByRoles = (user: UserInfo, attributes: Attributes): Decision => {
+  const decideByRoles = (user: UserInfo, attributes: Attributes): AuthorizationDecision => {
     if (!usesRoles) return NO_OPINION;
     const allows = (rule: PolicyRule) =>
       'path' in attributes

@@ -2,7 +2,14 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
-import { define, DEFINITIONS, version, widget, widgets, WIDGETS } from './definitions.fixture.ts';
+import {
+  createWidgetCrd,
+  DEFINITIONS,
+  crdVersion,
+  widget,
+  widgets,
+  WIDGETS,
+} from './definitions.fixture.ts';
 import type { Widget } from './definitions.fixture.ts';
 
 let api: TestApi;
@@ -22,7 +29,7 @@ const messages = async (line: string, body: object) => {
 
 describe('CRDs', () => {
   test('API-1006: a CRD is established when its creation returns, and its objects can be created at once', async () => {
-    await define(api, { size: { type: 'integer' } });
+    await createWidgetCrd(api, { size: { type: 'integer' } });
     const { status, spec } = await definition();
     expect(status?.conditions?.map(({ type, status: is }) => [type, is])).toEqual([
       ['NamesAccepted', 'True'],
@@ -36,8 +43,8 @@ describe('CRDs', () => {
   });
 
   test('API-1006: a CRD whose names conflict with another is accepted only after that one is deleted', async () => {
-    await define(api, {});
-    const other = widgets([version({ type: 'object' })], {
+    await createWidgetCrd(api, {});
+    const other = widgets([crdVersion({ type: 'object' })], {
       names: { plural: 'wodgets', kind: 'Widget' },
     });
     await api.ok(`POST ${DEFINITIONS}`, { ...other, metadata: { name: 'wodgets.example.com' } });
@@ -50,7 +57,7 @@ describe('CRDs', () => {
   const WODGETS_LIST = 'GET /apis/example.com/v1/wodgets';
 
   test('API-1006: a CRD in a k8s.io group needs the api-approved annotation', async () => {
-    const own = widgets([version({ type: 'object' })], { group: 'x.k8s.io' });
+    const own = widgets([crdVersion({ type: 'object' })], { group: 'x.k8s.io' });
     const metadata = { name: 'widgets.x.k8s.io' };
     const [cause] = await messages(`POST ${DEFINITIONS}`, { ...own, metadata });
     expect(cause).toContain('protected groups must have approval annotation');
@@ -65,7 +72,7 @@ describe('CRDs', () => {
   });
 
   test('API-1007: deleting a CRD deletes its objects and stops serving its paths', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     const ended = await api.ok<CustomResourceDefinition>(
       `DELETE ${DEFINITIONS}/widgets.example.com`,
@@ -73,24 +80,24 @@ describe('CRDs', () => {
     expect(ended.metadata.finalizers).toEqual(['customresourcecleanup.apiextensions.k8s.io']);
     expect((await api.call(`GET ${DEFINITIONS}/widgets.example.com`)).code).toBe(404);
     expect((await api.call(`GET ${WIDGETS}`)).code).toBe(404);
-    await define(api, {});
+    await createWidgetCrd(api, {});
     expect((await api.ok<{ items: object[] }>(`GET ${WIDGETS}`)).items).toEqual([]);
   });
 
   test('API-1007: deleting a CRD deletes its objects even if none of its versions is served', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
-    const versions = [version({ type: 'object' }, { served: false })];
+    const versions = [crdVersion({ type: 'object' }, { served: false })];
     await api.ok(`PATCH ${DEFINITIONS}/widgets.example.com`, { spec: { versions } });
     expect((await api.call(`GET ${WIDGETS}`)).code).toBe(404);
     await api.ok(`DELETE ${DEFINITIONS}/widgets.example.com`);
     expect((await api.call(`GET ${DEFINITIONS}/widgets.example.com`)).code).toBe(404);
-    await define(api, {});
+    await createWidgetCrd(api, {});
     expect((await api.ok<{ items: object[] }>(`GET ${WIDGETS}`)).items).toEqual([]);
   });
 
   test('API-1007: an object with a finalizer delays the deletion of its CRD, and no new one is accepted', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     const held = widget('a') as Widget;
     held.metadata.finalizers = ['example.com/hold'];
     await api.ok(`POST ${WIDGETS}`, held);
@@ -106,10 +113,10 @@ describe('CRDs', () => {
 
   test('API-1006: storedVersions keeps the old storage version after it is changed', async () => {
     const both = [
-      version({ type: 'object' }, { storage: false }),
-      version({ type: 'object', properties: {} }, { name: 'v2' }),
+      crdVersion({ type: 'object' }, { storage: false }),
+      crdVersion({ type: 'object', properties: {} }, { name: 'v2' }),
     ];
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`PATCH ${DEFINITIONS}/widgets.example.com`, { spec: { versions: both } });
     expect((await definition()).status?.storedVersions).toEqual(['v1', 'v2']);
   });
@@ -117,7 +124,7 @@ describe('CRDs', () => {
 
 describe('custom objects', () => {
   test('API-1003, API-1004: unknown fields are pruned with a warning, and defaults are applied', async () => {
-    await define(api, {
+    await createWidgetCrd(api, {
       color: { type: 'string', default: 'red' },
       open: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
     });
@@ -130,10 +137,10 @@ describe('custom objects', () => {
   });
 
   test('API-1004: a default that was added later shows when old objects are read', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     const properties = { level: { type: 'integer', default: 3 } };
-    const versions = [version({ type: 'object', properties })];
+    const versions = [crdVersion({ type: 'object', properties })];
     await api.ok(`PATCH ${DEFINITIONS}/widgets.example.com`, { spec: { versions } });
     expect((await api.ok<Widget>(`GET ${WIDGETS}/a`)).spec).toEqual({ level: 3 });
     const { items } = await api.ok<{ items: Widget[] }>(`GET ${WIDGETS}`);
@@ -141,7 +148,7 @@ describe('custom objects', () => {
   });
 
   test('API-1005: an object that violates the schema is refused with causes', async () => {
-    await define(api, {
+    await createWidgetCrd(api, {
       size: { type: 'integer', minimum: 1 },
       names: { type: 'array', items: { type: 'string' }, 'x-kubernetes-list-type': 'set' },
     });
@@ -154,17 +161,17 @@ describe('custom objects', () => {
   });
 
   test('API-1005: an update may keep an invalid value, but may not change it to another invalid one', async () => {
-    await define(api, { text: { type: 'string' }, size: { type: 'integer' } });
+    await createWidgetCrd(api, { text: { type: 'string' }, size: { type: 'integer' } });
     await api.ok(`POST ${WIDGETS}`, widget('a', { text: 'long' }));
     const properties = { text: { type: 'string', maxLength: 2 }, size: { type: 'integer' } };
-    const versions = [version({ type: 'object', properties })];
+    const versions = [crdVersion({ type: 'object', properties })];
     await api.ok(`PATCH ${DEFINITIONS}/widgets.example.com`, { spec: { versions } });
     expect((await merge('a', { spec: { size: 1 } })).code).toBe(200);
     expect((await merge('a', { spec: { text: 'other' } })).code).toBe(422);
   });
 
   test('API-302: an unsupported verb is refused with the message that Kubernetes gives', async () => {
-    await define(api, {}, { subresources: { status: {} } });
+    await createWidgetCrd(api, {}, { subresources: { status: {} } });
     await api.ok(`POST ${WIDGETS}`, widget('w'));
     expect((await api.fails(`PUT ${WIDGETS}`, {})).message).toBe('name must be provided');
     expect((await api.fails(`DELETE ${WIDGETS}/w/status`)).message).toBe(
@@ -178,7 +185,7 @@ describe('custom objects', () => {
   });
 
   test('API-404, API-701: with a status subresource, status and spec are written separately', async () => {
-    await define(api, { size: { type: 'integer' } }, { subresources: { status: {} } });
+    await createWidgetCrd(api, { size: { type: 'integer' } }, { subresources: { status: {} } });
     const body = { ...widget('a', { size: 1 }), status: { phase: 'x' } };
     expect(await api.ok<Widget>(`POST ${WIDGETS}`, body)).not.toHaveProperty('status');
     const status = { metadata: { labels: { a: 'b' } }, spec: { size: 9 }, status: { phase: 'y' } };
@@ -196,7 +203,11 @@ describe('custom objects', () => {
       statusReplicasPath: '.status.ready',
       labelSelectorPath: '.status.selector',
     };
-    await define(api, { size: { type: 'integer' } }, { subresources: { status: {}, scale } });
+    await createWidgetCrd(
+      api,
+      { size: { type: 'integer' } },
+      { subresources: { status: {}, scale } },
+    );
     await api.ok(`POST ${WIDGETS}`, widget('a', { size: 2 }));
     await api.ok(`PATCH ${WIDGETS}/a/status`, { status: { ready: 1, selector: 'app=a' } });
     const read = await api.ok<Widget>(`GET ${WIDGETS}/a/scale`);
@@ -210,7 +221,7 @@ describe('custom objects', () => {
   });
 
   test('API-1009: PUT needs a resourceVersion; strategic patches are not for custom resources', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('a'));
     expect((await api.fails(`PUT ${WIDGETS}/a`, widget('a'))).code).toBe(422);
     const contentType = 'application/strategic-merge-patch+json';
@@ -219,7 +230,7 @@ describe('custom objects', () => {
 
   test('API-1009: server-side apply merges lists by the keys of the schema', async () => {
     const item = { type: 'object', required: ['name'], properties: { name: { type: 'string' } } };
-    await define(api, {
+    await createWidgetCrd(api, {
       parts: {
         type: 'array',
         items: item,
@@ -240,7 +251,7 @@ describe('custom objects', () => {
 
   test('API-518: selectable fields select in lists and watches', async () => {
     const selectableFields = [{ jsonPath: '.spec.color' }];
-    await define(api, { color: { type: 'string' } }, { selectableFields });
+    await createWidgetCrd(api, { color: { type: 'string' } }, { selectableFields });
     const watch = await api.watch(`${WIDGETS}?watch=true&fieldSelector=spec.color%3Dred`);
     await api.ok(`POST ${WIDGETS}`, widget('a', { color: 'red' }));
     await api.ok(`POST ${WIDGETS}`, widget('b', { color: 'blue' }));
@@ -256,7 +267,7 @@ describe('versions', () => {
   test('API-1008: an object is served in both versions, each pruned by its own schema', async () => {
     const v1 = { type: 'object', properties: { a: { type: 'string' }, old: { type: 'string' } } };
     const v2 = { type: 'object', properties: { a: { type: 'string' }, fresh: { type: 'string' } } };
-    const versions = [version(v1), version(v2, { name: 'v2', storage: false })];
+    const versions = [crdVersion(v1), crdVersion(v2, { name: 'v2', storage: false })];
     await api.ok(`POST ${DEFINITIONS}`, widgets(versions));
     await api.ok(`POST ${WIDGETS}`, widget('a', { a: 'x', old: 'y' }));
     const other = WIDGETS.replace('/v1/', '/v2/');
@@ -271,7 +282,7 @@ describe('versions', () => {
   });
 
   test('API-1008, API-303: an unserved version is 404, and a body with another apiVersion is refused', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     expect((await api.call(`GET ${WIDGETS.replace('/v1/', '/v9/')}`)).code).toBe(404);
     const { message } = await api.fails(`POST ${WIDGETS}`, widget('a', {}, 'example.com/v2'));
     expect(message).toContain('does not match the expected API version');
@@ -282,19 +293,19 @@ describe('watches of custom objects', () => {
   const DEFINITION = `${DEFINITIONS}/widgets.example.com`;
 
   test('API-1006: end when the schema of the CRD changes, but not when its labels change', async () => {
-    await define(api, { a: { type: 'string' } });
+    await createWidgetCrd(api, { a: { type: 'string' } });
     const watch = await api.watch(`${WIDGETS}?watch=true`);
     await api.ok(`PATCH ${DEFINITION}`, { metadata: { labels: { x: 'y' } } });
     expect(watch.ended).toBe(false);
     const both = { type: 'object', properties: { a: { type: 'string' }, b: { type: 'string' } } };
-    await api.ok(`PATCH ${DEFINITION}`, { spec: { versions: [version(both)] } });
+    await api.ok(`PATCH ${DEFINITION}`, { spec: { versions: [crdVersion(both)] } });
     await api.ok(`POST ${WIDGETS}`, widget('w', { b: 'x' }));
     // The watch ends because it serves objects by the old schema.
     expect([watch.ended, watch.events]).toEqual([true, []]);
   });
 
   test('API-1007: end when the CRD is deleted', async () => {
-    await define(api, {});
+    await createWidgetCrd(api, {});
     await api.ok(`POST ${WIDGETS}`, widget('w'));
     const watch = await api.watch(`${WIDGETS}?watch=true&resourceVersion=0`);
     await api.ok(`DELETE ${DEFINITION}`);

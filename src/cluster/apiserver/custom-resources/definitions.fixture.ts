@@ -9,7 +9,7 @@ export const WIDGETS = '/apis/example.com/v1/namespaces/default/widgets';
 type Version = CustomResourceDefinition['spec']['versions'][number];
 
 /** A served version with the given schema of the spec. */
-export function version(spec: object, more: Partial<Version> = {}): Version {
+export function crdVersion(spec: object, more: Partial<Version> = {}): Version {
   const properties = { spec, status: { type: 'object', ...OPEN } };
   return {
     name: 'v1',
@@ -39,9 +39,13 @@ export function widgets(versions: Version[], more: object = {}): JsonObject {
 }
 
 /** Defines widgets by the properties of their spec. */
-export async function define(api: TestApi, properties: object, more: Partial<Version> = {}) {
+export async function createWidgetCrd(
+  api: TestApi,
+  properties: object,
+  more: Partial<Version> = {},
+) {
   const spec = { type: 'object', properties };
-  await api.ok(`POST ${DEFINITIONS}`, widgets([version(spec, more)]));
+  await api.ok(`POST ${DEFINITIONS}`, widgets([crdVersion(spec, more)]));
 }
 
 export interface Widget extends KubernetesObject {

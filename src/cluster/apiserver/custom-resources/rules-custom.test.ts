@@ -3,19 +3,28 @@ import { request as httpsRequest } from 'node:https';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition, Status } from '../../../core/api/generated/types.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 import { createCustomResources } from './custom-registry.ts';
-import { define, DEFINITIONS, version, WIDGETS, widget, widgets } from './definitions.fixture.ts';
+import {
+  createWidgetCrd,
+  DEFINITIONS,
+  crdVersion,
+  WIDGETS,
+  widget,
+  widgets,
+} from './definitions.fixture.ts';
 
 let api: TestApi;
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 
 beforeEach(async () => {
   const store = createMemoryStore();
   const customResources = createCustomResources(store);
   api = await createTestApi({ store, customResources });
-  edge = await startEdgeServer(api.handler, { customResources: () => customResources.resources() });
+  edge = await startTestHttpsServer(api.handler, {
+    customResources: () => customResources.resources(),
+  });
 });
 afterEach(() => edge.server.stop());
 
@@ -61,7 +70,7 @@ test('API-211: a CRD appears in every form of discovery when established, and in
   });
   const absent = { aggregated: false, groups: false, group: 404, version: 404, openApi: false };
   expect(await places()).toEqual({ ...absent, list: 404 });
-  await define(api, { size: { type: 'integer' } });
+  await createWidgetCrd(api, { size: { type: 'integer' } });
   expect(await conditions()).toMatchObject({ Established: 'True' });
   const there = { aggregated: true, groups: true, group: 200, version: 200, openApi: true };
   expect(await places()).toEqual({ ...there, list: 200 });
@@ -74,9 +83,9 @@ describe('API-1001: definitions', () => {
 
   test('a CRD with several versions gets default names, and records its one storage version', async () => {
     const two = [
-      version(spec, { name: 'v1beta1', storage: false }),
-      version(spec, { name: 'v1' }),
-      version(spec, { name: 'v2', served: false, storage: false }),
+      crdVersion(spec, { name: 'v1beta1', storage: false }),
+      crdVersion(spec, { name: 'v1' }),
+      crdVersion(spec, { name: 'v2', served: false, storage: false }),
     ];
     await api.ok(`POST ${DEFINITIONS}`, widgets(two));
     const stored = await api.ok<CustomResourceDefinition>(`GET ${DEFINITIONS}/widgets.example.com`);
@@ -91,12 +100,12 @@ describe('API-1001: definitions', () => {
   });
 
   test.each([
-    ['no stored version', [version(spec, { storage: false })], {}],
-    ['two stored versions', [version(spec), version(spec, { name: 'v2' })], {}],
-    ['a version twice', [version(spec), version(spec, { storage: false })], {}],
-    ['another name', [version(spec)], { group: 'other.example.com' }],
-    ['another scope', [version(spec)], { scope: 'Everywhere' }],
-    ['unknown fields everywhere', [version(spec)], { preserveUnknownFields: true }],
+    ['no stored version', [crdVersion(spec, { storage: false })], {}],
+    ['two stored versions', [crdVersion(spec), crdVersion(spec, { name: 'v2' })], {}],
+    ['a version twice', [crdVersion(spec), crdVersion(spec, { storage: false })], {}],
+    ['another name', [crdVersion(spec)], { group: 'other.example.com' }],
+    ['another scope', [crdVersion(spec)], { scope: 'Everywhere' }],
+    ['unknown fields everywhere', [crdVersion(spec)], { preserveUnknownFields: true }],
   ])('%s is 422', async (_, versions, more) => {
     expect(await api.fails(`POST ${DEFINITIONS}`, widgets(versions, more))).toMatchObject({
       code: 422,
@@ -148,7 +157,7 @@ describe('API-1001: mistakes of definitions', () => {
       [`Invalid value: "": OpenAPIV3Schema 'schema' is not supported`],
     ],
   ])('are refused with the expected causes: %s', async (_, ofVersion, more, messages) => {
-    const body = widgets([version(spec, ofVersion)], more);
+    const body = widgets([crdVersion(spec, ofVersion)], more);
     const { details } = await api.fails(`POST ${DEFINITIONS}`, body);
     expect(details?.causes?.map(({ message }) => message)).toEqual(messages);
   });
@@ -157,7 +166,7 @@ describe('API-1001: mistakes of definitions', () => {
 describe('API-1002: schemas are structural', () => {
   const path = 'spec.validation.openAPIV3Schema.properties[spec]';
   const causesOf = async (schema: object) => {
-    const { details } = await api.fails(`POST ${DEFINITIONS}`, widgets([version(schema)]));
+    const { details } = await api.fails(`POST ${DEFINITIONS}`, widgets([crdVersion(schema)]));
     return (details?.causes ?? []).map(({ field, reason }) => `${field} ${reason}`);
   };
 
@@ -190,7 +199,7 @@ describe('API-1002: schemas are structural', () => {
 });
 
 test('API-1202: a custom resource in protobuf is 415', async () => {
-  await define(api, {});
+  await createWidgetCrd(api, {});
   const headers = { 'content-type': 'application/vnd.kubernetes.protobuf' };
   const body = Buffer.from('k8s\0\n\x00\x12\x00', 'latin1');
   const { code, text } = await call(WIDGETS, { method: 'POST', headers, body });
@@ -201,7 +210,7 @@ test('API-1202: a custom resource in protobuf is 415', async () => {
 
 test('API-236: OpenAPI v2 shows a kind that preserves unknown fields as a plain object', async () => {
   const schema = { openAPIV3Schema: { type: 'object', [OPEN]: true } };
-  await api.ok(`POST ${DEFINITIONS}`, widgets([{ ...version({}), schema }]));
+  await api.ok(`POST ${DEFINITIONS}`, widgets([{ ...crdVersion({}), schema }]));
   type Document = { definitions: Record<string, object> };
   const { definitions } = JSON.parse((await call('/openapi/v2')).text) as Document;
   expect(definitions['com.example.v1.Widget']).toEqual({
@@ -215,7 +224,7 @@ test('API-1011: OpenAPI describes metadata, and requires kind and apiVersion of 
     type: 'object',
     properties: { pod: { type: 'object', 'x-kubernetes-embedded-resource': true, [OPEN]: true } },
   };
-  await api.ok(`POST ${DEFINITIONS}`, widgets([version(spec)]));
+  await api.ok(`POST ${DEFINITIONS}`, widgets([crdVersion(spec)]));
   type Own = { properties: { metadata: object; spec: { properties: { pod: object } } } };
   type Document = { components: { schemas: Record<string, Own> } };
   const { text } = await call('/openapi/v3/apis/example.com/v1');
@@ -242,7 +251,7 @@ test('API-236: OpenAPI v2 gives no type to nullable, open and int-or-string fiel
     },
   };
   const fields = [{ jsonPath: '.spec.size' }];
-  await api.ok(`POST ${DEFINITIONS}`, widgets([version(spec, { selectableFields: fields })]));
+  await api.ok(`POST ${DEFINITIONS}`, widgets([crdVersion(spec, { selectableFields: fields })]));
   type Document = { definitions: Record<string, { properties: { spec: object } }> };
   const { definitions } = JSON.parse((await call('/openapi/v2')).text) as Document;
   const own = definitions['com.example.v1.Widget'];

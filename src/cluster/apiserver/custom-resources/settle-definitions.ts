@@ -16,9 +16,9 @@ import type { Random } from '../../../core/base/random.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
-import { registerCustomServices } from '../api-services/register-services.ts';
+import { registerCrdApiServices } from '../api-services/register-services.ts';
 import { changeIfExists, listObjects } from '../registry/object-store.ts';
-import type { Change, Target } from '../registry/object-store.ts';
+import type { ObjectChange, ObjectTarget } from '../registry/object-store.ts';
 
 export interface CrdReconcilerOptions {
   readonly store: Store;
@@ -32,7 +32,7 @@ export interface CrdReconcilerOptions {
 /** Reconciles all CRDs. Calls run one after the other; failures are logged. */
 export type ReconcileCrds = () => Promise<void>;
 
-const targetOf = ({ metadata }: CustomResourceDefinition): Target => ({
+const targetOf = ({ metadata }: CustomResourceDefinition): ObjectTarget => ({
   resource: customResourceDefinitions,
   namespace: '',
   name: metadata.name ?? '',
@@ -61,7 +61,7 @@ export function createCrdReconciler(options: CrdReconcilerOptions): ReconcileCrd
     try {
       // Repeat, because a name that one CRD releases may be accepted for another.
       while (await settleOnce(options, failed));
-      await registerCustomServices(options);
+      await registerCrdApiServices(options);
     } catch (error) {
       failed('', error);
     }
@@ -96,7 +96,7 @@ async function settleOne(
   if (definition.metadata.deletionTimestamp !== undefined) return endOne(options, definition);
   const group = all.filter(({ spec }) => spec.group === definition.spec.group);
   const now = formatTime(options.clock.now());
-  const decide = (object: KubernetesObject): Change => {
+  const decide = (object: KubernetesObject): ObjectChange => {
     const current = object as CustomResourceDefinition;
     const status = desiredCrdStatus(current, group, now);
     if (status === current.status || status === undefined) return { action: 'keep' };
@@ -121,7 +121,7 @@ async function endOne(
     await deleteObjects(options, resource);
     if (listObjects(options.store, resource, '').length > 0) return false;
   }
-  const decide = (object: KubernetesObject): Change => {
+  const decide = (object: KubernetesObject): ObjectChange => {
     const finalizers = object.metadata.finalizers ?? [];
     const rest = finalizers.filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
     if (rest.length === 0) return { action: 'delete' };

@@ -6,7 +6,7 @@ import type { JsonObject } from '../../../core/api/meta/object.ts';
 import { systemClock } from '../../../core/base/clock.ts';
 import { ensureCertificates } from '../identity/certificates.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
-import { DEFINITIONS, version, widget, widgets, WIDGETS } from './definitions.fixture.ts';
+import { DEFINITIONS, crdVersion, widget, widgets, WIDGETS } from './definitions.fixture.ts';
 import type { Widget } from './definitions.fixture.ts';
 
 interface Review {
@@ -63,7 +63,10 @@ beforeEach(async () => {
   const clientConfig = { url: `https://127.0.0.1:${port}/convert`, caBundle };
   const webhook = { clientConfig, conversionReviewVersions: ['v1'] };
   const spec = (name: string) => ({ type: 'object', properties: { [name]: { type: 'integer' } } });
-  const versions = [version(spec('size')), version(spec('count'), { name: 'v2', storage: false })];
+  const versions = [
+    crdVersion(spec('size')),
+    crdVersion(spec('count'), { name: 'v2', storage: false }),
+  ];
   const conversion = { strategy: 'Webhook', webhook };
   await api.ok(`POST ${DEFINITIONS}`, widgets(versions, { conversion }));
 });
@@ -148,7 +151,7 @@ test('API-1007: objects that need conversion are deleted with their CRD once the
   await api.ok(`DELETE ${DEFINITIONS}/${NAME}`);
   await expect.poll(() => asked).toBeGreaterThan(0);
   // Other CRDs are processed meanwhile.
-  const other = widgets([version({ type: 'object' })], { group: 'zoo.example.com' });
+  const other = widgets([crdVersion({ type: 'object' })], { group: 'zoo.example.com' });
   await api.ok(`POST ${DEFINITIONS}`, { ...other, metadata: { name: 'widgets.zoo.example.com' } });
   await expect.poll(async () => (await api.call(`GET ${ZOO}`)).code).toBe(200);
   refusal = undefined;

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type {
-  Encode,
+  ValueEncoder,
   Store,
   StoredEntry,
   StoreEvent,
@@ -54,7 +54,7 @@ interface Conversions {
    * Converts an object to the storage version before the write. The returned encoder only adds the
    * revision, which is not known yet.
    */
-  inward(key: string, encode: Encode): Promise<Encode>;
+  inward(key: string, encode: ValueEncoder): Promise<ValueEncoder>;
 }
 
 function createConversions(options: WebhookStoreOptions): Conversions {

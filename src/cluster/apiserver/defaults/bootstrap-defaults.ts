@@ -9,7 +9,12 @@ import { flowSchemas, priorityLevels, serviceCidrs } from '../../../core/api/oth
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { ensureStored, type EnsureOptions } from '../registry/ensure-stored.ts';
 import { repairAddresses } from '../registry/service-addresses.ts';
-import { AUTO_UPDATE, defaultFlows, defaultLevels, MANDATORY } from './default-flows.ts';
+import {
+  AUTO_UPDATE,
+  defaultFlowSchemas,
+  defaultPriorityLevels,
+  MANDATORY_FLOW_CONTROL_NAMES,
+} from './default-flows.ts';
 
 /**
  * Creates the default objects that are missing, and resets those that are updated automatically.
@@ -24,8 +29,8 @@ export async function bootstrapDefaults(
   const flows = { resource: flowSchemas, improve: withSpec<FlowSchema> };
   // Write concurrently, so that all writes share one disk commit.
   await Promise.all([
-    ...defaultLevels().map((object) => ensureStored(options, { ...levels, object })),
-    ...defaultFlows(now).map((object) => ensureStored(options, { ...flows, object })),
+    ...defaultPriorityLevels().map((object) => ensureStored(options, { ...levels, object })),
+    ...defaultFlowSchemas(now).map((object) => ensureStored(options, { ...flows, object })),
     ensureStored(options, { resource: serviceCidrs, object: range, improve: () => undefined }),
     repairAddresses(options),
   ]);
@@ -41,7 +46,7 @@ function withSpec<T extends Flowing>(stored: T, expected: T): T | undefined {
   const { name = '', annotations = {}, generation = 1 } = stored.metadata;
   // Without the annotation, only an object that nobody has edited is auto-updated.
   const isKept = annotations[AUTO_UPDATE] ?? (generation === 1 ? 'true' : 'false');
-  if (isKept !== 'true' && !MANDATORY.includes(name)) return undefined;
+  if (isKept !== 'true' && !MANDATORY_FLOW_CONTROL_NAMES.includes(name)) return undefined;
   if (jsonEqual(stored.spec, expected.spec)) return undefined;
   const metadata = { ...stored.metadata, generation: generation + 1 };
   return { ...stored, metadata, spec: expected.spec };

@@ -11,7 +11,7 @@ import type {
 /** If this annotation is `true`, the object's spec is reset to its default at each start. */
 export const AUTO_UPDATE = 'apf.kubernetes.io/autoupdate-spec';
 /** The objects with these names are always reset, regardless of the annotation. */
-export const MANDATORY: readonly string[] = ['exempt', 'catch-all'];
+export const MANDATORY_FLOW_CONTROL_NAMES: readonly string[] = ['exempt', 'catch-all'];
 
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1';
 const metadataOf = (name: string) => ({
@@ -64,7 +64,7 @@ function level(name: string, spec: PriorityLevelConfigurationSpec): PriorityLeve
   };
 }
 
-export function defaultLevels(): PriorityLevelConfiguration[] {
+export function defaultPriorityLevels(): PriorityLevelConfiguration[] {
   const exempt = { nominalConcurrencyShares: 0, lendablePercent: 0 };
   return [
     level('exempt', { type: 'Exempt', exempt }),
@@ -173,7 +173,7 @@ const FLOWS: Readonly<Record<string, Flow>> = {
 };
 
 /** Builds the default FlowSchemas. `now` is the transition time of their Dangling condition. */
-export function defaultFlows(now: string): FlowSchema[] {
+export function defaultFlowSchemas(now: string): FlowSchema[] {
   return Object.entries(FLOWS).map(([name, flow]) => {
     const found = `references the PriorityLevelConfiguration object named "${flow.level}"`;
     const dangling = {

@@ -6,7 +6,7 @@ import { resourceNotServed } from '../request-info.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
 import { negotiate, parseAccept } from '../wire/negotiation.ts';
-import type { AcceptClause, Route } from '../wire/negotiation.ts';
+import type { AcceptClause, RouteClass } from '../wire/negotiation.ts';
 import { AGGREGATED_TYPE, aggregatedDocument } from './aggregated.ts';
 import { servedGroups, type ServedGroup } from './group-versions.ts';
 import {
@@ -57,7 +57,7 @@ interface DiscoveryForm {
   readonly wantsYaml: boolean;
 }
 
-function plainForm(accept: string | undefined, route: Route): DiscoveryForm {
+function plainForm(accept: string | undefined, route: RouteClass): DiscoveryForm {
   const { format } = negotiate(accept, { route });
   return { isAggregated: false, wantsYaml: format === 'yaml' };
 }
@@ -66,7 +66,7 @@ function plainForm(accept: string | undefined, route: Route): DiscoveryForm {
  * Chooses aggregated v2 if the client accepts it at any priority (API-203), and otherwise the plain
  * document. Throws 406 if it accepts neither.
  */
-function formOf(accept: string | undefined, route: Route): DiscoveryForm {
+function formOf(accept: string | undefined, route: RouteClass): DiscoveryForm {
   const isAggregated = ({ type, parameters }: AcceptClause) =>
     ['application/json', 'application/yaml', 'application/*', '*/*'].includes(type) &&
     parameters.get('g') === 'apidiscovery.k8s.io' &&

@@ -3,7 +3,7 @@
 import { request as httpsRequest } from 'node:https';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { builtinResources } from '../../../core/api/resources.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import { versionInfo } from '../version.ts';
 import { createDiscovery } from './discovery.ts';
@@ -208,9 +208,9 @@ describe('plain discovery', () => {
 });
 
 describe('over HTTPS', () => {
-  let edge: EdgeServer;
+  let edge: TestHttpsServer;
   beforeAll(async () => {
-    edge = await startEdgeServer((await createTestApi()).handler);
+    edge = await startTestHttpsServer((await createTestApi()).handler);
   });
   afterAll(() => edge.server.stop());
 

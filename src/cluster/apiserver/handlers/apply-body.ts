@@ -14,7 +14,7 @@ import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import type { ApiRequest } from '../api-request.ts';
 import type { FieldValidation } from './write-options.ts';
 
-export interface Configuration {
+export interface ApplyConfigurationBody {
   readonly config: JsonObject;
   /** Warnings about duplicate keys. */
   readonly warnings: readonly string[];
@@ -25,10 +25,10 @@ export interface Configuration {
 const PREFIX = 'error converting YAML to JSON: ';
 
 /** Throws 400 for a body that is no YAML or no object. */
-export async function readConfiguration(
+export async function readApplyConfiguration(
   { body }: ApiRequest,
   fieldValidation: FieldValidation,
-): Promise<Configuration> {
+): Promise<ApplyConfigurationBody> {
   const { value, duplicates } = Buffer.isBuffer(body)
     ? await parseBytes(body)
     : // As over the network, members that are undefined are left out.

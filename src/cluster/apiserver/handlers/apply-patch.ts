@@ -14,8 +14,8 @@ import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
-import { isTrue } from '../request-info.ts';
-import { readConfiguration } from './apply-body.ts';
+import { isQueryParameterTrue } from '../request-info.ts';
+import { readApplyConfiguration } from './apply-body.ts';
 import { decodeResourceObject } from './body.ts';
 import { setManagedFields } from './field-tracking.ts';
 import { parseWriteOptions } from './write-options.ts';
@@ -39,8 +39,11 @@ export async function readApply(
 ): Promise<ApplyPatch> {
   const { dryRun, fieldValidation } = parseWriteOptions(request.query, 'ApplyOptions');
   const manager = request.query.get('fieldManager') ?? '';
-  const force = isTrue(request.query.get('force'));
-  const { config, warnings, checkStrictly } = await readConfiguration(request, fieldValidation);
+  const force = isQueryParameterTrue(request.query.get('force'));
+  const { config, warnings, checkStrictly } = await readApplyConfiguration(
+    request,
+    fieldValidation,
+  );
   return {
     dryRun,
     warnings,

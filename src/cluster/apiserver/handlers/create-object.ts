@@ -6,11 +6,11 @@ import { nameSuffix } from '../../../core/base/random.ts';
 import { requestAttributes } from '../authorization/attributes.ts';
 import { requireAllowed } from '../authorization/authorizer.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { admit, mutate } from '../admission/admission.ts';
+import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
 import type { StoredObject } from '../api-request.ts';
 import { objectKey } from '../registry/object-keys.ts';
-import { createObject, type Target } from '../registry/object-store.ts';
+import { createObject, type ObjectTarget } from '../registry/object-store.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { trackFields } from './field-tracking.ts';
 import { ruleContextAt } from './handler-context.ts';
@@ -61,7 +61,7 @@ export async function createDecoded(
   if (!tracked) trackFields(context, target, { object, old: undefined });
   const created = { operation: 'create', object, old: undefined, dryRun } as const;
   const request = admissionRequest(context, target, created);
-  const mutated = mutate(request);
+  const mutated = runMutatingAdmission(request);
   if (mutated) await mutated;
   repeated.push(...dropDuplicateOwners(object, 'after mutation'));
   const ruleContext = ruleContextAt(context, target.request.user);
@@ -75,7 +75,7 @@ export async function createDecoded(
   try {
     throwCauses(target, object, rules.validate(object, ruleContext));
     authorizeCreate(context, target);
-    const admitted = admit(request);
+    const admitted = runValidatingAdmission(request);
     if (admitted) await admitted;
     // Upstream detects this in its storage layer: after all other checks, and not in a dry run.
     if (!dryRun && isRevision(resourceVersion)) {
@@ -94,7 +94,7 @@ export async function createDecoded(
 /** Writes the object in one commit with its dependents, such as a Service's IPAddresses. */
 async function store(
   context: HandlerContext,
-  target: Target,
+  target: ObjectTarget,
   write: { object: KubernetesObject; dryRun: boolean },
 ): Promise<StoredObject> {
   const { resource } = target;

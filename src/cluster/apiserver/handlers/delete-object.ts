@@ -2,12 +2,12 @@
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { isNotFound } from '../../../core/api/meta/status-error.ts';
 import { sleep } from '../../../core/base/clock.ts';
-import { admit, mutate } from '../admission/admission.ts';
+import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
-import { thenOrNow } from '../admission/when-done.ts';
+import { thenMaybeAsync } from '../admission/when-done.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
-import type { Change, ChangeResult, Target } from '../registry/object-store.ts';
+import type { ObjectChange, ChangeResult, ObjectTarget } from '../registry/object-store.ts';
 import { checkDeletePreconditions } from './delete-options.ts';
 import type { DeleteOptions, Preconditions } from './delete-options.ts';
 import { planDeletion } from './deletion.ts';
@@ -16,7 +16,7 @@ import { targetOf } from './get.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { behaviourOf } from '../served-kinds.ts';
 
-export interface Deletion {
+export interface DeletionResult {
   /** The object's last state, or its terminating state. */
   readonly stored: StoredObject;
   readonly gone: boolean;
@@ -29,21 +29,23 @@ export async function deleteObject(
   context: HandlerContext,
   target: ResourceRequest,
   options: DeleteOptions,
-): Promise<Deletion> {
+): Promise<DeletionResult> {
   const { store } = context;
   const { dryRun, preconditions } = options;
   const behaviour = behaviourOf(target.resource);
   let thenRemove = false;
   let warnings: string[] = [];
-  const decide = (current: KubernetesObject): Change | Promise<Change> => {
+  const decide = (current: KubernetesObject): ObjectChange | Promise<ObjectChange> => {
     checkDeletePreconditions(preconditions, current);
     const deletion = { operation: 'delete', object: current, old: undefined, dryRun } as const;
     const request = admissionRequest(context, target, deletion);
     ({ warnings } = request);
-    const admitted = thenOrNow(mutate(request), () => admit(request));
-    return thenOrNow(admitted, () => next(current));
+    const admitted = thenMaybeAsync(runMutatingAdmission(request), () =>
+      runValidatingAdmission(request),
+    );
+    return thenMaybeAsync(admitted, () => next(current));
   };
-  const next = (current: KubernetesObject): Change => {
+  const next = (current: KubernetesObject): ObjectChange => {
     const ending = behaviour.beginEnd?.(current, options, context.clock);
     if (ending) return ending;
     const nowMs = context.clock.now();
@@ -65,10 +67,10 @@ export async function deleteObject(
 /** The second step of a two-step deletion. Another request may already have done it (API-907). */
 async function remove(
   { store }: HandlerContext,
-  target: Target,
+  target: ObjectTarget,
   preconditions: Preconditions,
 ): Promise<ChangeResult | undefined> {
-  const decide = (current: KubernetesObject): Change => {
+  const decide = (current: KubernetesObject): ObjectChange => {
     checkDeletePreconditions(preconditions, current);
     return { action: (current.metadata.finalizers ?? []).length > 0 ? 'keep' : 'delete' };
   };

@@ -17,7 +17,7 @@ import { BodyContentError, BodySyntaxError } from './body-error.ts';
 import { parseBody } from './body-text.ts';
 import { typeMetaError, notAnObject, notRegisteredMessage } from './body.ts';
 import { parseInteger } from './list-options.ts';
-import { isTrue } from '../request-info.ts';
+import { isQueryParameterTrue } from '../request-info.ts';
 import { checkDryRun, invalidOptions } from './write-options.ts';
 
 export type PropagationPolicy = 'Foreground' | 'Background' | 'Orphan';
@@ -172,7 +172,7 @@ function queryOptions(query: URLSearchParams): JsonObject {
   const policy = query.get('propagationPolicy');
   if (policy !== null) options.propagationPolicy = policy;
   const orphan = query.get('orphanDependents');
-  if (orphan !== null) options.orphanDependents = isTrue(orphan);
+  if (orphan !== null) options.orphanDependents = isQueryParameterTrue(orphan);
   if (query.has('dryRun')) options.dryRun = query.getAll('dryRun');
   const uid = query.get('uid');
   const resourceVersion = query.get('resourceVersion');

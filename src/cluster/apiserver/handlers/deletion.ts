@@ -50,7 +50,7 @@ export function planDeletion(object: KubernetesObject, request: DeletionRequest)
   const graceful = traits.grace === undefined ? undefined : planGrace(object, request);
   if (graceful === 'wait') return { next: 'wait' };
   const finalizers = traits.collectsGarbage
-    ? garbageFinalizers(object, options, traits.orphansByDefault)
+    ? finalizersForPropagation(object, options, traits.orphansByDefault)
     : (object.metadata.finalizers ?? []);
   const held = finalizers.length > 0;
   const changed = !sameMembers(finalizers, object.metadata.finalizers ?? []);
@@ -148,7 +148,7 @@ function withFinalizers(object: KubernetesObject, finalizers: readonly string[])
  * API-904, SS-605: returns the object's finalizers, adjusted for the propagation policy. A policy
  * in the request overrides the object's existing finalizers, which override the default.
  */
-export function garbageFinalizers(
+export function finalizersForPropagation(
   object: KubernetesObject,
   options: Pick<DeleteOptions, 'orphanDependents' | 'propagationPolicy'>,
   orphansByDefault = false,

@@ -3,13 +3,13 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
 import type { ObjectResponse, StoredObject } from '../api-request.ts';
 import { requireObject } from '../registry/object-store.ts';
-import type { Target } from '../registry/object-store.ts';
-import { isTrue } from '../request-info.ts';
+import type { ObjectTarget } from '../registry/object-store.ts';
+import { isQueryParameterTrue } from '../request-info.ts';
 import type { HandlerContext, ResourceRequest } from './handler-context.ts';
 import { invalidVersion, parseResourceVersion, tooLargeResourceVersion } from './list-options.ts';
 
 /** The object a request names. */
-export function targetOf({ resource, info }: ResourceRequest): Target {
+export function targetOf({ resource, info }: ResourceRequest): ObjectTarget {
   return { resource, namespace: info.namespace, name: info.name };
 }
 
@@ -29,7 +29,7 @@ export function getCurrent<T extends KubernetesObject>(
   target: ResourceRequest,
 ): StoredObject<T> {
   const { query } = target.request;
-  if (isTrue(query.get('export'))) throw badRequest(NO_EXPORT);
+  if (isQueryParameterTrue(query.get('export'))) throw badRequest(NO_EXPORT);
   const text = query.get('resourceVersion') ?? '';
   const asked = parseResourceVersion(text);
   // As upstream, this is a 500 and not a 400, because its storage layer parses the number.

@@ -15,7 +15,7 @@ import type { TokenReviewer } from '../identity/authentication.ts';
 import type { AdmissionSettings } from '../admission/admission-settings.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { NodeDialer } from '../dialers.ts';
-import type { PageExpiry } from '../registry/expire-pages.ts';
+import type { ContinueTokenExpiry } from '../registry/expire-pages.ts';
 import type { ServiceAllocator } from '../registry/service-allocator.ts';
 import type { RequestInfo } from '../request-info.ts';
 import type { CustomResources } from '../custom-resources/custom-registry.ts';
@@ -58,7 +58,7 @@ export interface HandlerContext {
   /** Absent: `serviceaccounts/token` answers 503. */
   readonly tokenIssuer: TokenIssuer | undefined;
   /** If absent, paginated lists continue for as long as the store has their revision. */
-  readonly pages: Pick<PageExpiry, 'oldestRevision'> | undefined;
+  readonly pages: Pick<ContinueTokenExpiry, 'oldestRevision'> | undefined;
 }
 
 /** A request that has been routed and authorized. */

@@ -12,9 +12,9 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ApiRequest } from '../api-request.ts';
 import type { EnsureOptions } from '../registry/ensure-stored.ts';
-import type { Change } from '../registry/object-store.ts';
+import type { ObjectChange } from '../registry/object-store.ts';
 import type { DeleteOptions } from './delete-options.ts';
-import { garbageFinalizers, type DeletionTraits } from './deletion.ts';
+import { finalizersForPropagation, type DeletionTraits } from './deletion.ts';
 
 export interface KindBehaviour {
   /**
@@ -42,7 +42,7 @@ export interface KindBehaviour {
     object: KubernetesObject,
     options: DeleteOptions,
     clock: Clock,
-  ) => Change | undefined;
+  ) => ObjectChange | undefined;
   readonly deletion?: Partial<DeletionTraits>;
   /** Returns the reason if the named object must not be deleted. */
   readonly refusesDeletion?: (name: string) => string | undefined;
@@ -65,12 +65,12 @@ export function beginNamespaceDeletion(
   object: KubernetesObject,
   options: DeleteOptions,
   clock: Clock,
-): Change | undefined {
+): ObjectChange | undefined {
   const { metadata, spec, status } = object as Namespace;
   if (metadata.deletionTimestamp !== undefined) {
     return (spec?.finalizers ?? []).length > 0 ? { action: 'keep' } : undefined;
   }
-  const finalizers = garbageFinalizers(object, options);
+  const finalizers = finalizersForPropagation(object, options);
   const ending = {
     ...object,
     metadata: {
@@ -88,7 +88,7 @@ export function beginCrdDeletion(
   object: KubernetesObject,
   _options: DeleteOptions,
   clock: Clock,
-): Change | undefined {
+): ObjectChange | undefined {
   if (object.metadata.deletionTimestamp !== undefined) return undefined;
   const definition = object as CustomResourceDefinition;
   return { action: 'put', object: markCrdTerminating(definition, formatTime(clock.now())) };

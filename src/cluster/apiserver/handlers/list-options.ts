@@ -3,7 +3,7 @@ import { fieldPath, forbidden, notSupported } from '../../../core/api/meta/field
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
 import { badRequest, statusError } from '../../../core/api/meta/status-error.ts';
 import type { StatusCause, StatusError } from '../../../core/api/meta/status-error.ts';
-import { isTrue } from '../request-info.ts';
+import { isQueryParameterTrue } from '../request-info.ts';
 import { invalidOptions } from './write-options.ts';
 
 export interface ListOptions {
@@ -34,11 +34,12 @@ export function parseListOptions(query: URLSearchParams, verb: 'list' | 'watch')
     continue: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     resourceVersionMatch: query.get('resourceVersionMatch') ?? '',
-    sendInitialEvents: sendInitialEvents === null ? undefined : isTrue(sendInitialEvents),
-    allowWatchBookmarks: isTrue(query.get('allowWatchBookmarks')),
+    sendInitialEvents:
+      sendInitialEvents === null ? undefined : isQueryParameterTrue(sendInitialEvents),
+    allowWatchBookmarks: isQueryParameterTrue(query.get('allowWatchBookmarks')),
     timeoutSeconds: parseInteger(query.get('timeoutSeconds')),
   };
-  if (verb === 'watch' && isTrue(query.get('watch'))) startWithInitialEvents(options);
+  if (verb === 'watch' && isQueryParameterTrue(query.get('watch'))) startWithInitialEvents(options);
   const causes = verb === 'watch' ? watchCauses(options) : listCauses(options);
   if (causes.length > 0) throw invalidOptions('ListOptions', causes);
   return options as ListOptions;

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ConfigMap } from '../../../core/api/generated/types.ts';
 import type { KubernetesList } from '../../../core/api/meta/object.ts';
 import { createMemoryStore } from '../../storage/memory-store.ts';
-import { expirePages } from '../registry/expire-pages.ts';
+import { expireContinueTokens } from '../registry/expire-pages.ts';
 import { createTestApi } from '../testing/test-api.ts';
 import type { TestApi } from '../testing/test-api.ts';
 
@@ -128,7 +128,7 @@ describe('list', () => {
 
   it('API-315: a continue token expires with time, even if the store still has that revision', async () => {
     const store = createMemoryStore();
-    const pages = expirePages(store);
+    const pages = expireContinueTokens(store);
     api = await createTestApi({ store, pages });
     await three();
     const { metadata } = await list('?limit=1');

@@ -15,7 +15,7 @@ import {
 } from './list-options.ts';
 import type { ListOptions } from './list-options.ts';
 import { parseSelection } from './selection.ts';
-import type { Selection } from './selection.ts';
+import type { ParsedListSelection } from './selection.ts';
 
 /** How many entries are read at a time when a selector filters them. */
 const CHUNK = 500;
@@ -56,7 +56,7 @@ interface Page {
 function listPage(
   { store, pages }: HandlerContext,
   options: ListOptions,
-  selection: Selection,
+  selection: ParsedListSelection,
 ): Page {
   const start = options.continue === '' ? undefined : decodeContinue(options.continue);
   if (start && !['', '0'].includes(options.resourceVersion)) {
@@ -79,7 +79,7 @@ function listPage(
 function listRevision(
   store: Store,
   options: ListOptions,
-  { single }: Selection,
+  { single }: ParsedListSelection,
 ): number | undefined {
   const { resourceVersion: text, resourceVersionMatch: match } = options;
   const asked = parseResourceVersion(text);
@@ -92,7 +92,7 @@ function listRevision(
   return isExact ? asked : undefined;
 }
 
-type Source = Selection & {
+type Source = ParsedListSelection & {
   readonly revision: number | undefined;
   readonly start: ContinuePosition | undefined;
 };

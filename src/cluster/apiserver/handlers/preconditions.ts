@@ -3,14 +3,14 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { conflict } from '../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
 import { displayKey } from '../registry/object-keys.ts';
-import type { Target } from '../registry/object-store.ts';
+import type { ObjectTarget } from '../registry/object-store.ts';
 
 /**
  * API-306: throws 409 if `uid` is set and differs from the UID of `current`. A missing object
  * counts as having an empty UID.
  */
 export function checkUid(
-  target: Target,
+  target: ObjectTarget,
   uid: string | undefined,
   current: KubernetesObject | undefined,
 ): void {
@@ -21,7 +21,7 @@ export function checkUid(
 
 /** Throws 409 when `version` is set and not that of `current`. */
 export function checkVersion(
-  target: Target,
+  target: ObjectTarget,
   version: string | undefined,
   current: KubernetesObject,
 ): void {
@@ -31,7 +31,7 @@ export function checkVersion(
   throw failed(target, why);
 }
 
-function failed(target: Target, why: string): StatusError {
+function failed(target: ObjectTarget, why: string): StatusError {
   const { resource, name } = target;
   return conflict(
     resource,

@@ -2,8 +2,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { LimitRange, Status } from '../../../core/api/generated/types.ts';
 import {
-  define,
-  version,
+  createWidgetCrd,
+  crdVersion,
   WIDGETS,
   widgets,
   DEFINITIONS,
@@ -30,7 +30,7 @@ test('API-607: a Status that is posted as a ConfigMap is refused as an unknown c
 
 test('API-1008: a custom object with the wrong kind also gets the errors of the validation rules', async () => {
   const rule = { rule: 'self > 3' };
-  await define(api, { size: { type: 'integer', 'x-kubernetes-validations': [rule] } });
+  await createWidgetCrd(api, { size: { type: 'integer', 'x-kubernetes-validations': [rule] } });
   const body = { apiVersion: 'example.com/v1', kind: 'Wodget', metadata: { name: 'a' } };
   const status = await api.fails(`POST ${WIDGETS}`, { ...body, spec: { size: 1 } });
   expect(messages(status)).toEqual([
@@ -40,7 +40,7 @@ test('API-1008: a custom object with the wrong kind also gets the errors of the 
 });
 
 test('API-1006: a CRD with two versions of the same name is refused with a storedVersions error', async () => {
-  const twice = widgets([version({ type: 'object' }), version({ type: 'object' })]);
+  const twice = widgets([crdVersion({ type: 'object' }), crdVersion({ type: 'object' })]);
   const stored = messages(await api.fails(`POST ${DEFINITIONS}`, twice)).at(-1);
   expect(stored).toBe(
     'status.storedVersions: Invalid value: ["v1"]: must have the storage version v1',

@@ -15,7 +15,7 @@ import { collectionPrefix, objectKey } from '../registry/object-keys.ts';
 import type { ResourceRequest } from './handler-context.ts';
 import type { ListOptions } from './list-options.ts';
 
-export interface Selection {
+export interface ParsedListSelection {
   /** The key prefix in the store. */
   readonly prefix: string;
   /** True when every object under the prefix is selected. */
@@ -26,7 +26,7 @@ export interface Selection {
 }
 
 /** Throws 400 for selectors that don't parse or name unsupported fields (API-517, API-518). */
-export function parseSelection(target: ResourceRequest, options: ListOptions): Selection {
+export function parseSelection(target: ResourceRequest, options: ListOptions): ParsedListSelection {
   const { resource, rules, info } = target;
   const labels = parseLabelSelector(options.labelSelector);
   const fields = parseFieldSelector(options.fieldSelector);

@@ -12,13 +12,13 @@ import type { StatusCause } from '../../../core/api/meta/status-error.ts';
 import { signingApprovalRules } from '../../../core/api/certificates/signing-request-rules.ts';
 import type { KindRules, RuleContext } from '../../../core/api/kind-rules.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { admit, mutate } from '../admission/admission.ts';
+import { runValidatingAdmission, runMutatingAdmission } from '../admission/admission.ts';
 import { admissionRequest } from '../admission/admission-request.ts';
 import type { AdmissionRequest, SubresourceView } from '../admission/admission-request.ts';
-import { thenOrNow } from '../admission/when-done.ts';
+import { thenMaybeAsync } from '../admission/when-done.ts';
 import type { StoredObject } from '../api-request.ts';
 import { changeObject } from '../registry/object-store.ts';
-import type { Change } from '../registry/object-store.ts';
+import type { ObjectChange } from '../registry/object-store.ts';
 import { withResourceVersion } from '../registry/stored-view.ts';
 import { throwCauses } from './create-object.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
@@ -107,7 +107,7 @@ export async function updateObject(
   let warnings: readonly string[] = [];
   let settle = () => {};
   const { dryRun } = options;
-  const decide = (current: KubernetesObject): Change | Promise<Change> => {
+  const decide = (current: KubernetesObject): ObjectChange | Promise<ObjectChange> => {
     settle();
     const object = options.want(current);
     // A status write cannot change the spec. Reusing the stored spec object makes the later
@@ -125,7 +125,7 @@ export async function updateObject(
       ? dropDuplicateOwners(object, 'before mutation')
       : [];
     if (!options.tracked) trackFields(context, target, { object, old: current });
-    return thenOrNow(checkUpdate(request, options.strategy), (checked) => {
+    return thenMaybeAsync(checkUpdate(request, options.strategy), (checked) => {
       ({ settle } = checked);
       const added = ingressUpdateWarnings(context, target.resource, { object, old: current });
       warnings = [...repeated, ...checked.warnings, ...added];
@@ -157,7 +157,7 @@ function checkUpdate(
   request: AdmissionRequest,
   strategy: UpdateStrategy,
 ): CheckedUpdate | Promise<CheckedUpdate> {
-  return thenOrNow(mutate(request), () => checkMutated(request, strategy));
+  return thenMaybeAsync(runMutatingAdmission(request), () => checkMutated(request, strategy));
 }
 
 function checkMutated(
@@ -184,7 +184,7 @@ function checkMutated(
     settle: () => allocation.settle(),
   });
   try {
-    const admitted = admit(request);
+    const admitted = runValidatingAdmission(request);
     return admitted ? admitted.then(checked, refused) : checked();
   } catch (error) {
     return refused(error);

@@ -4,7 +4,7 @@
 import type { Store, StoreEvent, Watch } from '../../storage/store.ts';
 import type { ApiWatchEvent, ApiWatchSink } from '../api-request.ts';
 import { withResourceVersion, storedObjectOf } from '../registry/stored-view.ts';
-import type { Selection } from './selection.ts';
+import type { ParsedListSelection } from './selection.ts';
 
 /** How many bytes of objects are sent between checks for backpressure. */
 const SLICE_BYTES = 64 * 1024;
@@ -13,7 +13,7 @@ const PAGE = 100;
 
 export interface FeedOptions {
   readonly store: Store;
-  readonly selection: Selection;
+  readonly selection: ParsedListSelection;
   readonly sink: Pick<ApiWatchSink, 'events' | 'isFull'>;
   /** Called when the store ends the watch, or with the error if the feed fails. */
   readonly end: (error?: unknown) => void;
@@ -148,7 +148,7 @@ export class WatchFeed {
   }
 }
 
-function apiEvents(events: readonly StoreEvent[], selection: Selection): ApiWatchEvent[] {
+function apiEvents(events: readonly StoreEvent[], selection: ParsedListSelection): ApiWatchEvent[] {
   const result: ApiWatchEvent[] = [];
   for (const event of events) {
     const dressed = apiEvent(event, selection);
@@ -158,7 +158,10 @@ function apiEvents(events: readonly StoreEvent[], selection: Selection): ApiWatc
 }
 
 /** API-506, API-507: converts a store event for this watcher; undefined if it is not selected. */
-function apiEvent(event: StoreEvent, { all, selects }: Selection): ApiWatchEvent | undefined {
+function apiEvent(
+  event: StoreEvent,
+  { all, selects }: ParsedListSelection,
+): ApiWatchEvent | undefined {
   const { entry, previous } = event;
   const stored = storedObjectOf(entry);
   const before = previous !== undefined && (all || selects(storedObjectOf(previous).object));

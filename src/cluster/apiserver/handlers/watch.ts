@@ -17,7 +17,7 @@ import {
 } from './list-options.ts';
 import type { ListOptions } from './list-options.ts';
 import { parseSelection } from './selection.ts';
-import type { Selection } from './selection.ts';
+import type { ParsedListSelection } from './selection.ts';
 import { WatchFeed } from './watch-feed.ts';
 
 /** Time between bookmarks (API-509). */
@@ -51,7 +51,7 @@ export function handleWatch(context: HandlerContext, target: ResourceRequest): W
 interface WatchPlan {
   readonly target: ResourceRequest;
   readonly options: ListOptions;
-  readonly selection: Selection;
+  readonly selection: ParsedListSelection;
   readonly from: number;
   readonly lifeMs: number;
 }

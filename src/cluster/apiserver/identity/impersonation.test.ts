@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { StatusError } from '../../../core/api/meta/status-error.ts';
 import type { UserInfo } from '../api-request.ts';
 import { createAuthorizer } from '../authorization/authorizer.ts';
-import { impersonated } from './impersonation.ts';
+import { resolveImpersonatedUser } from './impersonation.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
@@ -26,7 +26,7 @@ beforeEach(async () => {
 function become(user: UserInfo, headers: IncomingHttpHeaders, attributes: object = listPods) {
   const authorizer = createAuthorizer(api.store);
   const what = attributes as typeof listPods;
-  return impersonated(user, headers, { authorizer, attributes: what });
+  return resolveImpersonatedUser(user, headers, { authorizer, attributes: what });
 }
 
 function refusedAs(user: UserInfo, headers: IncomingHttpHeaders, attributes?: object) {

@@ -75,7 +75,7 @@ const MODES: readonly Mode[] = [
  * headers lack a user name. If no mode allows the impersonation, throws the 403 of the first
  * applicable mode.
  */
-export function impersonated(
+export function resolveImpersonatedUser(
   requestor: UserInfo,
   headers: IncomingHttpHeaders,
   { authorizer, attributes }: { authorizer: Authorizer; attributes: Attributes },

@@ -11,7 +11,7 @@ export interface KubeconfigOptions {
   readonly token: string;
   /** The name of the cluster, user and context. Default: `ordinal`. */
   readonly name?: string;
-  /** If true, the cluster and its context also get the name that `localName` returns. */
+  /** If true, the cluster and its context also get the name that `k3dContextName` returns. */
   readonly isLocal?: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface KubeconfigOptions {
  * Tilt and Skaffold recognize a local cluster by its cluster or context name. With the prefix
  * `k3d-`, both push to the announced registry, and do not need k3d itself.
  */
-export const localName = (name: string): string => `k3d-${name}`;
+export const k3dContextName = (name: string): string => `k3d-${name}`;
 
 /** Words that some YAML parsers read as booleans or null. */
 const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
@@ -30,7 +30,7 @@ const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
  */
 export function kubeconfigText({ name: word = 'ordinal', ...options }: KubeconfigOptions): string {
   const name = YAML_WORDS.test(word) ? `"${word}"` : word;
-  const local = options.isLocal ? [localName(word)] : [];
+  const local = options.isLocal ? [k3dContextName(word)] : [];
   const cluster = (own: string) => `- name: ${own}
   cluster:
     server: ${options.server}

@@ -1,6 +1,6 @@
 // Lets third parties verify ServiceAccount tokens: the discovery document of OpenID Connect and the
 // public keys (API-1102).
-import type { Exchange } from '../wire/exchange.ts';
+import type { HttpExchange } from '../wire/exchange.ts';
 import { send } from '../wire/reply.ts';
 import type { ServiceAccountTokenIssuer } from './service-account-tokens.ts';
 
@@ -16,7 +16,10 @@ export function isOpenIdPath(path: string): boolean {
 }
 
 /** Sends the document at one of these paths. */
-export async function sendOpenId(exchange: Exchange, { issuer, keys }: TokenKeys): Promise<void> {
+export async function sendOpenId(
+  exchange: HttpExchange,
+  { issuer, keys }: TokenKeys,
+): Promise<void> {
   const isKeys = exchange.path.startsWith(KEYS_PATH);
   const configuration = {
     issuer,

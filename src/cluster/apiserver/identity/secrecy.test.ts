@@ -4,7 +4,7 @@ import { request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Logger } from '../../../core/base/logger.ts';
 import { readAuditPolicy } from '../audit/audit-policy.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
 /** Long enough that no part of it is found by chance, short enough for the start of a text. */
@@ -23,7 +23,7 @@ const logger: Logger = {
   error: keep,
   child: () => logger,
 };
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 
 beforeAll(async () => {
   const { handler } = await createTestApi({ logger });
@@ -33,7 +33,7 @@ beforeAll(async () => {
     rules: [{ level: 'Metadata' }],
   });
   const audit = (event: object) => void written.push(JSON.stringify(event));
-  edge = await startEdgeServer(handler, { audit, auditPolicy, logger });
+  edge = await startTestHttpsServer(handler, { audit, auditPolicy, logger });
 });
 afterAll(() => edge.server.stop());
 

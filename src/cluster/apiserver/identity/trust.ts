@@ -7,13 +7,13 @@ import { tls } from '../../../core/base/late-builtins.ts';
 export type ExtraCaSource = () => string;
 
 /** Returns the TLS options for connecting to a server with the given CA bundle (PEM, or empty). */
-export type Trust = (bundle: string) => ConnectionOptions;
+export type TlsOptionsForCaBundle = (bundle: string) => ConnectionOptions;
 
 /** `identity` is the client certificate. */
-export function createTrust(
+export function createTlsOptionsForCaBundle(
   more: ExtraCaSource | undefined,
   identity: { readonly cert?: string; readonly key?: string } = {},
-): Trust {
+): TlsOptionsForCaBundle {
   let context: SecureContext | undefined;
   return (bundle) => {
     // As in Go, any certificate of the bundle is a trust anchor, even the server's own (envtest).

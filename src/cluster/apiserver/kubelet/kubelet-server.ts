@@ -14,7 +14,7 @@ import { ANONYMOUS, type Authenticator } from '../identity/authentication.ts';
 import { issueServer } from '../../../core/pki/certificate-authority.ts';
 import type { Certificates } from '../identity/certificates.ts';
 import { getObject } from '../registry/object-store.ts';
-import type { Exchange } from '../wire/exchange.ts';
+import type { HttpExchange } from '../wire/exchange.ts';
 import { createHttpsServer, type HttpsServer } from '../https-edge.ts';
 import { negotiate } from '../wire/negotiation.ts';
 import { send } from '../wire/reply.ts';
@@ -50,7 +50,7 @@ export function createKubeletServer(options: KubeletServerOptions): HttpsServer 
 
 function kubeletDispatcher(options: KubeletServerOptions): Dispatcher {
   const { clock, logger } = options;
-  const fail = async (exchange: Exchange, error: unknown) => {
+  const fail = async (exchange: HttpExchange, error: unknown) => {
     const code = error instanceof StatusError ? error.code : 500;
     if (code === 500) logger.error('request to a node failed', { error: errorMessage(error) });
     if (exchange.reply.headersSent) return void exchange.reply.destroy();
@@ -75,7 +75,7 @@ function kubeletDispatcher(options: KubeletServerOptions): Dispatcher {
   };
 }
 
-async function ask(options: KubeletServerOptions, exchange: Exchange): Promise<ApiResponse> {
+async function ask(options: KubeletServerOptions, exchange: HttpExchange): Promise<ApiResponse> {
   const { node, authenticator, authorizer, handler, store } = options;
   const user = await authenticator(exchange);
   if (user.name === ANONYMOUS.name) throw statusError('Unauthorized', 'Unauthorized');

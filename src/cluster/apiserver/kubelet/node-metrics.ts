@@ -161,7 +161,7 @@ const VOLUME: Families<VolumeUsage> = {
 };
 
 /** Renders `/metrics`, which has a small subset of upstream's kubelet metrics. */
-export function agentMetrics({ pods }: NodeUsage, node: string): string {
+export function kubeletMetrics({ pods }: NodeUsage, node: string): string {
   const running = pods.reduce((total, { containers }) => total + containers.length, 0);
   // Pods that share a PVC report the same values, so keep one series.
   const claims = new Map(

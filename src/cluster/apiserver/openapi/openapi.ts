@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { OutgoingHttpHeaders } from 'node:http';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
-import type { RemoteDocuments } from '../aggregation/remote-openapi.ts';
+import type { RemoteOpenApiUrls } from '../aggregation/remote-openapi.ts';
 import { servedGroups, type ServedVersion } from '../discovery/group-versions.ts';
 import { statusError } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -26,7 +26,7 @@ interface Document {
   readonly hash: string;
 }
 
-const NO_REMOTES: Promise<RemoteDocuments> = Promise.resolve(new Map());
+const NO_REMOTES: Promise<RemoteOpenApiUrls> = Promise.resolve(new Map());
 const ROOT = '/openapi/v3';
 const V2 = '/openapi/v2';
 const PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
@@ -61,7 +61,7 @@ function typeOfV2(accept: string | undefined): string {
 export function createLiveOpenApi(
   resources: () => readonly ResourceDefinition[],
   gitVersion: string,
-  remotes?: () => Promise<RemoteDocuments>,
+  remotes?: () => Promise<RemoteOpenApiUrls>,
 ): OpenApi {
   const kept: KeptDocuments = new WeakMap();
   let shown: readonly ResourceDefinition[] | undefined;
@@ -103,7 +103,7 @@ interface OpenApiOptions {
   readonly gitVersion: string;
   readonly kept?: KeptDocuments;
   /** The documents of extension API servers, which the OpenAPI v3 index also lists. */
-  readonly remotes?: () => Promise<RemoteDocuments>;
+  readonly remotes?: () => Promise<RemoteOpenApiUrls>;
 }
 
 export function createOpenApi(

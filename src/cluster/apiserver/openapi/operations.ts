@@ -12,10 +12,17 @@ import {
 } from './parameters.ts';
 import { schemaName, type GroupVersionKind } from './schema-names.ts';
 
-export type Action = 'get' | 'list' | 'post' | 'put' | 'patch' | 'delete' | 'deletecollection';
+export type OperationAction =
+  | 'get'
+  | 'list'
+  | 'post'
+  | 'put'
+  | 'patch'
+  | 'delete'
+  | 'deletecollection';
 
 /** What an operation is about. */
-export interface Subject {
+export interface OperationTarget {
   readonly resource: ResourceDefinition;
   /** Absent: the object itself. */
   readonly subresource?: string;
@@ -28,7 +35,7 @@ export interface Subject {
 
 /** For each action: the prefix of its operation ID, its response codes and its parameters. */
 const ACTIONS: Readonly<
-  Record<Action, { verb: string; codes: readonly number[]; parameters: readonly Schema[] }>
+  Record<OperationAction, { verb: string; codes: readonly number[]; parameters: readonly Schema[] }>
 > = {
   get: { verb: 'read', codes: [200], parameters: [] },
   list: { verb: 'list', codes: [200], parameters: listParameters },
@@ -74,7 +81,7 @@ const withArticle = (kind: string) => {
   return `${/^[AEIOU]/.test(kind) ? 'an' : 'a'} ${kind}`;
 };
 
-function description(action: Action, { resource, subresource }: Subject): string {
+function description(action: OperationAction, { resource, subresource }: OperationTarget): string {
   const { kind, verbs } = resource;
   const what = subresource ?? 'the';
   switch (action) {
@@ -96,7 +103,7 @@ function description(action: Action, { resource, subresource }: Subject): string
 }
 
 /** The resource's part of an operation ID, such as `NamespacedPodStatus`. */
-function subjectName({ resource, subresource = '', isForAllNamespaces }: Subject): string {
+function subjectName({ resource, subresource = '', isForAllNamespaces }: OperationTarget): string {
   const isNamespaced = resource.namespaced && !isForAllNamespaces;
   const name = `${isNamespaced ? 'Namespaced' : ''}${resource.kind}${capital(subresource)}`;
   return isForAllNamespaces ? `${name}ForAllNamespaces` : name;
@@ -105,7 +112,7 @@ function subjectName({ resource, subresource = '', isForAllNamespaces }: Subject
 const content = (types: readonly string[], schema: Schema): Schema =>
   Object.fromEntries(types.map((type) => [type, { schema }]));
 
-function requestBody(action: Action, { resource, schema }: Subject): Schema {
+function requestBody(action: OperationAction, { resource, schema }: OperationTarget): Schema {
   switch (action) {
     case 'post':
     case 'put':
@@ -125,7 +132,7 @@ function requestBody(action: Action, { resource, schema }: Subject): Schema {
   }
 }
 
-function common({ resource, kind }: Subject, action: string): Schema {
+function common({ resource, kind }: OperationTarget, action: string): Schema {
   const group = groupName(resource.group);
   return {
     tags: [`${group.charAt(0).toLowerCase()}${group.slice(1)}_${resource.version}`],
@@ -137,7 +144,7 @@ function common({ resource, kind }: Subject, action: string): Schema {
 const versionName = ({ group, version }: ResourceDefinition) => groupName(group) + capital(version);
 
 /** The OpenAPI operation for one method of a path. */
-export function operation(action: Action, subject: Subject): Schema {
+export function openApiOperation(action: OperationAction, subject: OperationTarget): Schema {
   const { verb, codes, parameters } = ACTIONS[action];
   const collection = action === 'deletecollection' ? 'Collection' : '';
   const answer = content(JSON_TYPES, subject.schema);
@@ -157,7 +164,7 @@ export function operation(action: Action, subject: Subject): Schema {
 }
 
 /** A connect operation, such as exec or proxy. */
-export function connection(method: string, subject: Subject): Schema {
+export function connectOperation(method: string, subject: OperationTarget): Schema {
   const id = `connect${versionName(subject.resource)}${capital(method)}${subjectName(subject)}`;
   return {
     ...common(subject, 'connect'),

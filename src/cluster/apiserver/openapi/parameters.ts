@@ -23,7 +23,7 @@ export const namespaceParameter = inPath(
   'namespace',
   'object name and auth scope, such as for teams and projects',
 );
-export const pretty = query(
+export const prettyParameter = query(
   'pretty',
   'If true, the response is indented. This is the default for browsers and curl.',
 );

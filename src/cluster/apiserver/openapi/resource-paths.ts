@@ -5,8 +5,18 @@ import { resourcePath, type ResourceDefinition } from '../../../core/api/resourc
 import { subresourceDefinition } from '../discovery/subresources.ts';
 import { customSchemaName } from './custom-schemas.ts';
 import { schemaReference, type Schema } from './named-schemas.ts';
-import { connection, operation, type Action, type Subject } from './operations.ts';
-import { nameParameter, namespaceParameter, pretty, subresourceParameters } from './parameters.ts';
+import {
+  connectOperation,
+  openApiOperation,
+  type OperationAction,
+  type OperationTarget,
+} from './operations.ts';
+import {
+  nameParameter,
+  namespaceParameter,
+  prettyParameter,
+  subresourceParameters,
+} from './parameters.ts';
 import { schemaName } from './schema-names.ts';
 
 /** The name of the schema of a resource's objects. */
@@ -33,32 +43,34 @@ export function subresourceModels({ subresources, kind }: ResourceDefinition): s
     .filter((model) => SUBRESOURCE_MODELS.has(model));
 }
 
-function subjectOf(resource: ResourceDefinition): Subject {
+function subjectOf(resource: ResourceDefinition): OperationTarget {
   const { group, version, kind } = resource;
   const schema = schemaReference(objectSchemaName(resource));
   return { resource, kind: { group, version, kind }, schema };
 }
 
 function pathParameters(resource: ResourceDefinition, further: readonly Schema[]): Schema {
-  return { parameters: [...further, ...(resource.namespaced ? [namespaceParameter] : []), pretty] };
+  return {
+    parameters: [...further, ...(resource.namespaced ? [namespaceParameter] : []), prettyParameter],
+  };
 }
 
 /** The methods for the verbs that a resource has. */
 function operations(
-  subject: Subject,
+  subject: OperationTarget,
   verbs: readonly string[],
-  methods: readonly (readonly [method: string, verb: string, action: Action])[],
+  methods: readonly (readonly [method: string, verb: string, action: OperationAction])[],
 ): Schema {
   return Object.fromEntries(
     methods
       .filter(([, verb]) => verbs.includes(verb))
-      .map(([method, , action]) => [method, operation(action, subject)]),
+      .map(([method, , action]) => [method, openApiOperation(action, subject)]),
   );
 }
 
 function listOperation(resource: ResourceDefinition, isForAllNamespaces = false): Schema {
   const schema = schemaReference(listSchemaName(resource));
-  return operation('list', { ...subjectOf(resource), schema, isForAllNamespaces });
+  return openApiOperation('list', { ...subjectOf(resource), schema, isForAllNamespaces });
 }
 
 const status = schemaReference(schemaName('Status'));
@@ -97,7 +109,7 @@ function subresourcePath(resource: ResourceDefinition, name: string): Schema {
   const { kind: own, verbs } = definition;
   const object = subjectOf(resource);
   const ownSchema = name === 'log' ? { type: 'string' } : object.schema;
-  const subject: Subject =
+  const subject: OperationTarget =
     own === undefined
       ? { ...object, subresource: name, schema: ownSchema }
       : {
@@ -112,7 +124,7 @@ function subresourcePath(resource: ResourceDefinition, name: string): Schema {
   // connect operation.
   if (own !== undefined && !SUBRESOURCE_MODELS.has(own)) {
     const methods = name === 'proxy' ? PROXIED : ['get', 'post'];
-    const connections = methods.map((method) => [method, connection(method, subject)]);
+    const connections = methods.map((method) => [method, connectOperation(method, subject)]);
     return { ...parameters, ...(Object.fromEntries(connections) as Schema) };
   }
   return {
@@ -133,7 +145,7 @@ export function resourcePaths(resource: ResourceDefinition): Record<string, Sche
   const paths: Record<string, Schema> = { [collection]: collectionPath(resource) };
   if (namespaced && verbs.includes('list')) {
     paths[resourcePath(resource, {})] = {
-      parameters: [pretty],
+      parameters: [prettyParameter],
       get: listOperation(resource, true),
     };
   }

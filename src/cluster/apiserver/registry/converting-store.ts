@@ -4,7 +4,7 @@ import { parseExact } from '../../../core/api/meta/exact-json.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { FormConversion } from '../../../core/api/form-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import type { Encode, Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
+import type { ValueEncoder, Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
 import { encodeObject, storedObjectOf } from './stored-view.ts';
 
@@ -16,7 +16,7 @@ interface Translation {
   readonly inward: (key: string) => string | undefined;
   readonly outward: (entry: StoredEntry) => StoredEntry;
   readonly event: (event: StoreEvent) => StoreEvent;
-  readonly encode: (encode: Encode) => Encode;
+  readonly encode: (encode: ValueEncoder) => ValueEncoder;
 }
 
 function translation(resource: ResourceDefinition, conversion: FormConversion): Translation {

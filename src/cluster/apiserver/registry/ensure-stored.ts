@@ -7,7 +7,7 @@ import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { Store } from '../../storage/store.ts';
-import { changeIfExists, createObject, getObject, type Target } from './object-store.ts';
+import { changeIfExists, createObject, getObject, type ObjectTarget } from './object-store.ts';
 
 export interface EnsureOptions {
   /** Must be started. */
@@ -34,7 +34,7 @@ export async function ensureStored<T extends KubernetesObject>(
   { resource, object, improve }: EnsuredObject<T>,
 ): Promise<void> {
   const { name = '', namespace = '' } = object.metadata;
-  const target: Target = { resource, namespace, name };
+  const target: ObjectTarget = { resource, namespace, name };
   const stored = getObject<T>(store, target);
   if (!stored) {
     const creationTimestamp = formatTime(clock.now());

@@ -5,12 +5,12 @@ import type { PeriodicTask } from '../upkeep.ts';
 
 const POLL_MS = 300_000;
 
-export interface PageExpiry extends PeriodicTask {
+export interface ContinueTokenExpiry extends PeriodicTask {
   /** Continue tokens of older revisions have expired. */
   readonly oldestRevision: number;
 }
 
-export function expirePages(store: Store): PageExpiry {
+export function expireContinueTokens(store: Store): ContinueTokenExpiry {
   let oldestRevision = 0;
   let lastRevision = 0;
   return {

@@ -25,19 +25,19 @@ import {
 } from './stored-view.ts';
 import { storedObjectOf, writtenObjectOf } from './stored-view.ts';
 
-export interface Target extends NamespacedName {
+export interface ObjectTarget extends NamespacedName {
   readonly resource: ResourceDefinition;
 }
 
 /** What an update decided to do with the newest state of an object. */
-export type Change =
+export type ObjectChange =
   | { readonly action: 'put'; readonly object: KubernetesObject }
   /** Leaves it as it is. */
   | { readonly action: 'keep' }
   | { readonly action: 'delete' };
 
 /** Returns a promise only if it has to wait, such as for a webhook. */
-export type DecideChange = (current: KubernetesObject) => Change | Promise<Change>;
+export type DecideChange = (current: KubernetesObject) => ObjectChange | Promise<ObjectChange>;
 
 export interface ChangeResult {
   /**
@@ -61,7 +61,7 @@ const UPDATE_TRIES_MAX = 8;
 /** The newest published state, or undefined. */
 export function getObject<T extends KubernetesObject>(
   store: Store,
-  target: Target,
+  target: ObjectTarget,
 ): StoredObject<T> | undefined {
   const entry = store.get(objectKey(target.resource, target));
   return entry && storedObjectOf<T>(entry);
@@ -70,7 +70,7 @@ export function getObject<T extends KubernetesObject>(
 /** Like getObject; throws 404 (API-310). */
 export function requireObject<T extends KubernetesObject>(
   store: Store,
-  target: Target,
+  target: ObjectTarget,
 ): StoredObject<T> {
   const stored = getObject<T>(store, target);
   if (!stored) throw notFound(target.resource, target.name);
@@ -91,14 +91,14 @@ export function listObjects<T extends KubernetesObject>(
 }
 
 /** The AlreadyExists error, which mentions if the object is terminating. */
-function nameTaken({ resource, name }: Target, entry: StoredEntry): Error {
+function nameTaken({ resource, name }: ObjectTarget, entry: StoredEntry): Error {
   return alreadyExists(resource, name, isTerminating(storedObjectOf(entry).object));
 }
 
 /** Writes a new object. Throws 409 AlreadyExists (API-311). */
 export async function createObject(
   store: Store,
-  target: Target,
+  target: ObjectTarget,
   { object, dryRun }: WriteMode & { object: KubernetesObject },
 ): Promise<StoredObject> {
   const key = objectKey(target.resource, target);
@@ -132,13 +132,13 @@ function isDurable(store: Store, key: string, entry: StoredEntry | undefined): b
  */
 export async function changeObject(
   store: Store,
-  target: Target,
+  target: ObjectTarget,
   { decide, dryRun }: WriteMode & { decide: DecideChange },
 ): Promise<ChangeResult> {
   const key = objectKey(target.resource, target);
   for (let tries = 0; tries < UPDATE_TRIES_MAX; tries++) {
     const entry = store.getLatest(key);
-    let change: Change;
+    let change: ObjectChange;
     try {
       if (!entry) throw notFound(target.resource, target.name);
       const decided = decide(storedObjectOf(entry).object);
@@ -162,7 +162,7 @@ export async function changeObject(
 /** Like changeObject, but ignores a missing object. */
 export async function changeIfExists(
   store: Store,
-  target: Target,
+  target: ObjectTarget,
   decide: DecideChange,
 ): Promise<void> {
   try {
@@ -172,7 +172,11 @@ export async function changeIfExists(
   }
 }
 
-async function write(store: Store, entry: StoredEntry, change: Change): Promise<ChangeResult> {
+async function write(
+  store: Store,
+  entry: StoredEntry,
+  change: ObjectChange,
+): Promise<ChangeResult> {
   const current = storedObjectOf(entry);
   const condition = { ifRevision: entry.revision };
   if (change.action === 'delete') {
@@ -194,7 +198,7 @@ async function write(store: Store, entry: StoredEntry, change: Change): Promise<
   return { stored: writtenObjectOf(written), deleted: false };
 }
 
-function preview(entry: StoredEntry, change: Change): ChangeResult {
+function preview(entry: StoredEntry, change: ObjectChange): ChangeResult {
   const current = storedObjectOf(entry);
   if (change.action === 'put') {
     return { stored: withResourceVersion(change.object, entry.revision), deleted: false };

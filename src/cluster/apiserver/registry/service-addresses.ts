@@ -8,13 +8,13 @@ import { ipAddresses } from '../../../core/api/other-resources.ts';
 import { services } from '../../../core/api/resources.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { EnsureOptions } from './ensure-stored.ts';
-import { changeIfExists, createObject, listObjects, type Target } from './object-store.ts';
+import { changeIfExists, createObject, listObjects, type ObjectTarget } from './object-store.ts';
 
 const MANAGER_LABEL = 'ipaddress.kubernetes.io/managed-by';
 const MANAGER = 'ipallocator.k8s.io';
 const FAMILY_LABEL = 'ipaddress.kubernetes.io/ip-family';
 
-const targetOf = (name: string): Target => ({ resource: ipAddresses, namespace: '', name });
+const targetOf = (name: string): ObjectTarget => ({ resource: ipAddresses, namespace: '', name });
 
 function addressesOf(service: KubernetesObject | undefined): readonly string[] {
   const { clusterIPs = [] } = (service as Service | undefined)?.spec ?? {};

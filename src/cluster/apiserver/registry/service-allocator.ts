@@ -15,7 +15,7 @@ import type { RequestInfo } from '../request-info.ts';
 import { parseRange } from './ip-range.ts';
 import type { IpRange } from './ip-range.ts';
 import { objectKey } from './object-keys.ts';
-import { portKey, storedServiceValues } from './service-values.ts';
+import { portKey, createIpOrPortInUseCheck } from './service-values.ts';
 
 export interface Allocation {
   /** Call this once the write has ended, whether it succeeded or failed. */
@@ -54,7 +54,7 @@ const NOTHING: Allocation = { settle: () => {} };
 
 export function createServiceAllocator(options: ServiceAllocatorOptions): ServiceAllocator {
   const underWay = new Set<string>();
-  const isStored = storedServiceValues(options.store);
+  const isStored = createIpOrPortInUseCheck(options.store);
   const isUsed = (value: string) => underWay.has(value) || isStored(value);
   const range = parseRange(options.clusterIpRange);
   return {

@@ -25,7 +25,7 @@ function valuesOf(entry: StoredEntry | undefined): string[] {
  * Returns a function that tests whether a stored Service uses a cluster IP or a node port
  * (`portKey`). The store is read on first use.
  */
-export function storedServiceValues(store: Store): (value: string) => boolean {
+export function createIpOrPortInUseCheck(store: Store): (value: string) => boolean {
   const prefix = collectionPrefix(services, '');
   /** A count for each value, because ports of two protocols may share a number. */
   let counts: Map<string, number> | undefined;

@@ -5,7 +5,7 @@ import type { WebSocket, WebSocketServer } from 'ws';
 import { badRequest, type StatusError } from '../../../core/api/meta/status-error.ts';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { LongRunningResponse } from '../dispatcher.ts';
-import { asksForWebSocket, type Exchange } from '../wire/exchange.ts';
+import { asksForWebSocket, type HttpExchange } from '../wire/exchange.ts';
 
 /** Largest WebSocket message in bytes. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
@@ -23,17 +23,17 @@ export interface StreamingContext {
 }
 
 /** An upgrade request, before the protocol switch. */
-export interface Connection {
+export interface PendingUpgrade {
   readonly request: IncomingMessage;
   readonly socket: Duplex;
   readonly head: Buffer;
-  readonly exchange: Exchange;
+  readonly exchange: HttpExchange;
   /** Detaches the socket from the HTTP response. */
   readonly release: () => void;
 }
 
 /** The members of a comma-separated header. */
-export const listOf = (header: string | string[] | undefined): Set<string> =>
+export const commaSeparatedValues = (header: string | string[] | undefined): Set<string> =>
   new Set(
     String(header ?? '')
       .split(',')
@@ -56,12 +56,12 @@ function keepAlive(socket: WebSocket, clock: Clock): void {
 }
 
 /** Detaches the socket from HTTP. Throws if the client has already disconnected. */
-function takeSocket({ socket, release }: Connection): void {
+function takeSocket({ socket, release }: PendingUpgrade): void {
   release();
   if (socket.destroyed) throw new Error(GONE);
 }
 
-async function handshake(connection: Connection, protocol: string): Promise<WebSocket> {
+async function handshake(connection: PendingUpgrade, protocol: string): Promise<WebSocket> {
   const { request, socket, head } = connection;
   const { WebSocketServer: Server } = await import('ws');
   const server: WebSocketServer = new Server({
@@ -87,7 +87,7 @@ async function handshake(connection: Connection, protocol: string): Promise<WebS
 }
 
 /** Switches a raw socket to SPDY/3.1 with the given stream protocol. */
-export function acceptSpdy(connection: Connection, protocol: string): Duplex {
+export function acceptSpdy(connection: PendingUpgrade, protocol: string): Duplex {
   const { socket, head } = connection;
   takeSocket(connection);
   const lines = [
@@ -103,7 +103,7 @@ export function acceptSpdy(connection: Connection, protocol: string): Duplex {
 
 /** Switches to WebSocket with the given subprotocol; the empty string: none. */
 export async function acceptWebSocket(
-  connection: Connection,
+  connection: PendingUpgrade,
   protocol: string,
   { clock, track }: StreamingContext,
 ): Promise<WebSocket> {
@@ -119,6 +119,6 @@ export function unsupportedProtocols(offered: ReadonlySet<string>): StatusError 
 }
 
 /** True when the client asks for WebSocket, false for SPDY. */
-export function isWebSocket({ exchange }: Pick<Connection, 'exchange'>): boolean {
+export function isWebSocket({ exchange }: Pick<PendingUpgrade, 'exchange'>): boolean {
   return asksForWebSocket(exchange);
 }

@@ -2,7 +2,12 @@
 // message. What clients send is ignored.
 import type { WebSocket } from 'ws';
 import type { Reply } from '../wire/reply.ts';
-import { acceptWebSocket, listOf, type Connection, type StreamingContext } from './connection.ts';
+import {
+  acceptWebSocket,
+  commaSeparatedValues,
+  type PendingUpgrade,
+  type StreamingContext,
+} from './connection.ts';
 
 const SWITCHING_PROTOCOLS = 101;
 /** The WebSocket close code after which clients resume their watch. */
@@ -12,13 +17,13 @@ const TOKEN_PREFIX = 'base64url.bearer.authorization.k8s.io.';
 
 /** Upgrades to WebSocket. Each write to the result becomes one message. */
 export async function acceptMessageSocket(
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<Reply> {
   const { headers, reply } = connection.exchange;
   // Watches have no subprotocol, but a browser requires the server to confirm one of the
   // subprotocols that it offered.
-  const offered = [...listOf(headers['sec-websocket-protocol'])];
+  const offered = [...commaSeparatedValues(headers['sec-websocket-protocol'])];
   const protocol = offered.find((name) => !name.startsWith(TOKEN_PREFIX)) ?? '';
   const socket = await acceptWebSocket(connection, protocol, context);
   reply.statusCode = SWITCHING_PROTOCOLS;

@@ -4,9 +4,9 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ApiResponse } from '../api-request.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let end: (code: number) => void = () => {};
 
 /** A process that prints nothing until it is stopped. */
@@ -24,7 +24,7 @@ async function handler(): Promise<ApiResponse> {
 }
 
 beforeAll(async () => {
-  edge = await startEdgeServer(handler);
+  edge = await startTestHttpsServer(handler);
 });
 afterAll(() => edge.server.stop());
 

@@ -4,9 +4,9 @@ import { Writable, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import {
   acceptWebSocket,
-  listOf,
+  commaSeparatedValues,
   unsupportedProtocols,
-  type Connection,
+  type PendingUpgrade,
   type StreamingContext,
 } from './connection.ts';
 
@@ -21,10 +21,10 @@ const NORMAL_CLOSURE = 1000;
  */
 export async function serveLog(
   log: Readable,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
-  const offered = listOf(connection.exchange.headers['sec-websocket-protocol']);
+  const offered = commaSeparatedValues(connection.exchange.headers['sec-websocket-protocol']);
   const protocol = offered.size === 0 ? '' : PROTOCOLS.find((name) => offered.has(name));
   if (protocol === undefined) {
     log.destroy();

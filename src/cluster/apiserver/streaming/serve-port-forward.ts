@@ -6,9 +6,9 @@ import {
   acceptSpdy,
   acceptWebSocket,
   isWebSocket,
-  listOf,
+  commaSeparatedValues,
   unsupportedProtocols,
-  type Connection,
+  type PendingUpgrade,
   type StreamingContext,
 } from './connection.ts';
 import { serveSpdyPortForward } from './port-forward.ts';
@@ -19,12 +19,12 @@ const SPDY_PROTOCOL = 'portforward.k8s.io';
 
 async function overWebSocket(
   response: PortForwardResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
   const { headers, query } = connection.exchange;
   const dial = (port: number) => response.dial(port);
-  const offered = listOf(headers['sec-websocket-protocol']);
+  const offered = commaSeparatedValues(headers['sec-websocket-protocol']);
   if (offered.has(TUNNEL)) {
     const { createWebSocketStream } = await import('ws');
     const webSocket = await acceptWebSocket(connection, TUNNEL, context);
@@ -42,11 +42,11 @@ async function overWebSocket(
 /** Serves until the client disconnects. Throws StatusError before the protocol upgrade. */
 export function servePortForward(
   response: PortForwardResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
   if (isWebSocket(connection)) return overWebSocket(response, connection, context);
-  const offered = listOf(connection.exchange.headers['x-stream-protocol-version']);
+  const offered = commaSeparatedValues(connection.exchange.headers['x-stream-protocol-version']);
   if (!offered.has(SPDY_PROTOCOL)) throw unsupportedProtocols(offered);
   const transport = acceptSpdy(connection, SPDY_PROTOCOL);
   context.track({ stop: () => transport.end() });

@@ -6,9 +6,9 @@ import {
   acceptSpdy,
   acceptWebSocket,
   isWebSocket,
-  listOf,
+  commaSeparatedValues,
   unsupportedProtocols,
-  type Connection,
+  type PendingUpgrade,
   type StreamingContext,
 } from './connection.ts';
 import { bridgeProcess, bufferOutput, type ProcessChannels } from './process-bridge.ts';
@@ -29,10 +29,10 @@ type Accept = () => Promise<ProcessChannels>;
 
 function overWebSocket(
   { request }: ProcessResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Accept {
-  const offered = listOf(connection.exchange.headers['sec-websocket-protocol']);
+  const offered = commaSeparatedValues(connection.exchange.headers['sec-websocket-protocol']);
   const protocol = chooseProtocol(offered);
   if (!protocol) throw unsupportedProtocols(offered);
   return async () => {
@@ -44,10 +44,10 @@ function overWebSocket(
 
 function overSpdy(
   { request }: ProcessResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   { clock, track }: StreamingContext,
 ): Accept {
-  const offered = listOf(connection.exchange.headers['x-stream-protocol-version']);
+  const offered = commaSeparatedValues(connection.exchange.headers['x-stream-protocol-version']);
   const protocol = chooseSpdyProtocol(offered);
   if (!protocol) throw unsupportedProtocols(offered);
   return async () => {
@@ -63,7 +63,7 @@ function overSpdy(
  */
 export async function serveProcess(
   response: ProcessResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
   const prepare = isWebSocket(connection) ? overWebSocket : overSpdy;

@@ -9,13 +9,13 @@ import { WebSocket } from 'ws';
 import { pods } from '../../../core/api/resources.ts';
 import { notFound } from '../../../core/api/meta/status-error.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { fakeProcess, type FakeProcess } from './testing/fake-process.ts';
 import { spdyClient } from './testing/spdy-client.ts';
 import { createHeaderCodec, encodePairs } from './spdy-headers.ts';
 import { FLAG_FIN } from './spdy-frames.ts';
 
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let echo: Server;
 let last: FakeProcess;
 let log: PassThrough;
@@ -60,7 +60,7 @@ async function handler({ path, query }: ApiRequest): Promise<ApiResponse> {
 }
 
 beforeAll(async () => {
-  edge = await startEdgeServer(handler);
+  edge = await startTestHttpsServer(handler);
   echo = createServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket));
   echo.listen(0, '127.0.0.1');
   await once(echo, 'listening');

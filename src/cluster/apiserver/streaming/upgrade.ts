@@ -8,12 +8,12 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { WEBHOOK_TUNNEL_PROTOCOL } from '../../../core/base/webhook-line.ts';
 import type { WebhookTunnelResponse } from '../api-request.ts';
 import type { Dispatcher, LongRunningResponse } from '../dispatcher.ts';
-import { createExchange, type Exchange } from '../wire/exchange.ts';
+import { createHttpExchange, type HttpExchange } from '../wire/exchange.ts';
 import { send } from '../wire/reply.ts';
 import {
   acceptWebSocket,
   isWebSocket,
-  type Connection,
+  type PendingUpgrade,
   type StreamingContext,
 } from './connection.ts';
 import { acceptMessageSocket } from './message-reply.ts';
@@ -33,12 +33,12 @@ export interface UpgradeContext {
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   /** Tracks a long-running response until the exchange is over. */
-  readonly track: (exchange: Exchange) => (running: LongRunningResponse) => void;
+  readonly track: (exchange: HttpExchange) => (running: LongRunningResponse) => void;
 }
 
 async function serve(
   dispatcher: Dispatcher,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
   const response = await dispatcher.ask(connection.exchange);
@@ -67,7 +67,7 @@ export function handleUpgrade(
   reply.once('finish', () => socket.end());
   // Errors are handled by the close event.
   socket.on('error', () => {});
-  const exchange = createExchange(request, reply, socket);
+  const exchange = createHttpExchange(request, reply, socket);
   const context = { clock, track: track(exchange) };
   let released = false;
   const release = () => {
@@ -92,7 +92,7 @@ export function handleUpgrade(
 /** Accepts a webhook tunnel from an operator in development (base/webhook-line.ts). */
 async function serveWebhookLine(
   response: WebhookTunnelResponse,
-  connection: Connection,
+  connection: PendingUpgrade,
   context: StreamingContext,
 ): Promise<void> {
   const { createWebSocketStream } = await import('ws');

@@ -6,7 +6,7 @@ import { expect, it, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { STDIN, UNNAMED_PROTOCOL } from './channel-protocol.ts';
-import { acceptSpdy, acceptWebSocket, type Connection } from './connection.ts';
+import { acceptSpdy, acceptWebSocket, type PendingUpgrade } from './connection.ts';
 import { fakeProcess } from './testing/fake-process.ts';
 import { bridgeProcess } from './process-bridge.ts';
 import { websocketChannels } from './websocket-process.ts';
@@ -24,7 +24,7 @@ function connect() {
   const parts = { request, socket, head: Buffer.alloc(0), release: () => {} };
   const clock = new ManualClock();
   const context = { clock, track: () => {} };
-  return { connection: parts as unknown as Connection, socket, far, clock, context };
+  return { connection: parts as unknown as PendingUpgrade, socket, far, clock, context };
 }
 
 it('API-735: a client that does not answer pings is disconnected, unless the socket is paused', async () => {

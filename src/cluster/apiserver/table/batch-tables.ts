@@ -14,7 +14,7 @@ import {
   column,
   containerCells,
   containerColumns,
-  field,
+  fieldDescription,
   formatLabels,
   integer,
   nameColumn,
@@ -58,11 +58,11 @@ export const jobTable: KindTable<Job> = {
   columns: [
     nameColumn,
     column('Status', 'Status of the job.'),
-    column('Completions', field('JobStatus', 'succeeded')),
+    column('Completions', fieldDescription('JobStatus', 'succeeded')),
     column('Duration', 'Time required to complete the job.'),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('JobSpec', 'selector'), wide),
+    column('Selector', fieldDescription('JobSpec', 'selector'), wide),
   ],
   cells: (job, nowMs) => [
     nameOf(job),
@@ -78,14 +78,14 @@ export const jobTable: KindTable<Job> = {
 export const cronJobTable: KindTable<CronJob> = {
   columns: [
     nameColumn,
-    column('Schedule', field('CronJobSpec', 'schedule')),
-    column('Timezone', field('CronJobSpec', 'timeZone')),
-    column('Suspend', field('CronJobSpec', 'suspend'), { type: 'boolean' }),
-    column('Active', field('CronJobStatus', 'active'), integer),
-    column('Last Schedule', field('CronJobStatus', 'lastScheduleTime')),
+    column('Schedule', fieldDescription('CronJobSpec', 'schedule')),
+    column('Timezone', fieldDescription('CronJobSpec', 'timeZone')),
+    column('Suspend', fieldDescription('CronJobSpec', 'suspend'), { type: 'boolean' }),
+    column('Active', fieldDescription('CronJobStatus', 'active'), integer),
+    column('Last Schedule', fieldDescription('CronJobStatus', 'lastScheduleTime')),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('JobSpec', 'selector'), wide),
+    column('Selector', fieldDescription('JobSpec', 'selector'), wide),
   ],
   cells: (cronJob, nowMs) => {
     const { spec, status } = cronJob;
@@ -108,15 +108,15 @@ export const cronJobTable: KindTable<CronJob> = {
 export const daemonSetTable: KindTable<DaemonSet> = {
   columns: [
     nameColumn,
-    column('Desired', field('DaemonSetStatus', 'desiredNumberScheduled'), integer),
-    column('Current', field('DaemonSetStatus', 'currentNumberScheduled'), integer),
-    column('Ready', field('DaemonSetStatus', 'numberReady'), integer),
-    column('Up-to-date', field('DaemonSetStatus', 'updatedNumberScheduled'), integer),
-    column('Available', field('DaemonSetStatus', 'numberAvailable'), integer),
-    column('Node Selector', field('PodSpec', 'nodeSelector')),
+    column('Desired', fieldDescription('DaemonSetStatus', 'desiredNumberScheduled'), integer),
+    column('Current', fieldDescription('DaemonSetStatus', 'currentNumberScheduled'), integer),
+    column('Ready', fieldDescription('DaemonSetStatus', 'numberReady'), integer),
+    column('Up-to-date', fieldDescription('DaemonSetStatus', 'updatedNumberScheduled'), integer),
+    column('Available', fieldDescription('DaemonSetStatus', 'numberAvailable'), integer),
+    column('Node Selector', fieldDescription('PodSpec', 'nodeSelector')),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('DaemonSetSpec', 'selector'), wide),
+    column('Selector', fieldDescription('DaemonSetSpec', 'selector'), wide),
   ],
   cells: (set, nowMs) => [
     nameOf(set),
@@ -135,12 +135,12 @@ export const daemonSetTable: KindTable<DaemonSet> = {
 export const replicationControllerTable: KindTable<ReplicationController> = {
   columns: [
     nameColumn,
-    column('Desired', field('ReplicationControllerSpec', 'replicas'), integer),
-    column('Current', field('ReplicationControllerStatus', 'replicas'), integer),
-    column('Ready', field('ReplicationControllerStatus', 'readyReplicas'), integer),
+    column('Desired', fieldDescription('ReplicationControllerSpec', 'replicas'), integer),
+    column('Current', fieldDescription('ReplicationControllerStatus', 'replicas'), integer),
+    column('Ready', fieldDescription('ReplicationControllerStatus', 'readyReplicas'), integer),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('ReplicationControllerSpec', 'selector'), wide),
+    column('Selector', fieldDescription('ReplicationControllerSpec', 'selector'), wide),
   ],
   cells: (controller, nowMs) => [
     nameOf(controller),

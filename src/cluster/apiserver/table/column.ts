@@ -7,7 +7,7 @@ import { age } from '../../../core/api/meta/duration.ts';
 export type Cell = string | number | bigint | boolean | null;
 
 /** Where a column's description comes from: the documentation of a field, or our own words. */
-export type Description = { readonly type: string; readonly field: string } | string;
+export type ColumnDescription = { readonly type: string; readonly field: string } | string;
 
 export interface Column {
   readonly name: string;
@@ -16,7 +16,7 @@ export interface Column {
   readonly format: string;
   /** A column with priority 0 is always shown, and the others only with `-o wide`. */
   readonly priority: number;
-  readonly description: Description;
+  readonly description: ColumnDescription;
 }
 
 /** Marks the row of a completed object (API-807). */
@@ -50,21 +50,24 @@ export const wide = { wide: true } as const;
 /** A column of plain text, unless `options` say otherwise. */
 export function column(
   name: string,
-  description: Description,
+  description: ColumnDescription,
   { type = 'string', wide = false }: ColumnOptions = {},
 ): Column {
   return { name, type, format: '', priority: wide ? 1 : 0, description };
 }
 
 /** The documentation of a field: `field('PodSpec', 'nodeName')`. */
-export const field = (type: string, name: string): Description => ({ type, field: name });
+export const fieldDescription = (type: string, name: string): ColumnDescription => ({
+  type,
+  field: name,
+});
 
 export const nameColumn: Column = {
-  ...column('Name', field('ObjectMeta', 'name')),
+  ...column('Name', fieldDescription('ObjectMeta', 'name')),
   format: 'name',
 };
 
-export const ageColumn = column('Age', field('ObjectMeta', 'creationTimestamp'));
+export const ageColumn = column('Age', fieldDescription('ObjectMeta', 'creationTimestamp'));
 
 /** The age of an object in words (API-808). */
 export function ageOf(object: KubernetesObject, nowMs: number): string {

@@ -12,7 +12,15 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { age } from '../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, nameColumn, wide, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  wide,
+  type KindTable,
+} from './column.ts';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
 
@@ -47,12 +55,16 @@ export const nodeTable: KindTable<Node> = {
     column('Status', 'The status of the node'),
     column('Roles', 'The roles of the node'),
     ageColumn,
-    column('Version', field('NodeSystemInfo', 'kubeletVersion')),
-    column('Internal-IP', field('NodeStatus', 'addresses'), wide),
-    column('External-IP', field('NodeStatus', 'addresses'), wide),
-    column('OS-Image', field('NodeSystemInfo', 'osImage'), wide),
-    column('Kernel-Version', field('NodeSystemInfo', 'kernelVersion'), wide),
-    column('Container-Runtime', field('NodeSystemInfo', 'containerRuntimeVersion'), wide),
+    column('Version', fieldDescription('NodeSystemInfo', 'kubeletVersion')),
+    column('Internal-IP', fieldDescription('NodeStatus', 'addresses'), wide),
+    column('External-IP', fieldDescription('NodeStatus', 'addresses'), wide),
+    column('OS-Image', fieldDescription('NodeSystemInfo', 'osImage'), wide),
+    column('Kernel-Version', fieldDescription('NodeSystemInfo', 'kernelVersion'), wide),
+    column(
+      'Container-Runtime',
+      fieldDescription('NodeSystemInfo', 'containerRuntimeVersion'),
+      wide,
+    ),
   ],
   cells(node, nowMs) {
     const info = node.status?.nodeInfo;
@@ -97,15 +109,15 @@ function eventSourceText(event: Event): string {
 
 export const eventTable: KindTable<Event> = {
   columns: [
-    column('Last Seen', field('Event', 'lastTimestamp')),
-    column('Type', field('Event', 'type')),
-    column('Reason', field('Event', 'reason')),
-    column('Object', field('Event', 'involvedObject')),
-    column('Subobject', field('ObjectReference', 'fieldPath'), wide),
-    column('Source', field('Event', 'source'), wide),
-    column('Message', field('Event', 'message')),
-    column('First Seen', field('Event', 'firstTimestamp'), wide),
-    column('Count', field('Event', 'count'), wide),
+    column('Last Seen', fieldDescription('Event', 'lastTimestamp')),
+    column('Type', fieldDescription('Event', 'type')),
+    column('Reason', fieldDescription('Event', 'reason')),
+    column('Object', fieldDescription('Event', 'involvedObject')),
+    column('Subobject', fieldDescription('ObjectReference', 'fieldPath'), wide),
+    column('Source', fieldDescription('Event', 'source'), wide),
+    column('Message', fieldDescription('Event', 'message')),
+    column('First Seen', fieldDescription('Event', 'firstTimestamp'), wide),
+    column('Count', fieldDescription('Event', 'count'), wide),
     { ...nameColumn, priority: 1 },
   ],
   cells(event, nowMs) {
@@ -129,15 +141,15 @@ export const eventTable: KindTable<Event> = {
 const size = (map: object | undefined) => Object.keys(map ?? {}).length;
 
 export const configMapTable: KindTable<ConfigMap> = {
-  columns: [nameColumn, column('Data', field('ConfigMap', 'data')), ageColumn],
+  columns: [nameColumn, column('Data', fieldDescription('ConfigMap', 'data')), ageColumn],
   cells: (map, nowMs) => [nameOf(map), size(map.data) + size(map.binaryData), ageOf(map, nowMs)],
 };
 
 export const secretTable: KindTable<Secret> = {
   columns: [
     nameColumn,
-    column('Type', field('Secret', 'type')),
-    column('Data', field('Secret', 'data')),
+    column('Type', fieldDescription('Secret', 'type')),
+    column('Data', fieldDescription('Secret', 'data')),
     ageColumn,
   ],
   cells: (secret, nowMs) => [
@@ -154,7 +166,11 @@ export const serviceAccountTable: KindTable<ServiceAccount> = {
 };
 
 export const leaseTable: KindTable<Lease> = {
-  columns: [nameColumn, column('Holder', field('LeaseSpec', 'holderIdentity')), ageColumn],
+  columns: [
+    nameColumn,
+    column('Holder', fieldDescription('LeaseSpec', 'holderIdentity')),
+    ageColumn,
+  ],
   cells: (lease, nowMs) => [nameOf(lease), lease.spec?.holderIdentity ?? '', ageOf(lease, nowMs)],
 };
 

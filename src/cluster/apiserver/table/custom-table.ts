@@ -5,7 +5,14 @@ import { canonicalJson } from '../../../core/api/meta/canonical-json.ts';
 import { age } from '../../../core/api/meta/duration.ts';
 import { evaluateJsonPath } from '../../../core/api/apiextensions/json-path.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
-import { column, field, nameColumn, type Cell, type Column, type KindTable } from './column.ts';
+import {
+  column,
+  fieldDescription,
+  nameColumn,
+  type Cell,
+  type Column,
+  type KindTable,
+} from './column.ts';
 
 const CREATED = '.metadata.creationTimestamp';
 
@@ -46,7 +53,7 @@ export function customTable({ columns }: Pick<CustomKind, 'columns'>): KindTable
 function columnOf(definition: CustomResourceColumnDefinition): Column {
   const { name, type, format = '', description = '', priority = 0, jsonPath } = definition;
   if (definition === agePath) {
-    const created = field('ObjectMeta', 'creationTimestamp');
+    const created = fieldDescription('ObjectMeta', 'creationTimestamp');
     return { ...column(name, created, { type: 'date' }) };
   }
   const text = `Custom resource definition column (in JSONPath format): ${jsonPath}`;

@@ -7,7 +7,14 @@ import type {
   ResourceSliceSpec,
 } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, nameColumn, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  type KindTable,
+} from './column.ts';
 
 export const deviceClassTable: KindTable<DeviceClass> = {
   columns: [nameColumn, ageColumn],
@@ -41,9 +48,9 @@ function stateOf({ metadata, status }: ResourceClaim): string {
 export const resourceSliceTable: KindTable<ResourceSlice> = {
   columns: [
     nameColumn,
-    column('Node', field('ResourceSliceSpec', 'nodeName')),
-    column('Driver', field('ResourceSliceSpec', 'driver')),
-    column('Pool', field('ResourcePool', 'name')),
+    column('Node', fieldDescription('ResourceSliceSpec', 'nodeName')),
+    column('Driver', fieldDescription('ResourceSliceSpec', 'driver')),
+    column('Pool', fieldDescription('ResourcePool', 'name')),
     ageColumn,
   ],
   cells: (slice, nowMs) => {

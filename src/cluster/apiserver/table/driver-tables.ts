@@ -6,19 +6,26 @@ import type {
   VolumeAttributesClass,
 } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, nameColumn, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  type KindTable,
+} from './column.ts';
 
 const boolean = { type: 'boolean' } as const;
 
 export const csiDriverTable: KindTable<CSIDriver> = {
   columns: [
     nameColumn,
-    column('AttachRequired', field('CSIDriverSpec', 'attachRequired'), boolean),
-    column('PodInfoOnMount', field('CSIDriverSpec', 'podInfoOnMount'), boolean),
-    column('StorageCapacity', field('CSIDriverSpec', 'storageCapacity'), boolean),
-    column('TokenRequests', field('CSIDriverSpec', 'tokenRequests')),
-    column('RequiresRepublish', field('CSIDriverSpec', 'requiresRepublish'), boolean),
-    column('Modes', field('CSIDriverSpec', 'volumeLifecycleModes')),
+    column('AttachRequired', fieldDescription('CSIDriverSpec', 'attachRequired'), boolean),
+    column('PodInfoOnMount', fieldDescription('CSIDriverSpec', 'podInfoOnMount'), boolean),
+    column('StorageCapacity', fieldDescription('CSIDriverSpec', 'storageCapacity'), boolean),
+    column('TokenRequests', fieldDescription('CSIDriverSpec', 'tokenRequests')),
+    column('RequiresRepublish', fieldDescription('CSIDriverSpec', 'requiresRepublish'), boolean),
+    column('Modes', fieldDescription('CSIDriverSpec', 'volumeLifecycleModes')),
     ageColumn,
   ],
   cells: (driver, nowMs) => {
@@ -51,10 +58,10 @@ export const csiNodeTable: KindTable<CSINode> = {
 export const volumeAttachmentTable: KindTable<VolumeAttachment> = {
   columns: [
     nameColumn,
-    { ...column('Attacher', field('VolumeAttachmentSpec', 'attacher')), format: 'name' },
-    column('PV', field('VolumeAttachmentSource', 'persistentVolumeName')),
-    column('Node', field('VolumeAttachmentSpec', 'nodeName')),
-    column('Attached', field('VolumeAttachmentStatus', 'attached'), boolean),
+    { ...column('Attacher', fieldDescription('VolumeAttachmentSpec', 'attacher')), format: 'name' },
+    column('PV', fieldDescription('VolumeAttachmentSource', 'persistentVolumeName')),
+    column('Node', fieldDescription('VolumeAttachmentSpec', 'nodeName')),
+    column('Attached', fieldDescription('VolumeAttachmentStatus', 'attached'), boolean),
     ageColumn,
   ],
   cells: (attachment, nowMs) => [
@@ -70,7 +77,7 @@ export const volumeAttachmentTable: KindTable<VolumeAttachment> = {
 export const volumeAttributesClassTable: KindTable<VolumeAttributesClass> = {
   columns: [
     nameColumn,
-    column('DriverName', field('VolumeAttributesClass', 'driverName')),
+    column('DriverName', fieldDescription('VolumeAttributesClass', 'driverName')),
     ageColumn,
   ],
   cells: (own, nowMs) => [nameOf(own), own.driverName ?? '', ageOf(own, nowMs)],

@@ -13,7 +13,7 @@ import {
   ageColumn,
   ageOf,
   column,
-  field,
+  fieldDescription,
   nameColumn,
   loadBalancerAddresses,
   type KindTable,
@@ -81,7 +81,7 @@ export const ingressClassTable: KindTable<IngressClass> = {
 export const networkPolicyTable: KindTable<NetworkPolicy> = {
   columns: [
     nameColumn,
-    column('Pod-Selector', field('NetworkPolicySpec', 'podSelector')),
+    column('Pod-Selector', fieldDescription('NetworkPolicySpec', 'podSelector')),
     ageColumn,
   ],
   cells: (policy, nowMs) => [
@@ -100,7 +100,7 @@ function parentText(parent: ParentReference | undefined): string {
 
 /** The table of IPAddresses. As upstream, each row has one more cell than there are columns. */
 export const ipAddressTable: KindTable<IPAddress> = {
-  columns: [nameColumn, column('ParentRef', field('IPAddressSpec', 'parentRef'))],
+  columns: [nameColumn, column('ParentRef', fieldDescription('IPAddressSpec', 'parentRef'))],
   cells: (address, nowMs) => [
     nameOf(address),
     parentText(address.spec?.parentRef),
@@ -109,7 +109,7 @@ export const ipAddressTable: KindTable<IPAddress> = {
 };
 
 export const serviceCidrTable: KindTable<ServiceCIDR> = {
-  columns: [nameColumn, column('CIDRs', field('ServiceCIDRSpec', 'cidrs')), ageColumn],
+  columns: [nameColumn, column('CIDRs', fieldDescription('ServiceCIDRSpec', 'cidrs')), ageColumn],
   cells: (range, nowMs) => [
     nameOf(range),
     (range.spec?.cidrs ?? []).join(','),

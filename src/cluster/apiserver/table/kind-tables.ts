@@ -5,7 +5,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { nodeMetrics, podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { servedKind } from '../served-kinds.ts';
-import { column, field, nameColumn, type KindTable } from './column.ts';
+import { column, fieldDescription, nameColumn, type KindTable } from './column.ts';
 import { customScaleTable, customTable } from './custom-table.ts';
 import { nodeMetricsTable, podMetricsTable } from './metrics-tables.ts';
 import { scaleTable } from './workload-tables.ts';
@@ -13,10 +13,10 @@ import { scaleTable } from './workload-tables.ts';
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 /** For kinds without columns of their own. */
-export const plainTable: KindTable = {
+export const defaultTable: KindTable = {
   columns: [
     nameColumn,
-    column('Created At', field('ObjectMeta', 'creationTimestamp'), { type: 'date' }),
+    column('Created At', fieldDescription('ObjectMeta', 'creationTimestamp'), { type: 'date' }),
   ],
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? ZERO_TIME],
 };
@@ -44,5 +44,5 @@ export function kindTable(definition: ResourceDefinition, subresource: string): 
   if (custom) return customTable(custom);
   const conversion = formConversion(definition);
   if (conversion) return formTable(conversion);
-  return servedKind(definition)?.table ?? figures.get(definition) ?? plainTable;
+  return servedKind(definition)?.table ?? figures.get(definition) ?? defaultTable;
 }

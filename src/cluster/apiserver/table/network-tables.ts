@@ -6,7 +6,7 @@ import {
   ageColumn,
   ageOf,
   column,
-  field,
+  fieldDescription,
   formatLabels,
   nameColumn,
   shortList,
@@ -32,12 +32,12 @@ function portText({ spec }: Service): string {
 export const serviceTable: KindTable<Service> = {
   columns: [
     nameColumn,
-    column('Type', field('ServiceSpec', 'type')),
-    column('Cluster-IP', field('ServiceSpec', 'clusterIP')),
-    column('External-IP', field('ServiceSpec', 'externalIPs')),
-    column('Port(s)', field('ServiceSpec', 'ports')),
+    column('Type', fieldDescription('ServiceSpec', 'type')),
+    column('Cluster-IP', fieldDescription('ServiceSpec', 'clusterIP')),
+    column('External-IP', fieldDescription('ServiceSpec', 'externalIPs')),
+    column('Port(s)', fieldDescription('ServiceSpec', 'ports')),
     ageColumn,
-    column('Selector', field('ServiceSpec', 'selector'), { wide: true }),
+    column('Selector', fieldDescription('ServiceSpec', 'selector'), { wide: true }),
   ],
   cells: (service, nowMs) => [
     nameOf(service),
@@ -59,7 +59,7 @@ function endpointAddresses({ subsets = [] }: Endpoints): string[] {
 }
 
 export const endpointsTable: KindTable<Endpoints> = {
-  columns: [nameColumn, column('Endpoints', field('Endpoints', 'subsets')), ageColumn],
+  columns: [nameColumn, column('Endpoints', fieldDescription('Endpoints', 'subsets')), ageColumn],
   cells(endpoints, nowMs) {
     const whenEmpty = endpoints.subsets?.length ? '' : '<none>';
     const list = shortList(endpointAddresses(endpoints), whenEmpty);
@@ -70,9 +70,9 @@ export const endpointsTable: KindTable<Endpoints> = {
 export const endpointSliceTable: KindTable<EndpointSlice> = {
   columns: [
     nameColumn,
-    column('AddressType', field('EndpointSlice', 'addressType')),
-    column('Ports', field('EndpointSlice', 'ports')),
-    column('Endpoints', field('EndpointSlice', 'endpoints')),
+    column('AddressType', fieldDescription('EndpointSlice', 'addressType')),
+    column('Ports', fieldDescription('EndpointSlice', 'ports')),
+    column('Endpoints', fieldDescription('EndpointSlice', 'endpoints')),
     ageColumn,
   ],
   cells(slice, nowMs) {

@@ -1,7 +1,15 @@
 // `kubectl get pods`.
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
-import { ageColumn, ageOf, column, field, nameColumn, wide, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  wide,
+  type KindTable,
+} from './column.ts';
 import { podStatusColumns, type PodStatusColumns } from './pod-reason.ts';
 
 const RESTARTS_TEXT =
@@ -35,10 +43,10 @@ export const podTable: KindTable<Pod> = {
     column('Status', 'The aggregate status of the containers in this pod.'),
     column('Restarts', RESTARTS_TEXT),
     ageColumn,
-    column('IP', field('PodStatus', 'podIP'), wide),
-    column('Node', field('PodSpec', 'nodeName'), wide),
-    column('Nominated Node', field('PodStatus', 'nominatedNodeName'), wide),
-    column('Readiness Gates', field('PodSpec', 'readinessGates'), wide),
+    column('IP', fieldDescription('PodStatus', 'podIP'), wide),
+    column('Node', fieldDescription('PodSpec', 'nodeName'), wide),
+    column('Nominated Node', fieldDescription('PodStatus', 'nominatedNodeName'), wide),
+    column('Readiness Gates', fieldDescription('PodSpec', 'readinessGates'), wide),
   ],
   cells(pod, nowMs) {
     const story = podStatusColumns(pod);

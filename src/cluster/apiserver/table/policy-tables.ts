@@ -15,7 +15,15 @@ import type {
 } from '../../../core/api/generated/types.ts';
 import { humanDuration } from '../../../core/api/meta/duration.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, integer, nameColumn, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  integer,
+  nameColumn,
+  type KindTable,
+} from './column.ts';
 
 function quotaText({ status }: ResourceQuota, limits: boolean): string {
   return Object.entries(status?.hard ?? {})
@@ -50,10 +58,12 @@ export const resourceQuotaTable: KindTable<ResourceQuota> = {
 export const priorityClassTable: KindTable<PriorityClass> = {
   columns: [
     nameColumn,
-    column('Value', field('PriorityClass', 'value'), integer),
-    column('Global-Default', field('PriorityClass', 'globalDefault'), { type: 'boolean' }),
+    column('Value', fieldDescription('PriorityClass', 'value'), integer),
+    column('Global-Default', fieldDescription('PriorityClass', 'globalDefault'), {
+      type: 'boolean',
+    }),
     ageColumn,
-    column('PreemptionPolicy', field('PriorityClass', 'preemptionPolicy')),
+    column('PreemptionPolicy', fieldDescription('PriorityClass', 'preemptionPolicy')),
   ],
   cells: (priority, nowMs) => [
     nameOf(priority),
@@ -101,11 +111,11 @@ function metricsText({ spec, status }: HorizontalPodAutoscaler): string {
 export const horizontalPodAutoscalerTable: KindTable<HorizontalPodAutoscaler> = {
   columns: [
     nameColumn,
-    column('Reference', field('HorizontalPodAutoscalerSpec', 'scaleTargetRef')),
-    column('Targets', field('HorizontalPodAutoscalerSpec', 'metrics')),
-    column('MinPods', field('HorizontalPodAutoscalerSpec', 'minReplicas')),
-    column('MaxPods', field('HorizontalPodAutoscalerSpec', 'maxReplicas')),
-    column('Replicas', field('HorizontalPodAutoscalerStatus', 'currentReplicas')),
+    column('Reference', fieldDescription('HorizontalPodAutoscalerSpec', 'scaleTargetRef')),
+    column('Targets', fieldDescription('HorizontalPodAutoscalerSpec', 'metrics')),
+    column('MinPods', fieldDescription('HorizontalPodAutoscalerSpec', 'minReplicas')),
+    column('MaxPods', fieldDescription('HorizontalPodAutoscalerSpec', 'maxReplicas')),
+    column('Replicas', fieldDescription('HorizontalPodAutoscalerStatus', 'currentReplicas')),
     ageColumn,
   ],
   cells: (autoscaler, nowMs) => {
@@ -150,9 +160,9 @@ const precedenceOf = ({ spec }: FlowSchema) => spec?.matchingPrecedence ?? 0;
 export const flowSchemaTable: KindTable<FlowSchema> = {
   columns: [
     nameColumn,
-    column('PriorityLevel', field('PriorityLevelConfigurationReference', 'name')),
-    column('MatchingPrecedence', field('FlowSchemaSpec', 'matchingPrecedence')),
-    column('DistinguisherMethod', field('FlowSchemaSpec', 'distinguisherMethod')),
+    column('PriorityLevel', fieldDescription('PriorityLevelConfigurationReference', 'name')),
+    column('MatchingPrecedence', fieldDescription('FlowSchemaSpec', 'matchingPrecedence')),
+    column('DistinguisherMethod', fieldDescription('FlowSchemaSpec', 'distinguisherMethod')),
     ageColumn,
     column('MissingPL', 'references a broken or non-existent PriorityLevelConfiguration'),
   ],
@@ -170,14 +180,14 @@ export const flowSchemaTable: KindTable<FlowSchema> = {
 export const priorityLevelTable: KindTable<PriorityLevelConfiguration> = {
   columns: [
     nameColumn,
-    column('Type', field('PriorityLevelConfigurationSpec', 'type')),
+    column('Type', fieldDescription('PriorityLevelConfigurationSpec', 'type')),
     column(
       'NominalConcurrencyShares',
-      field('LimitedPriorityLevelConfiguration', 'nominalConcurrencyShares'),
+      fieldDescription('LimitedPriorityLevelConfiguration', 'nominalConcurrencyShares'),
     ),
-    column('Queues', field('QueuingConfiguration', 'queues')),
-    column('HandSize', field('QueuingConfiguration', 'handSize')),
-    column('QueueLengthLimit', field('QueuingConfiguration', 'queueLengthLimit')),
+    column('Queues', fieldDescription('QueuingConfiguration', 'queues')),
+    column('HandSize', fieldDescription('QueuingConfiguration', 'handSize')),
+    column('QueueLengthLimit', fieldDescription('QueuingConfiguration', 'queueLengthLimit')),
     ageColumn,
   ],
   cells: (level, nowMs) => {
@@ -210,10 +220,13 @@ export const signingRequestTable: KindTable<CertificateSigningRequest> = {
   columns: [
     nameColumn,
     ageColumn,
-    column('SignerName', field('CertificateSigningRequestSpec', 'signerName')),
-    column('Requestor', field('CertificateSigningRequestSpec', 'request')),
-    column('RequestedDuration', field('CertificateSigningRequestSpec', 'expirationSeconds')),
-    column('Condition', field('CertificateSigningRequestStatus', 'conditions')),
+    column('SignerName', fieldDescription('CertificateSigningRequestSpec', 'signerName')),
+    column('Requestor', fieldDescription('CertificateSigningRequestSpec', 'request')),
+    column(
+      'RequestedDuration',
+      fieldDescription('CertificateSigningRequestSpec', 'expirationSeconds'),
+    ),
+    column('Condition', fieldDescription('CertificateSigningRequestStatus', 'conditions')),
   ],
   cells: (request, nowMs) => {
     const seconds = request.spec?.expirationSeconds;

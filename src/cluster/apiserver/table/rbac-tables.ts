@@ -5,14 +5,21 @@ import type {
   RoleBinding,
 } from '../../../core/api/generated/types.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, nameColumn, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  type KindTable,
+} from './column.ts';
 
 function bindingTable<T extends RoleBinding | ClusterRoleBinding>(kind: string): KindTable<T> {
   const binding = kind.charAt(0).toLowerCase() + kind.slice(1);
   return {
     columns: [
       nameColumn,
-      column('Role', field(kind, 'roleRef')),
+      column('Role', fieldDescription(kind, 'roleRef')),
       ageColumn,
       column('Users', `Users in the ${binding}`, { wide: true }),
       column('Groups', `Groups in the ${binding}`, { wide: true }),

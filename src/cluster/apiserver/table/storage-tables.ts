@@ -5,7 +5,15 @@ import type {
   StorageClass,
 } from '../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { ageColumn, ageOf, column, field, nameColumn, wide, type KindTable } from './column.ts';
+import {
+  ageColumn,
+  ageOf,
+  column,
+  fieldDescription,
+  nameColumn,
+  wide,
+  type KindTable,
+} from './column.ts';
 
 const MODES: Readonly<Record<string, string>> = {
   ReadWriteOnce: 'RWO',
@@ -32,14 +40,14 @@ const phaseText = (object: KubernetesObject, phase: string | undefined) =>
 export const persistentVolumeClaimTable: KindTable<PersistentVolumeClaim> = {
   columns: [
     nameColumn,
-    column('Status', field('PersistentVolumeClaimStatus', 'phase')),
-    column('Volume', field('PersistentVolumeClaimSpec', 'volumeName')),
-    column('Capacity', field('PersistentVolumeClaimStatus', 'capacity')),
-    column('Access Modes', field('PersistentVolumeClaimStatus', 'accessModes')),
+    column('Status', fieldDescription('PersistentVolumeClaimStatus', 'phase')),
+    column('Volume', fieldDescription('PersistentVolumeClaimSpec', 'volumeName')),
+    column('Capacity', fieldDescription('PersistentVolumeClaimStatus', 'capacity')),
+    column('Access Modes', fieldDescription('PersistentVolumeClaimStatus', 'accessModes')),
     column('StorageClass', 'StorageClass of the pvc'),
     column('VolumeAttributesClass', 'VolumeAttributesClass of the pvc'),
     ageColumn,
-    column('VolumeMode', field('PersistentVolumeClaimSpec', 'volumeMode'), wide),
+    column('VolumeMode', fieldDescription('PersistentVolumeClaimSpec', 'volumeMode'), wide),
   ],
   cells(claim, nowMs) {
     const { spec, status } = claim;
@@ -61,16 +69,19 @@ export const persistentVolumeClaimTable: KindTable<PersistentVolumeClaim> = {
 export const persistentVolumeTable: KindTable<PersistentVolume> = {
   columns: [
     nameColumn,
-    column('Capacity', field('PersistentVolumeSpec', 'capacity')),
-    column('Access Modes', field('PersistentVolumeSpec', 'accessModes')),
-    column('Reclaim Policy', field('PersistentVolumeSpec', 'persistentVolumeReclaimPolicy')),
-    column('Status', field('PersistentVolumeStatus', 'phase')),
-    column('Claim', field('PersistentVolumeSpec', 'claimRef')),
+    column('Capacity', fieldDescription('PersistentVolumeSpec', 'capacity')),
+    column('Access Modes', fieldDescription('PersistentVolumeSpec', 'accessModes')),
+    column(
+      'Reclaim Policy',
+      fieldDescription('PersistentVolumeSpec', 'persistentVolumeReclaimPolicy'),
+    ),
+    column('Status', fieldDescription('PersistentVolumeStatus', 'phase')),
+    column('Claim', fieldDescription('PersistentVolumeSpec', 'claimRef')),
     column('StorageClass', 'StorageClass of the pv'),
     column('VolumeAttributesClass', 'VolumeAttributesClass of the pv'),
-    column('Reason', field('PersistentVolumeStatus', 'reason')),
+    column('Reason', fieldDescription('PersistentVolumeStatus', 'reason')),
     ageColumn,
-    column('VolumeMode', field('PersistentVolumeSpec', 'volumeMode'), wide),
+    column('VolumeMode', fieldDescription('PersistentVolumeSpec', 'volumeMode'), wide),
   ],
   cells(volume, nowMs) {
     const { spec, status } = volume;
@@ -103,10 +114,10 @@ function isDefaultClass({ metadata }: StorageClass): boolean {
 export const storageClassTable: KindTable<StorageClass> = {
   columns: [
     nameColumn,
-    column('Provisioner', field('StorageClass', 'provisioner')),
-    column('ReclaimPolicy', field('StorageClass', 'reclaimPolicy')),
-    column('VolumeBindingMode', field('StorageClass', 'volumeBindingMode')),
-    column('AllowVolumeExpansion', field('StorageClass', 'allowVolumeExpansion')),
+    column('Provisioner', fieldDescription('StorageClass', 'provisioner')),
+    column('ReclaimPolicy', fieldDescription('StorageClass', 'reclaimPolicy')),
+    column('VolumeBindingMode', fieldDescription('StorageClass', 'volumeBindingMode')),
+    column('AllowVolumeExpansion', fieldDescription('StorageClass', 'allowVolumeExpansion')),
     ageColumn,
   ],
   cells: (storageClass, nowMs) => [

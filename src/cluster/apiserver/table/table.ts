@@ -6,7 +6,7 @@ import type { ResourceDefinition } from '../../../core/api/resource-definition.t
 import { partialMetadata } from '../partial-metadata.ts';
 import { fieldText, loadTypeDocs, type TypeDocs } from '../type-docs.ts';
 import type { Column, KindTable } from './column.ts';
-import { kindTable, plainTable } from './kind-tables.ts';
+import { kindTable, defaultTable } from './kind-tables.ts';
 
 export type IncludeObject = 'Metadata' | 'Object' | 'None';
 
@@ -66,7 +66,7 @@ function row(object: KubernetesObject, table: KindTable, request: TableRequest) 
 
 /** As upstream, the default table has null instead of an empty list of rows. */
 const hasRows = (objects: readonly unknown[], table: KindTable) =>
-  objects.length > 0 || table !== plainTable;
+  objects.length > 0 || table !== defaultTable;
 
 /** Loads the column descriptions, and returns the function that builds tables. */
 export async function loadTables(): Promise<PrintTable> {

@@ -15,7 +15,7 @@ import {
   column,
   containerCells,
   containerColumns,
-  field,
+  fieldDescription,
   integer,
   nameColumn,
   selectorText,
@@ -39,11 +39,11 @@ export const deploymentTable: KindTable<Deployment> = {
   columns: [
     nameColumn,
     readyColumn,
-    column('Up-to-date', field('DeploymentStatus', 'updatedReplicas')),
-    column('Available', field('DeploymentStatus', 'availableReplicas')),
+    column('Up-to-date', fieldDescription('DeploymentStatus', 'updatedReplicas')),
+    column('Available', fieldDescription('DeploymentStatus', 'availableReplicas')),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('DeploymentSpec', 'selector'), wide),
+    column('Selector', fieldDescription('DeploymentSpec', 'selector'), wide),
   ],
   cells: (deployment, nowMs) => [
     nameOf(deployment),
@@ -59,12 +59,12 @@ export const deploymentTable: KindTable<Deployment> = {
 export const replicaSetTable: KindTable<ReplicaSet> = {
   columns: [
     nameColumn,
-    column('Desired', field('ReplicaSetSpec', 'replicas'), integer),
-    column('Current', field('ReplicaSetStatus', 'replicas'), integer),
-    column('Ready', field('ReplicaSetStatus', 'readyReplicas'), integer),
+    column('Desired', fieldDescription('ReplicaSetSpec', 'replicas'), integer),
+    column('Current', fieldDescription('ReplicaSetStatus', 'replicas'), integer),
+    column('Ready', fieldDescription('ReplicaSetStatus', 'readyReplicas'), integer),
     ageColumn,
     ...containerColumns,
-    column('Selector', field('ReplicaSetSpec', 'selector'), wide),
+    column('Selector', fieldDescription('ReplicaSetSpec', 'selector'), wide),
   ],
   cells: (set, nowMs) => [
     nameOf(set),
@@ -89,7 +89,7 @@ export const controllerRevisionTable: KindTable<ControllerRevision> = {
   columns: [
     nameColumn,
     column('Controller', 'Controller of the object'),
-    column('Revision', field('ControllerRevision', 'revision')),
+    column('Revision', fieldDescription('ControllerRevision', 'revision')),
     ageColumn,
   ],
   cells: (revision, nowMs) => [
@@ -125,9 +125,9 @@ export const podDisruptionBudgetTable: KindTable<PodDisruptionBudget> = {
 
 export const scaleTable: KindTable<Scale> = {
   columns: [
-    column('Name', field('ObjectMeta', 'name')),
-    column('Desired', field('ScaleSpec', 'replicas'), integer),
-    column('Available', field('ScaleStatus', 'replicas'), integer),
+    column('Name', fieldDescription('ObjectMeta', 'name')),
+    column('Desired', fieldDescription('ScaleSpec', 'replicas'), integer),
+    column('Available', fieldDescription('ScaleStatus', 'replicas'), integer),
     ageColumn,
   ],
   cells: (scale, nowMs) => [

@@ -33,13 +33,13 @@ export function memoryFiles(): CertificateFiles & { names(): string[] } {
 
 const files = memoryFiles();
 
-export interface EdgeServer {
+export interface TestHttpsServer {
   readonly server: ApiServer;
   readonly port: number;
   readonly certificates: Certificates;
 }
 
-export interface EdgeOptions {
+export interface TestHttpsServerOptions {
   readonly reviewToken?: TokenReviewer;
   readonly audit?: (event: object) => void;
   readonly auditPolicy?: AuditPolicy;
@@ -53,10 +53,10 @@ export interface EdgeOptions {
  * Starts a server with the default roles on a free port of 127.0.0.1. All servers in one process
  * share a CA.
  */
-export async function startEdgeServer(
+export async function startTestHttpsServer(
   handler: ApiHandler,
-  options: EdgeOptions = {},
-): Promise<EdgeServer> {
+  options: TestHttpsServerOptions = {},
+): Promise<TestHttpsServer> {
   const { reviewToken, audit, auditPolicy, customResources } = options;
   const certificates = await ensureCertificates({ files, clock: systemClock, names: [] });
   const admin = { name: 'kubernetes-admin', uid: '', groups: [MASTERS_GROUP] };

@@ -6,7 +6,7 @@ import { systemClock } from '../../../core/base/clock.ts';
 import { issueServer, makeAuthority } from '../../../core/pki/certificate-authority.ts';
 
 /** The `request` of a review. */
-export interface AskedReview {
+export interface ReceivedAdmissionRequest {
   readonly uid: string;
   readonly operation: string;
   readonly object: Record<string, unknown> | null;
@@ -18,10 +18,13 @@ export interface AskedReview {
  * Returns the fields of the review's `response`, to which the server adds the UID. If it returns a
  * number, the server replies with only that HTTP status.
  */
-export type WebhookReply = (request: AskedReview, path: string) => object | number | undefined;
+export type WebhookReply = (
+  request: ReceivedAdmissionRequest,
+  path: string,
+) => object | number | undefined;
 
 export interface WebhookServer {
-  readonly asked: readonly AskedReview[];
+  readonly asked: readonly ReceivedAdmissionRequest[];
   /** The `clientConfig` with which a webhook configuration reaches this server. */
   clientConfig(path?: string): { url: string; caBundle: string };
   readonly port: number;
@@ -42,10 +45,14 @@ export async function startWebhookServer(
   const nowMs = systemClock.now();
   const authority = makeAuthority(nowMs, 'webhook-ca');
   const { certificate, key } = issueServer(authority, { names, nowMs });
-  const asked: AskedReview[] = [];
+  const asked: ReceivedAdmissionRequest[] = [];
   const server = createServer({ cert: certificate, key }, (request, response) => {
     void bodyOf(request).then((text) => {
-      const review = JSON.parse(text) as { apiVersion: string; kind: string; request: AskedReview };
+      const review = JSON.parse(text) as {
+        apiVersion: string;
+        kind: string;
+        request: ReceivedAdmissionRequest;
+      };
       asked.push(review.request);
       const path = (request.url ?? '').split('?')[0] ?? '';
       const answer = reply(review.request, path);

@@ -12,7 +12,7 @@ import { failureText } from '../wire/connection-failure.ts';
 import { withDeadline } from '../wire/deadline.ts';
 import { handshake } from '../wire/handshake.ts';
 import type { ServiceEndpoint, ServiceNetwork } from '../service-endpoint.ts';
-import { createTrust, type Trust } from '../identity/trust.ts';
+import { createTlsOptionsForCaBundle, type TlsOptionsForCaBundle } from '../identity/trust.ts';
 import { findEndpoint, urlText, webhookUrl } from './webhook-address.ts';
 import type { WebhookConfig } from './webhook-address.ts';
 
@@ -42,7 +42,7 @@ const SERVER_ERROR = 500;
 /** Idle connections of this client do not keep the process alive. */
 export function createWebhookClient(network: ServiceNetwork & { clock: Clock }): WebhookClient {
   const agents = new Map<string, Agent>();
-  const trust = createTrust(network.moreAuthorities);
+  const trust = createTlsOptionsForCaBundle(network.moreAuthorities);
   const agentOf = (ca: string): Agent => {
     const known = agents.get(ca);
     if (known) return known;
@@ -83,7 +83,7 @@ interface Exchange {
   readonly config: WebhookConfig;
   readonly query: string;
   readonly ca: string;
-  readonly trust: Trust;
+  readonly trust: TlsOptionsForCaBundle;
   readonly body: string;
   readonly signal: AbortSignal;
 }

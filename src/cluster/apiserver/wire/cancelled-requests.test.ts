@@ -2,16 +2,16 @@ import { connect, constants, type ClientHttp2Stream } from 'node:http2';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { asSynthesizedObject, type ApiRequest, type ApiWatchSink } from '../api-request.ts';
 import { configMaps } from '../../../core/api/resources.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 
 const MAPS = '/api/v1/namespaces/ns/configmaps';
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } };
 const requests: ApiRequest[] = [];
 const sinks: ApiWatchSink[] = [];
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 
 beforeAll(async () => {
-  edge = await startEdgeServer(async (request) => {
+  edge = await startTestHttpsServer(async (request) => {
     requests.push(request);
     const open = (sink: ApiWatchSink) => {
       sinks.push(sink);

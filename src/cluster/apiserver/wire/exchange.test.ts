@@ -3,12 +3,12 @@ import { connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
 import { expect, it } from 'vitest';
 import type { ApiResponse, UserInfo } from '../api-request.ts';
-import { startEdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer } from '../testing/edge-server.ts';
 
 it('API-1107: repeated Impersonate-Group headers are not split at commas in their values', async () => {
   const users: UserInfo[] = [];
   const plain: ApiResponse = { kind: 'plain', code: 200, contentType: '', body: '' };
-  const { server, port, certificates } = await startEdgeServer(async ({ user }) => {
+  const { server, port, certificates } = await startTestHttpsServer(async ({ user }) => {
     users.push(user);
     return plain;
   });

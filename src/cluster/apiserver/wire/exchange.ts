@@ -6,7 +6,7 @@ import type { Duplex, Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { Reply, ReplyContext } from './reply.ts';
 
-export interface Exchange extends ReplyContext {
+export interface HttpExchange extends ReplyContext {
   readonly method: string;
   /** Without the query, still percent-encoded. */
   readonly path: string;
@@ -39,7 +39,7 @@ export interface Exchange extends ReplyContext {
   signal(): AbortSignal;
 }
 
-export function asksForWebSocket({ headers }: Exchange): boolean {
+export function asksForWebSocket({ headers }: HttpExchange): boolean {
   return headers.upgrade?.toLowerCase() === 'websocket';
 }
 
@@ -75,11 +75,11 @@ function headersOf(request: IncomingMessage | Http2ServerRequest): IncomingHttpH
  * Reads the request line and headers, and leaves the body unread. The exchange ends when `last`
  * closes. By default `last` is the reply; for an upgrade request it is the socket.
  */
-export function createExchange(
+export function createHttpExchange(
   request: IncomingMessage | Http2ServerRequest,
   reply: ServerResponse | Http2ServerResponse,
   last: Pick<EventEmitter, 'once'> = reply,
-): Exchange {
+): HttpExchange {
   const url = request.url ?? '/';
   const question = url.indexOf('?');
   const headers = headersOf(request);

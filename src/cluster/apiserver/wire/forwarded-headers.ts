@@ -44,7 +44,7 @@ export function proxiedHeaders(headers: IncomingHttpHeaders): IncomingHttpHeader
 }
 
 /** The headers of a proxied request, including the X-Forwarded-* headers. */
-export function headersFor({
+export function proxyRequestHeaders({
   forwarded,
   path,
 }: {

@@ -6,9 +6,9 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pods } from '../../../core/api/resources.ts';
 import type { ApiRequest, ApiResponse } from '../api-request.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let asked: () => void;
 /** Whether work continued after the client had disconnected. */
 let goesOn: boolean | undefined;
@@ -32,7 +32,7 @@ async function handler({ path, signal }: ApiRequest): Promise<ApiResponse> {
   return { kind: 'watch', resource: pods, open };
 }
 
-beforeAll(async () => void (edge = await startEdgeServer(handler)));
+beforeAll(async () => void (edge = await startTestHttpsServer(handler)));
 afterAll(() => edge.server.stop());
 
 /** Sends a request and disconnects once the handler has started. */

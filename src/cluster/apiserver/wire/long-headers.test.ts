@@ -3,12 +3,12 @@ import { connect } from 'node:http2';
 import { request } from 'node:https';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi } from '../testing/test-api.ts';
 
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 beforeAll(async () => {
-  edge = await startEdgeServer((await createTestApi()).handler);
+  edge = await startTestHttpsServer((await createTestApi()).handler);
 });
 afterAll(() => edge.server.stop());
 

@@ -26,13 +26,13 @@ interface Look {
   stuck: number;
 }
 
-export interface LongHeaders {
+export interface LongHeaderFallback {
   /** Chooses the protocol of a new connection. */
   choose(offered: readonly string[]): string | undefined;
   watch(http: Http2SecureServer): void;
 }
 
-export function createLongHeaders(clock: Clock): LongHeaders {
+export function createLongHeaderFallback(clock: Clock): LongHeaderFallback {
   const looks = new Map<ServerHttp2Session, Look>();
   let plainUntilMs = -Infinity;
   let timer: Timer | undefined;

@@ -84,7 +84,7 @@ export function parseAccept(header: string | undefined): AcceptClause[] {
  * a POST of a review or subresource) has no Table form, `document` has no transforms at all, and
  * `groups` negotiates its own format.
  */
-export type Route = 'object' | 'collection' | 'custom' | 'answer' | 'document' | 'groups';
+export type RouteClass = 'object' | 'collection' | 'custom' | 'answer' | 'document' | 'groups';
 
 /** The media types of watch streams. YAML has none. */
 const STREAMED_TYPES = ['application/json', 'application/vnd.kubernetes.protobuf'].map(
@@ -106,7 +106,7 @@ const FORM_PARAMETERS = ['as', 'g', 'v'];
 
 function representation(
   { type, parameters }: AcceptClause,
-  route: Route,
+  route: RouteClass,
 ): Representation | undefined {
   const format = FORMATS.get(type);
   if (format === undefined || !canStream(format, parameters)) return undefined;
@@ -135,9 +135,9 @@ function canStream(
   return stream === '' || (stream === 'watch' && format === 'json');
 }
 
-export interface Negotiated {
+export interface NegotiationOptions {
   /** Default: `object`. */
-  readonly route?: Route;
+  readonly route?: RouteClass;
   /** The reply is a watch. */
   readonly stream?: boolean;
 }
@@ -147,7 +147,7 @@ export interface Negotiated {
  */
 export function negotiate(
   accept: string | undefined,
-  { route = 'object', stream = false }: Negotiated = {},
+  { route = 'object', stream = false }: NegotiationOptions = {},
 ): Representation {
   if (!accept || accept === 'application/json') return PLAIN;
   if (route !== 'custom' && route !== 'groups') {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { ConfigMap, Pod, Status } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const NS = '/api/v1/namespaces/default';
@@ -14,11 +14,11 @@ const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const KUBECTL_TABLE = `${TABLE},application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json`;
 
 let api: TestApi;
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 
 beforeAll(async () => {
   api = await createTestApi();
-  edge = await startEdgeServer(api.handler);
+  edge = await startTestHttpsServer(api.handler);
   for (const name of ['a', 'b']) {
     await api.ok(`POST ${NS}/configmaps`, { metadata: { name }, data: { x: name } });
   }
@@ -42,7 +42,7 @@ interface CallOptions {
   readonly body?: string;
   /** Reads no more than this many lines. */
   readonly lines?: number;
-  readonly on?: EdgeServer;
+  readonly on?: TestHttpsServer;
 }
 
 function call(path: string, options: CallOptions = {}): Promise<Reply> {
@@ -317,7 +317,7 @@ describe('refusals', () => {
 test('API-113: an ordinary request times out after 60 seconds, but a watch does not', async () => {
   const clock = new ManualClock();
   let asked = 0;
-  const slow = await startEdgeServer(
+  const slow = await startTestHttpsServer(
     async (request) => {
       asked += 1;
       if (request.query.has('watch')) return api.handler(request);
@@ -348,7 +348,7 @@ test('API-113: the timeout parameter shortens the limit, and an invalid duration
     asked += 1;
     return new Promise<never>(() => {});
   };
-  const slow = await startEdgeServer(never, { clock });
+  const slow = await startTestHttpsServer(never, { clock });
   const ordinary = call(`${NS}/configmaps?timeout=1.5s`, { on: slow });
   await expect.poll(() => asked).toBe(1);
   clock.advance(1_500);

@@ -5,12 +5,12 @@ import { connect as connectTcp } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { startEdgeServer, type EdgeServer } from '../testing/edge-server.ts';
+import { startTestHttpsServer, type TestHttpsServer } from '../testing/edge-server.ts';
 import { createTestApi, type TestApi } from '../testing/test-api.ts';
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
 let api: TestApi;
-let edge: EdgeServer;
+let edge: TestHttpsServer;
 let clock: ManualClock;
 const opened: TLSSocket[] = [];
 
@@ -19,7 +19,7 @@ beforeEach(async () => {
   for (const socket of opened.splice(0)) socket.destroy();
   clock = new ManualClock();
   if (edge) await edge.server.stop();
-  edge = await startEdgeServer(api.handler, { clock });
+  edge = await startTestHttpsServer(api.handler, { clock });
 });
 afterAll(async () => {
   for (const socket of opened) socket.destroy();
@@ -95,7 +95,7 @@ test('API-111: headers of more than a mebibyte are refused with 431', async () =
 });
 
 test('a stopping server closes connections that have not finished the TLS handshake', async () => {
-  const { server, port } = await startEdgeServer(api.handler, { clock });
+  const { server, port } = await startTestHttpsServer(api.handler, { clock });
   const silent = connectTcp(port, '127.0.0.1');
   await once(silent, 'connect');
   const closed = once(silent.resume(), 'close');

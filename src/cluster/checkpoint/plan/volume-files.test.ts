@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { sortVolumeFiles } from './volume-files.ts';
+import { classifyVolumeFiles } from './volume-files.ts';
 
 test('each volume is copied once, and one that shares the disk of a snapshot is linked', () => {
   const names = 'a a.disk a.growing b c c.disk c.shared d.disk.new b.disk.unpacked snapshots';
-  expect(sortVolumeFiles(names.split(' '))).toEqual({
+  expect(classifyVolumeFiles(names.split(' '))).toEqual({
     live: ['a', 'b'],
     unchanging: ['a.growing', 'c.disk', 'c.shared', 'snapshots'],
   });

@@ -15,7 +15,7 @@ export interface VolumeFiles {
   readonly unchanging: readonly string[];
 }
 
-export function sortVolumeFiles(names: readonly string[]): VolumeFiles {
+export function classifyVolumeFiles(names: readonly string[]): VolumeFiles {
   const live = new Set<string>();
   const unchanging: string[] = [];
   for (const name of names.filter((one) => !LEFT_OUT.test(one))) {

@@ -19,7 +19,7 @@ import {
   conditionAfterProbe,
   unreachableCondition,
   type ServiceBackends,
-  type Verdict,
+  type AvailabilityCondition,
 } from './plan/availability.ts';
 
 /** Fetches the discovery document of an APIService. Throws Error if that fails. */
@@ -89,7 +89,7 @@ export function createAvailabilityController(
   const failures = new Map<string, number>();
   const around = lookAround(context, (name) => controller.enqueue(name));
 
-  const tell = async (registration: APIService, verdict: Verdict) => {
+  const tell = async (registration: APIService, verdict: AvailabilityCondition) => {
     const before = registration.status?.conditions ?? [];
     const conditions = setCondition(before, verdict, formatTime(clock.now()));
     if (conditions === before) return;

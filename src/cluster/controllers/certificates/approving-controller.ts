@@ -13,14 +13,14 @@ import { subjectAccessReviews } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { createRequestController } from './request-controller.ts';
+import { createCsrController } from './request-controller.ts';
 
 const APPROVED = 'kubelet client certificate after SubjectAccessReview.';
 
 /** Upstream's csrapproving. */
-export function createApprovingController(context: ControllerContext): Runnable {
+export function createCsrApprovingController(context: ControllerContext): Runnable {
   const { client } = context;
-  return createRequestController(context, 'csrapproving', async (request) => {
+  return createCsrController(context, 'csrapproving', async (request) => {
     const types = (request.status?.conditions ?? []).map(({ type }) => type);
     if (types.includes('Approved') || types.includes('Denied')) return;
     for (const { right, text } of rightsFor(request)) {

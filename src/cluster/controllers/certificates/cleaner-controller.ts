@@ -13,7 +13,7 @@ const INTERVAL_MS = 3_600_000;
 const ALL = 'all';
 
 /** Upstream's csrcleaner. */
-export function createCleanerController(context: ControllerContext): Runnable {
+export function createCsrCleanerController(context: ControllerContext): Runnable {
   const { client, informers, clock, logger, metrics } = context;
   const informer = informers.informer(certificateSigningRequests);
   const api = client.resource(certificateSigningRequests);

@@ -9,13 +9,13 @@ import { createController } from '../../../core/client/controller.ts';
 import { watchObjects } from '../../../core/client/watches.ts';
 
 /** Handles one request. A conflict or a deleted request is not a failure. */
-export type HandleRequest = (request: CertificateSigningRequest) => Promise<void>;
+export type HandleCsr = (request: CertificateSigningRequest) => Promise<void>;
 
 /** A controller that calls `handle` for each request without a certificate. */
-export function createRequestController(
+export function createCsrController(
   { informers, clock, logger, metrics }: ControllerContext,
   name: string,
-  handle: HandleRequest,
+  handle: HandleCsr,
 ): Runnable {
   const informer = informers.informer(certificateSigningRequests);
   return createController({

@@ -6,7 +6,7 @@ import { isApproved, isOwnSigner, signerProblem } from '../../../core/api/certif
 import { certificateSigningRequests } from '../../../core/api/other-resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { createRequestController } from './request-controller.ts';
+import { createCsrController } from './request-controller.ts';
 
 /** Returns the signed certificate as PEM. */
 export type SignCertificate = (wish: {
@@ -21,7 +21,7 @@ export function createSigningController(
   { sign }: { sign: SignCertificate },
 ): Runnable {
   const api = context.client.resource(certificateSigningRequests);
-  return createRequestController(context, 'csrsigning', async (request) => {
+  return createCsrController(context, 'csrsigning', async (request) => {
     const { spec, status } = request;
     const conditions = status?.conditions ?? [];
     if (!isOwnSigner(spec.signerName) || !isApproved(request)) return;

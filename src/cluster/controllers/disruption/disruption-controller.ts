@@ -19,7 +19,7 @@ import type { Lister } from '../../../core/client/informer.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import { createScaleReader, type PodsScale, type ScaleReader } from './controller-scale.ts';
 import { failedStatus, needsScale, planBudget, type BudgetStatus } from './plan/plan-budget.ts';
-import { createStaleDisruptions } from './stale-disruptions.ts';
+import { createStaleDisruptionCleaner } from './stale-disruptions.ts';
 
 const NO_SCALE: PodsScale = { replicas: 0, unmanaged: [] };
 
@@ -47,7 +47,7 @@ export function createDisruptionController(context: ControllerContext): Runnable
       return await syncBudget(options, budget);
     },
   });
-  const stale = createStaleDisruptions(context, podInformer);
+  const stale = createStaleDisruptionCleaner(context, podInformer);
   return inSequence([recorder, budgets, stale]);
 }
 

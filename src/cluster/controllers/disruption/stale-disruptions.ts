@@ -13,7 +13,7 @@ import type { Informer } from '../../../core/client/informer.ts';
 
 const TIMEOUT_MS = 120_000;
 
-export function createStaleDisruptions(
+export function createStaleDisruptionCleaner(
   context: ControllerContext,
   informer: Informer<Pod>,
 ): Runnable {

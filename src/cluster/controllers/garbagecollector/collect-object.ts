@@ -17,7 +17,7 @@ import {
 } from '../../../core/api/meta/status-error.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { Client } from '../../../core/client/client.ts';
-import type { Node, OwnerGraph } from './owner-graph.ts';
+import type { GraphNode, OwnerGraph } from './owner-graph.ts';
 import {
   FOREGROUND_FINALIZER,
   ORPHAN_FINALIZER,
@@ -28,13 +28,13 @@ import {
 export interface CollectContext {
   readonly client: Client;
   readonly graph: OwnerGraph;
-  readonly enqueue: (node: Node) => void;
+  readonly enqueue: (node: GraphNode) => void;
   /**
    * Called if an owner exists but is not cached, which means that its deletion could go unnoticed.
    */
-  readonly onUnseenOwner: (node: Node) => void;
+  readonly onUnseenOwner: (node: GraphNode) => void;
   /** Called if an owner is in another namespace, to record the event OwnerRefInvalidNamespace. */
-  readonly onForeignOwner: (node: Node, reference: OwnerReference) => void;
+  readonly onForeignOwner: (node: GraphNode, reference: OwnerReference) => void;
 }
 
 const has = (object: KubernetesObject, finalizer: string) =>
@@ -56,7 +56,7 @@ function objectName(object: KubernetesObject) {
 }
 
 /** Takes the next garbage collection step for a cached object. */
-export async function collectObject(node: Node, context: CollectContext): Promise<void> {
+export async function collectObject(node: GraphNode, context: CollectContext): Promise<void> {
   const { object } = node;
   if (isTerminating(object) && has(object, ORPHAN_FINALIZER)) return await orphan(node, context);
   if (isDeletingDependents(object)) return await waitForDependents(node, context);
@@ -68,7 +68,7 @@ export async function collectObject(node: Node, context: CollectContext): Promis
   await carryOut({ ...node, object: live }, context);
 }
 
-async function decide(node: Node, context: CollectContext) {
+async function decide(node: GraphNode, context: CollectContext) {
   const { object } = node;
   const owners = [];
   for (const reference of object.metadata.ownerReferences ?? []) {
@@ -83,7 +83,7 @@ async function decide(node: Node, context: CollectContext) {
   });
 }
 
-async function carryOut(node: Node, context: CollectContext): Promise<void> {
+async function carryOut(node: GraphNode, context: CollectContext): Promise<void> {
   const decision = await decide(node, context);
   if (decision.type === 'release') {
     await removeReferences(node, decision.uids, context.client);
@@ -94,7 +94,7 @@ async function carryOut(node: Node, context: CollectContext): Promise<void> {
 }
 
 /** Clears blockOwnerDeletion in all owner references. */
-function unblockOwners(node: Node, client: Client): Promise<Node | undefined> {
+function unblockOwners(node: GraphNode, client: Client): Promise<GraphNode | undefined> {
   const references = node.object.metadata.ownerReferences ?? [];
   const ownerReferences = references.map((reference) => ({
     ...reference,
@@ -105,7 +105,7 @@ function unblockOwners(node: Node, client: Client): Promise<Node | undefined> {
 
 /** Uses the cache if it has the owner, otherwise the API server. */
 async function ownerState(
-  node: Node,
+  node: GraphNode,
   reference: OwnerReference,
   { graph, client, onForeignOwner, onUnseenOwner }: CollectContext,
 ): Promise<OwnerState> {
@@ -130,7 +130,7 @@ async function ownerState(
   return isDeletingDependents(found) ? 'waiting' : 'living';
 }
 
-type LiveName = Node | { resource: ResourceDefinition; namespace: string; name: string };
+type LiveName = GraphNode | { resource: ResourceDefinition; namespace: string; name: string };
 
 async function getLive(client: Client, target: LiveName): Promise<KubernetesObject | undefined> {
   const { resource } = target;
@@ -144,7 +144,7 @@ async function getLive(client: Client, target: LiveName): Promise<KubernetesObje
 
 /** SS-609: retries after a conflict, unless the owner references have changed. */
 async function deleteObject(
-  { resource, object }: Node,
+  { resource, object }: GraphNode,
   propagationPolicy: string,
   client: Client,
 ): Promise<void> {
@@ -165,7 +165,7 @@ async function deleteObject(
 }
 
 async function removeReferences(
-  { resource, object }: Node,
+  { resource, object }: GraphNode,
   uids: readonly string[],
   client: Client,
 ): Promise<void> {
@@ -174,7 +174,7 @@ async function removeReferences(
   await patchMetadata({ resource, object }, { ownerReferences }, client);
 }
 
-async function removeFinalizer(node: Node, finalizer: string, client: Client): Promise<void> {
+async function removeFinalizer(node: GraphNode, finalizer: string, client: Client): Promise<void> {
   const finalizers = (node.object.metadata.finalizers ?? []).filter((name) => name !== finalizer);
   await patchMetadata(node, { finalizers }, client);
 }
@@ -184,10 +184,10 @@ async function removeFinalizer(node: Node, finalizer: string, client: Client): P
  * resourceVersion is a precondition, because a merge patch replaces lists whole.
  */
 async function patchMetadata(
-  { resource, object }: Node,
+  { resource, object }: GraphNode,
   change: object,
   client: Client,
-): Promise<Node | undefined> {
+): Promise<GraphNode | undefined> {
   const { uid, resourceVersion } = object.metadata;
   const body = { metadata: { ...change, uid, resourceVersion } };
   try {
@@ -205,7 +205,7 @@ async function patchMetadata(
  * SS-604: removes the owner reference from all dependents, and then removes the object's orphan
  * finalizer.
  */
-async function orphan(node: Node, context: CollectContext): Promise<void> {
+async function orphan(node: GraphNode, context: CollectContext): Promise<void> {
   const uid = uidOf(node.object);
   for (const dependent of await liveDependents(node, context)) {
     await removeReferences(dependent, [uid], context.client);
@@ -218,11 +218,11 @@ async function orphan(node: Node, context: CollectContext): Promise<void> {
  * is not orphaned now would later be garbage-collected.
  */
 async function liveDependents(
-  { resource, object }: Node,
+  { resource, object }: GraphNode,
   { client, graph }: CollectContext,
-): Promise<Node[]> {
+): Promise<GraphNode[]> {
   const uid = uidOf(object);
-  const found: Node[] = [];
+  const found: GraphNode[] = [];
   for (const { resource: other } of graph.informers.values()) {
     if (resource.namespaced && !other.namespaced) continue;
     const selection = resource.namespaced ? { namespace: namespaceOf(object) } : {};
@@ -244,7 +244,7 @@ const isUnavailable = (error: unknown) =>
   error instanceof StatusError && error.reason === 'ServiceUnavailable';
 
 /** SS-603: only dependents with blockOwnerDeletion are waited for. */
-async function waitForDependents(node: Node, context: CollectContext): Promise<void> {
+async function waitForDependents(node: GraphNode, context: CollectContext): Promise<void> {
   const uid = uidOf(node.object);
   const dependents = context.graph.dependentsOf(uid);
   const blocking = dependents.filter(({ object }) =>

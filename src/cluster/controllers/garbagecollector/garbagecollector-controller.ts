@@ -21,7 +21,7 @@ import type { Informer } from '../../../core/client/informer.ts';
 import { collectObject, waitsForCollector, type CollectContext } from './collect-object.ts';
 import { createLiveInformers, type LiveInformers } from './live-informers.ts';
 import { followRemoteTypes } from './remote-informers.ts';
-import { OwnerGraph, nodeKey, type Node } from './owner-graph.ts';
+import { OwnerGraph, nodeKey, type GraphNode } from './owner-graph.ts';
 
 const WORKERS = 20;
 /** The recheck delay, by which stale caches have usually caught up. */
@@ -35,7 +35,7 @@ export function createGarbageCollector(
   const graph = new OwnerGraph(informers);
   const component = 'garbage-collector-controller';
   const recorder = createEventRecorder({ client, clock, random, logger, component });
-  const enqueue = (node: Node) => controller.enqueue(nodeKey(node));
+  const enqueue = (node: GraphNode) => controller.enqueue(nodeKey(node));
   const collect: CollectContext = {
     client,
     graph,
@@ -104,7 +104,7 @@ function foreignOwnerMessage(object: KubernetesObject, reference: OwnerReference
 function subscribe(
   informer: Informer<KubernetesObject>,
   graph: OwnerGraph,
-  enqueue: (node: Node) => void,
+  enqueue: (node: GraphNode) => void,
 ): () => void {
   const { resource } = informer;
   const references = (object: KubernetesObject) => object.metadata.ownerReferences ?? [];

@@ -9,19 +9,19 @@ import type { Informer, InformerFactory } from '../../../core/client/informer.ts
 const BY_OWNER = 'owner';
 const BY_UID = 'uid';
 
-export interface Node {
+export interface GraphNode {
   readonly resource: ResourceDefinition;
   readonly object: KubernetesObject;
 }
 
-export interface NodeName {
+export interface GraphNodeName {
   readonly resource: ResourceDefinition;
   readonly namespace: string;
   readonly name: string;
 }
 
 /** Work queue key of an object. */
-export function nodeKey({ resource, object }: Node): string {
+export function nodeKey({ resource, object }: GraphNode): string {
   return JSON.stringify([typeKey(resource), namespaceOf(object), nameOf(object)]);
 }
 
@@ -70,19 +70,19 @@ export class OwnerGraph {
   }
 
   /** The object of a key from nodeKey(), as cached. */
-  find(key: string): Node | undefined {
+  find(key: string): GraphNode | undefined {
     const [type = '', namespace = '', name = ''] = JSON.parse(key) as string[];
     const informer = this.informers.get(type);
     const object = informer?.lister.get({ namespace, name });
     return informer && object ? { resource: informer.resource, object } : undefined;
   }
 
-  dependentsOf(uid: string): Node[] {
+  dependentsOf(uid: string): GraphNode[] {
     return this.#byIndex(BY_OWNER, uid);
   }
 
   /** The objects that have an owner reference to `kind`, in any API version. */
-  dependentsOfKind(kind: ResourceDefinition): Node[] {
+  dependentsOfKind(kind: ResourceDefinition): GraphNode[] {
     return [...this.informers.values()].flatMap(({ lister, resource }) =>
       lister
         .list()
@@ -94,7 +94,7 @@ export class OwnerGraph {
   }
 
   /** The object with this UID, as a list that is empty if the object is not cached. */
-  withUid(uid: string): Node[] {
+  withUid(uid: string): GraphNode[] {
     return this.#byIndex(BY_UID, uid);
   }
 
@@ -103,12 +103,12 @@ export class OwnerGraph {
     return this.#byKind.get(`${apiVersion}/${kind}`);
   }
 
-  cached({ resource, namespace, name }: NodeName): KubernetesObject | undefined {
+  cached({ resource, namespace, name }: GraphNodeName): KubernetesObject | undefined {
     const informer = this.#informers.get(typeKey(resource));
     return informer?.lister.get({ namespace, name });
   }
 
-  #byIndex(index: string, value: string): Node[] {
+  #byIndex(index: string, value: string): GraphNode[] {
     return [...this.informers.values()].flatMap(({ lister, resource }) =>
       lister.byIndex(index, value).map((object) => ({ resource, object })),
     );

@@ -4,7 +4,7 @@ import { nameOf } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { millisOf, type Sample } from './plan/pod-usage.ts';
+import { millisOf, type UsageSample } from './plan/pod-usage.ts';
 
 export interface UsageSelection {
   readonly namespace: string;
@@ -18,7 +18,7 @@ export interface UsageSelection {
 export async function readUsage(
   client: Client,
   { namespace, labelSelector, resource, container }: UsageSelection,
-): Promise<ReadonlyMap<string, Sample>> {
+): Promise<ReadonlyMap<string, UsageSample>> {
   const list = async () => {
     try {
       return (await client.resource(podMetrics).list({ namespace, labelSelector })).items;
@@ -29,7 +29,7 @@ export async function readUsage(
   };
   const items = await list();
   if (items.length === 0) throw new Error('no metrics returned from resource metrics API');
-  const samples = new Map<string, Sample>();
+  const samples = new Map<string, UsageSample>();
   for (const item of items) {
     const millis = usageOf(item, resource, container);
     if (millis === undefined) continue;

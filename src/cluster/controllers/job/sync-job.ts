@@ -19,11 +19,11 @@ import { finalJobCondition } from '../../../core/workload/plan/job-end.ts';
 import { parsedSelector } from '../../../core/workload/plan/selector.ts';
 import type { PodControl } from '../../../core/workload/pod-control.ts';
 import { slowStart } from '../../../core/workload/slow-start.ts';
-import { deadlineInMs, outcomeOf, type Outcome } from './plan/job-outcome.ts';
-import { isTracked, TRACKING } from './plan/job-pod.ts';
+import { deadlineInMs, outcomeOf, type JobOutcome } from './plan/job-outcome.ts';
+import { isTracked, TRACKING_FINALIZER } from './plan/job-pod.ts';
 import {
   accountForPods,
-  countedStatus,
+  statusWithPodsCounted,
   endedStatus,
   suspensionChange,
   type JobAccounting,
@@ -31,7 +31,7 @@ import {
 } from './plan/job-status.ts';
 import { viewJob, type JobView } from './plan/job-view.ts';
 import { planPods, type PodPlan } from './plan/plan-pods.ts';
-import { addFinishedPods, NO_FAILURES, type Failures } from './plan/pod-backoff.ts';
+import { addFinishedPods, NO_FAILURES, type ConsecutiveFailures } from './plan/pod-backoff.ts';
 
 export interface JobContext {
   readonly client: Client;
@@ -41,7 +41,7 @@ export interface JobContext {
   readonly writes: OwnWrites;
   readonly pods: Dependents<Pod>;
   /** Failures since the last success, by key of the job. */
-  readonly failures: Map<string, Failures>;
+  readonly failures: Map<string, ConsecutiveFailures>;
 }
 
 export async function syncJob(job: Job, context: JobContext): Promise<ReconcileResult | void> {
@@ -76,7 +76,7 @@ async function claimPods(job: Job, { client, pods, writes }: JobContext): Promis
     ownerResource: jobs,
     resource: podResource,
     selector,
-    finalizer: TRACKING,
+    finalizer: TRACKING_FINALIZER,
     onAdopted: (pod) => writes.record(job, pod),
   });
 }
@@ -128,7 +128,7 @@ export async function removeTrackingFinalizer(
   const metadata = {
     uid: uidOf(pod),
     ...(job ? {} : { resourceVersion: pod.metadata.resourceVersion }),
-    '$deleteFromPrimitiveList/finalizers': [TRACKING],
+    '$deleteFromPrimitiveList/finalizers': [TRACKING_FINALIZER],
   };
   try {
     const body = { metadata };
@@ -169,7 +169,7 @@ async function finish(
   );
   const released = release.filter((_pod, index) => results[index]?.status === 'fulfilled');
   const left = owned.filter((pod) => !released.includes(pod));
-  const counted = countedStatus(job.status ?? {}, left);
+  const counted = statusWithPodsCounted(job.status ?? {}, left);
   const status = endedStatus(withSucceeded(counted, accounts), accounts, context.clock.now());
   const ended = await writeStatus(job, status, context);
   if (outcome && finalJobCondition(ended)) tellEnd(ended, outcome, context);
@@ -182,7 +182,11 @@ function withSucceeded(counted: JobStatus, { status }: JobAccounting): JobStatus
   return isIndexed ? { ...counted, succeeded: status.succeeded } : counted;
 }
 
-function tellEnd(job: Job, { succeeds, reason, message }: Outcome, { recorder }: JobContext): void {
+function tellEnd(
+  job: Job,
+  { succeeds, reason, message }: JobOutcome,
+  { recorder }: JobContext,
+): void {
   if (!succeeds) return recorder.event(job, 'Warning', { reason, message });
   const { completions = Infinity } = job.spec ?? {};
   if ((job.status?.succeeded ?? 0) > completions) {

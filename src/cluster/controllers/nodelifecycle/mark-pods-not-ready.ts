@@ -10,7 +10,7 @@ import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
 import { retryOnConflict } from '../../../core/client/retry-on-conflict.ts';
 
-export interface PodMarker {
+export interface MarkPodsContext {
   readonly client: Client;
   readonly clock: Clock;
   readonly recorder: EventRecorder;
@@ -22,7 +22,10 @@ const TRIES_MAX = 3;
  * Sets Ready to False and records NodeNotReady for pods where it is not yet False. Tries all of
  * them, then throws the first error.
  */
-export async function markPodsNotReady(marker: PodMarker, list: readonly Pod[]): Promise<void> {
+export async function markPodsNotReady(
+  marker: MarkPodsContext,
+  list: readonly Pod[],
+): Promise<void> {
   const errors: unknown[] = [];
   for (const pod of list) {
     try {
@@ -34,7 +37,7 @@ export async function markPodsNotReady(marker: PodMarker, list: readonly Pod[]):
   if (errors.length > 0) throw errors[0];
 }
 
-async function markNotReady({ client, clock, recorder }: PodMarker, pod: Pod): Promise<void> {
+async function markNotReady({ client, clock, recorder }: MarkPodsContext, pod: Pod): Promise<void> {
   const resource = client.resource(pods);
   await retryOnConflict(TRIES_MAX, async (isRetry) => {
     const newest = isRetry ? await resource.get(namespacedName(pod)) : pod;

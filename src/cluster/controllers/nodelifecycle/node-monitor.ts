@@ -13,7 +13,12 @@ import { markPodsNotReady } from './mark-pods-not-ready.ts';
 import { judgeHealth } from './plan/node-health.ts';
 import type { GracePeriods, HealthVerdict, NodeHealth } from './plan/node-health.ts';
 import { hasNoExecute, planNoExecute, REMOVE_NO_EXECUTE_TAINTS } from './plan/taint-change.ts';
-import { INITIAL_RATE_PER_SECOND, isExcluded, planDisruption, zoneOf } from './plan/zones.ts';
+import {
+  INITIAL_RATE_PER_SECOND,
+  isExcludedFromDisruption,
+  planDisruption,
+  zoneOf,
+} from './plan/zones.ts';
 import type { ZoneState } from './plan/zones.ts';
 import { ZoneTainter } from './zone-tainter.ts';
 
@@ -65,7 +70,7 @@ export class NodeMonitor {
       await Promise.all(
         all.slice(start, start + NODES_AT_ONCE).map(async (node) => {
           const verdict = await this.#look(node);
-          if (verdict === undefined || isExcluded(node)) return;
+          if (verdict === undefined || isExcludedFromDisruption(node)) return;
           const zone = zones.get(zoneOf(node)) ?? [];
           zones.set(zoneOf(node), [...zone, verdict.ready]);
         }),

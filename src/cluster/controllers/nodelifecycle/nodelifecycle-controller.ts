@@ -11,7 +11,7 @@ import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { EventHandler, Informer } from '../../../core/client/informer.ts';
 import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
 import { changeTaints, type NodeWriter } from './change-node.ts';
-import { markPodsNotReady, type PodMarker } from './mark-pods-not-ready.ts';
+import { markPodsNotReady, type MarkPodsContext } from './mark-pods-not-ready.ts';
 import { LEASE_NAMESPACE, NodeMonitor } from './node-monitor.ts';
 import type { GracePeriods } from './plan/node-health.ts';
 import { planLabels } from './plan/label-change.ts';
@@ -146,7 +146,7 @@ function isSilent(monitor: NodeMonitor, { spec }: Pod): boolean {
 
 /** Handles a pod that was bound after its node became unresponsive. */
 async function markIfSilent(
-  marker: PodMarker,
+  marker: MarkPodsContext,
   pod: Pod | undefined,
   monitor: NodeMonitor,
 ): Promise<void> {

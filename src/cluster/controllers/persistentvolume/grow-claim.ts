@@ -9,13 +9,13 @@ import {
 import { errorMessage } from '../../../core/base/errors.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import {
-  resized,
-  resizeFailed,
-  resizePending,
-  resizeWithdrawn,
-  resizing,
+  withResizeCompleted,
+  withResizeError,
+  withFileSystemResizePending,
+  withoutResizeError,
+  withResizing,
 } from './plan/growth-status.ts';
-import { grownSize, isLess } from './plan/local-volume.ts';
+import { grownSize, isQuantityLess } from './plan/local-volume.ts';
 import type { ProvisionContext } from './provision.ts';
 import { GrowthRefusedError } from './volume-backend.ts';
 
@@ -40,11 +40,11 @@ export async function growClaim(
     return undefined;
   }
   if (storage === undefined) {
-    const settled = resizeWithdrawn(claim);
+    const settled = withoutResizeError(claim);
     if (settled) await store.updateClaimStatus(settled);
     return undefined;
   }
-  const started = resizing(claim, formatTime(clock.now()));
+  const started = withResizing(claim, formatTime(clock.now()));
   const current = started ? await store.updateClaimStatus(started) : claim;
   let isGrown: boolean;
   try {
@@ -65,7 +65,7 @@ async function noteFailure(
 ): Promise<number> {
   const isFeasible = !(error instanceof GrowthRefusedError);
   const message = errorMessage(error);
-  const failed = resizeFailed(claim, { message, isFeasible, now: formatTime(clock.now()) });
+  const failed = withResizeError(claim, { message, isFeasible, now: formatTime(clock.now()) });
   if (failed) {
     await store.updateClaimStatus(failed);
     events.tell(claim, { type: 'Warning', reason: 'VolumeResizeFailed', message });
@@ -84,18 +84,20 @@ async function noteGrowth(
     events.tell(claim, { type: 'Normal', reason, message });
   // An earlier, larger request may already have expanded the volume.
   const present = volume.spec?.capacity?.['storage'] ?? '0';
-  if (isLess(present, storage)) {
+  if (isQuantityLess(present, storage)) {
     const capacity = { ...volume.spec?.capacity, storage };
     await store.updateVolume({ ...volume, spec: { ...volume.spec, capacity } });
   }
   if (!isGrown) {
-    const pending = resizePending(claim, formatTime(clock.now()));
+    const pending = withFileSystemResizePending(claim, formatTime(clock.now()));
     if (!pending) return GROWTH_CHECK_MS;
     await store.updateClaimStatus(pending);
     tell('FileSystemResizeRequired', 'Require file system resize of volume on node');
     return GROWTH_CHECK_MS;
   }
-  await store.updateClaimStatus(resized(claim, isLess(storage, present) ? present : storage));
+  await store.updateClaimStatus(
+    withResizeCompleted(claim, isQuantityLess(storage, present) ? present : storage),
+  );
   if (hasOwnDisk(volume)) {
     const operation = isBlock(volume) ? 'MapVolume' : 'MountVolume';
     const what = `${operation}.NodeExpandVolume succeeded for volume "${nameOf(volume)}"`;

@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { keyOf, uidOf } from '../../../core/api/meta/object.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 
-export class LatestCache<T extends KubernetesObject> {
+export class WriteThroughCache<T extends KubernetesObject> {
   readonly #informer: Informer<T>;
   readonly #written = new Map<string, T>();
 

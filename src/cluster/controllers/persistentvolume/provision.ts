@@ -29,7 +29,7 @@ import {
   withoutAnnotation,
 } from './plan/volume-facts.ts';
 import type { VolumeBackend, VolumeOrigin } from './volume-backend.ts';
-import { OriginError, originOf } from './volume-origin.ts';
+import { DataSourceError, resolveDataSource } from './volume-origin.ts';
 import type { VolumeStore } from './volume-store.ts';
 
 export interface ProvisionContext {
@@ -88,9 +88,13 @@ export async function provision(
   const mode = { isWorldWritable: model !== undefined && isWorldWritable(model) };
   const volume = localVolume(told, { storageClass, node, directory, ...mode });
   try {
-    return await makeVolume(told, { volume, origin: await originOf(told, store) }, context);
+    return await makeVolume(
+      told,
+      { volume, origin: await resolveDataSource(told, store) },
+      context,
+    );
   } catch (error) {
-    if (!(error instanceof OriginError)) throw error;
+    if (!(error instanceof DataSourceError)) throw error;
     // Retry, because a snapshot is often created together with the PVC that restores it.
     fail(error.message);
     throw new TransientError(error.message);

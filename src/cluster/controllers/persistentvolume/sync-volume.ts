@@ -4,7 +4,7 @@ import { isTerminating, uidOf } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { EventRecorder } from '../../../core/client/controller-context.ts';
-import { planVolume, type Reclaim } from './plan/plan-volume.ts';
+import { planVolume, type ReclaimAction } from './plan/plan-volume.ts';
 import type { VolumeBackend } from './volume-backend.ts';
 import type { VolumeStore } from './volume-store.ts';
 
@@ -56,7 +56,7 @@ async function claimOf(
 
 async function release(
   volume: PersistentVolume,
-  reclaim: Reclaim,
+  reclaim: ReclaimAction,
   { store, backend, recorder }: VolumeContext,
 ): Promise<void> {
   const { phase } = volume.status ?? {};

@@ -9,7 +9,7 @@ import type {
   VolumeSnapshotContent,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER, PROVISIONED_BY } from '../../../core/api/storage/volume-disk.ts';
-import { originOf } from './volume-origin.ts';
+import { resolveDataSource } from './volume-origin.ts';
 
 const MODE_CHANGE = 'snapshot.storage.kubernetes.io/allow-volume-mode-change';
 const namespace = 'shop';
@@ -66,21 +66,25 @@ test('a PVC can be restored or cloned from a source with the same volume mode', 
   for (const volumeMode of ['Filesystem', 'Block']) {
     const store = storeWith(volumeMode);
     const restored = claim('new', { volumeMode, dataSource: fromSnapshot });
-    expect(await originOf(restored, store)).toEqual({ snapshotHandle: 'h' });
+    expect(await resolveDataSource(restored, store)).toEqual({ snapshotHandle: 'h' });
     const cloned = claim('new', { volumeMode, dataSource: fromClaim });
-    expect(await originOf(cloned, store)).toMatchObject({ volume: { metadata: { name: 'pv' } } });
+    expect(await resolveDataSource(cloned, store)).toMatchObject({
+      volume: { metadata: { name: 'pv' } },
+    });
   }
 });
 
 test('restoring a snapshot into another volume mode needs the allowing annotation', async () => {
   const restored = claim('new', { volumeMode: 'Block', dataSource: fromSnapshot });
-  await expect(originOf(restored, storeWith('Filesystem'))).rejects.toThrow(
+  await expect(resolveDataSource(restored, storeWith('Filesystem'))).rejects.toThrow(
     `does not have permission to do so. ${MODE_CHANGE} annotation is not present`,
   );
   const allowed = storeWith('Filesystem', { [MODE_CHANGE]: 'true' });
-  expect(await originOf(restored, allowed)).toEqual({ snapshotHandle: 'h' });
+  expect(await resolveDataSource(restored, allowed)).toEqual({ snapshotHandle: 'h' });
   const cloned = claim('new', { volumeMode: 'Block', dataSource: fromClaim });
-  await expect(originOf(cloned, allowed)).rejects.toThrow('must have the same volume mode');
+  await expect(resolveDataSource(cloned, allowed)).rejects.toThrow(
+    'must have the same volume mode',
+  );
 });
 
 test('an incomplete backup snapshot can be restored only into a PVC with the same annotation', async () => {
@@ -88,7 +92,7 @@ test('an incomplete backup snapshot can be restored only into a PVC with the sam
   const incomplete = { ...snapshot, metadata: { ...snapshot.metadata, annotations } };
   const store = { ...storeWith('Filesystem'), liveSnapshot: () => Promise.resolve(incomplete) };
   const restored = claim('new', { dataSource: fromSnapshot });
-  await expect(originOf(restored, store)).rejects.toThrow('is an incomplete copy');
+  await expect(resolveDataSource(restored, store)).rejects.toThrow('is an incomplete copy');
   const ofBackup = { ...restored, metadata: { ...restored.metadata, annotations } };
-  expect(await originOf(ofBackup, store)).toEqual({ snapshotHandle: 'h' });
+  expect(await resolveDataSource(ofBackup, store)).toEqual({ snapshotHandle: 'h' });
 });

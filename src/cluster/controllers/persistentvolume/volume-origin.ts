@@ -16,7 +16,7 @@ import type { VolumeOrigin } from './volume-backend.ts';
 import type { VolumeStore } from './volume-store.ts';
 
 /** The data source is not available. The message goes into an event of the PVC. */
-export class OriginError extends Error {
+export class DataSourceError extends Error {
   override name = 'OriginError';
 }
 
@@ -26,7 +26,7 @@ type Sources = Pick<
 >;
 
 /** Resolves the PVC's data source; undefined if it has none. Throws OriginError. */
-export async function originOf(
+export async function resolveDataSource(
   claim: PersistentVolumeClaim,
   store: Sources,
 ): Promise<VolumeOrigin | undefined> {
@@ -36,11 +36,11 @@ export async function originOf(
   try {
     if (kind === 'VolumeSnapshot') return await fromSnapshot(claim, name, store);
     if (kind === 'PersistentVolumeClaim') return await fromClaim(claim, name, store);
-    throw new OriginError('volumes of this class cannot be created from it');
+    throw new DataSourceError('volumes of this class cannot be created from it');
   } catch (error) {
-    if (!(error instanceof OriginError) && !isNotFound(error)) throw error;
+    if (!(error instanceof DataSourceError) && !isNotFound(error)) throw error;
     const what = `error getting handle for DataSource Type ${kind} by Name ${name}`;
-    throw new OriginError(`${what}: ${errorMessage(error)}`);
+    throw new DataSourceError(`${what}: ${errorMessage(error)}`);
   }
 }
 
@@ -54,19 +54,19 @@ async function fromSnapshot(
     name,
   });
   const { readyToUse, boundVolumeSnapshotContentName = '' } = snapshot.status ?? {};
-  if (readyToUse !== true) throw new OriginError(`snapshot ${name} is not Ready`);
+  if (readyToUse !== true) throw new DataSourceError(`snapshot ${name} is not Ready`);
   const content = await store.liveSnapshotContent(boundVolumeSnapshotContentName);
   const { metadata, spec, status } = content;
   const { snapshotHandle, restoreSize = 0 } = status ?? {};
   if (spec.volumeSnapshotRef.uid !== snapshot.metadata.uid || snapshotHandle === undefined) {
-    throw new OriginError(`snapshot ${name} is not bound`);
+    throw new DataSourceError(`snapshot ${name} is not bound`);
   }
   if (spec.driver !== LOCAL_PROVISIONER) {
-    throw new OriginError(`it belongs to the driver ${spec.driver}`);
+    throw new DataSourceError(`it belongs to the driver ${spec.driver}`);
   }
   const omittedSince = omitsUnchangedSince(snapshot.metadata);
   if (omittedSince !== undefined && omittedSince !== omitsUnchangedSince(claim.metadata)) {
-    throw new OriginError(
+    throw new DataSourceError(
       `snapshot ${name} is an incomplete copy for a backup; restore the backup`,
     );
   }
@@ -76,7 +76,9 @@ async function fromSnapshot(
   if (!mayChange && mode !== (spec.sourceVolumeMode ?? mode)) {
     const what = `requested volume ${keyOf(claim)} modifies the mode of the source volume`;
     const why = `annotation is not present on snapshotcontent ${boundVolumeSnapshotContentName}`;
-    throw new OriginError(`${what} but does not have permission to do so. ${MODE_CHANGE} ${why}`);
+    throw new DataSourceError(
+      `${what} but does not have permission to do so. ${MODE_CHANGE} ${why}`,
+    );
   }
   return { snapshotHandle };
 }
@@ -87,13 +89,14 @@ async function fromClaim(
   store: Sources,
 ): Promise<VolumeOrigin> {
   const source = await store.liveClaim({ namespace: namespaceOf(claim), name });
-  if (source.status?.phase !== 'Bound') throw new OriginError(`claim ${name} is not bound`);
+  if (source.status?.phase !== 'Bound') throw new DataSourceError(`claim ${name} is not bound`);
   const volume = await store.liveVolume(source.spec?.volumeName ?? '');
-  if (!isLocallyProvisioned(volume)) throw new OriginError('its volume belongs to another driver');
+  if (!isLocallyProvisioned(volume))
+    throw new DataSourceError('its volume belongs to another driver');
   const storage = volume.spec?.capacity?.['storage'] ?? '0';
   requireRoom(claim, parseQuantityToNumber(storage), `PVC ${name}`);
   if (volumeModeOf(claim) !== volumeModeOf(source)) {
-    throw new OriginError('the source PVC and destination PVCs must have the same volume mode');
+    throw new DataSourceError('the source PVC and destination PVCs must have the same volume mode');
   }
   return { volume };
 }
@@ -105,5 +108,5 @@ function requireRoom(claim: PersistentVolumeClaim, least: number, source: string
   const bytes = parseQuantityToNumber(requestedStorage(claim));
   if (bytes >= least) return;
   const what = `requested volume size ${bytes} is less than the size ${least}`;
-  throw new OriginError(`${what} for the source ${source}`);
+  throw new DataSourceError(`${what} for the source ${source}`);
 }

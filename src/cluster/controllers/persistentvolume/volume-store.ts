@@ -16,7 +16,7 @@ import {
 import { classOf } from '../../../core/api/storage/match-volume.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { LatestCache } from './latest-cache.ts';
+import { WriteThroughCache } from './latest-cache.ts';
 
 const BY_CLASS = 'storage class';
 const BY_CLAIM = 'claim of volume';
@@ -42,8 +42,8 @@ export function createVolumeStore({
     claim.status?.phase === 'Bound' ? [] : [classOf(claim)],
   );
   podInformer.addIndex(BY_MOUNTED_CLAIM, claimKeys);
-  const claims = new LatestCache(claimInformer);
-  const volumes = new LatestCache(volumeInformer);
+  const claims = new WriteThroughCache(claimInformer);
+  const volumes = new WriteThroughCache(volumeInformer);
   /** Maps the name of each volume that is being bound to the key of its PVC. */
   const taken = new Map<string, string>();
 
@@ -82,8 +82,8 @@ export function createVolumeStore({
 function createWrites(
   client: Client,
   caches: {
-    readonly claims: LatestCache<PersistentVolumeClaim>;
-    readonly volumes: LatestCache<PersistentVolume>;
+    readonly claims: WriteThroughCache<PersistentVolumeClaim>;
+    readonly volumes: WriteThroughCache<PersistentVolume>;
   },
 ) {
   const { claims, volumes } = caches;

@@ -10,11 +10,11 @@ import type { Client } from '../../../core/client/client.ts';
 import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
 import { bindPod, applyVolumePlan } from './bind-pod.ts';
 import type { ClusterState } from './plan/cluster-state.ts';
-import { isWaiting, mayHaveRecreatedClaims } from './plan/cluster-state.ts';
+import { needsScheduling, mayHaveRecreatedClaims } from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import { chooseNode, type ClusterView } from './plan/choose-node.ts';
 import { planPreemption } from './plan/plan-preemption.ts';
-import { podFacts } from './plan/pod-facts.ts';
+import { schedulerPodInfo } from './plan/pod-facts.ts';
 import { planVolumes, resolveVolumes } from './plan/pod-volumes.ts';
 import { preempt } from './preempt.ts';
 import type { VolumeReservations } from './volume-reservations.ts';
@@ -49,8 +49,8 @@ export async function schedulePod(
   const pod = context.pod(key);
   state.forget(key);
   if (pod && mayHaveRecreatedClaims(pod)) return await promiseLateClaims(pod, context);
-  if (!pod || !isWaiting(pod)) return pending.delete(key);
-  const facts = podFacts(pod);
+  if (!pod || !needsScheduling(pod)) return pending.delete(key);
+  const facts = schedulerPodInfo(pod);
   const decision = chooseNode(facts, context.view());
   if (!decision.node) {
     const preemption = planPreemption(facts, context.view(), context.isProtected);
@@ -117,7 +117,7 @@ async function promiseLateClaims(
   context: { client: Client; reservations: VolumeReservations; view(): ClusterView },
 ): Promise<void> {
   const { nodes, volumes } = context.view();
-  const claims = resolveVolumes(podFacts(pod), volumes);
+  const claims = resolveVolumes(schedulerPodInfo(pod), volumes);
   if (typeof claims === 'string' || claims.waiting.length === 0) return;
   const placed = nodes.find(({ name }) => name === pod.spec?.nodeName);
   if (!placed) return;

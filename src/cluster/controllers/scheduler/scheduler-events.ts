@@ -4,7 +4,11 @@ import { semanticEqual } from '../../../core/api/meta/json-equal.ts';
 import { keyOf, nameOf } from '../../../core/api/meta/object.ts';
 import type { EventHandler } from '../../../core/client/informer.ts';
 import { isTerminal } from '../../../core/workload/plan/pod-state.ts';
-import { isWaiting, mayHaveRecreatedClaims, type ClusterState } from './plan/cluster-state.ts';
+import {
+  needsScheduling,
+  mayHaveRecreatedClaims,
+  type ClusterState,
+} from './plan/cluster-state.ts';
 import type { PendingPods } from './pending-pods.ts';
 import type { VolumeInformers, VolumeReservations } from './volume-reservations.ts';
 
@@ -16,17 +20,17 @@ export interface PodEventContext {
 }
 
 /** Tracks scheduled pods, and enqueues unscheduled ones. */
-export function podEvents(context: PodEventContext): EventHandler<Pod> {
+export function podEventHandler(context: PodEventContext): EventHandler<Pod> {
   const { enqueue, state, pending, wake } = context;
   return {
     add(pod: Pod) {
       state.setPod(pod);
-      if (isWaiting(pod) || mayHaveRecreatedClaims(pod)) enqueue(keyOf(pod));
+      if (needsScheduling(pod) || mayHaveRecreatedClaims(pod)) enqueue(keyOf(pod));
     },
     update(previous: Pod, pod: Pod) {
       state.setPod(pod);
       const wasPlaced = (previous.spec?.nodeName ?? '') !== '';
-      if (isWaiting(pod)) {
+      if (needsScheduling(pod)) {
         const changed =
           !semanticEqual(previous.spec, pod.spec) ||
           !semanticEqual(previous.metadata.labels, pod.metadata.labels);
@@ -52,7 +56,7 @@ export function podEvents(context: PodEventContext): EventHandler<Pod> {
  * Updates the cache and retries pending pods when a node changes. Updates that do not affect
  * scheduling, such as heartbeats, are ignored.
  */
-export function nodeEvents(state: ClusterState, wake: () => void): EventHandler<Node> {
+export function nodeEventHandler(state: ClusterState, wake: () => void): EventHandler<Node> {
   return {
     add(node: Node) {
       state.setNode(node);

@@ -10,14 +10,14 @@ import { createController } from '../../../core/client/controller.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import {
   ClusterState,
-  isWaiting,
+  needsScheduling,
   mayHaveRecreatedClaims,
   SCHEDULER_NAME,
 } from './plan/cluster-state.ts';
 import { PendingPods } from './pending-pods.ts';
 import { claimKeys } from '../../../core/api/core/volume/claims-of-pod.ts';
 import { schedulePod, type SchedulingContext } from './schedule-pod.ts';
-import { nodeEvents, podEvents, watchVolumes } from './scheduler-events.ts';
+import { nodeEventHandler, podEventHandler, watchVolumes } from './scheduler-events.ts';
 import {
   createVolumeInformers,
   createVolumeView,
@@ -35,7 +35,7 @@ function allowedBy({ metadata, status }: PodDisruptionBudget): number {
 }
 
 const claimsWaitedFor = (pod: Pod) =>
-  isWaiting(pod) || mayHaveRecreatedClaims(pod) ? claimKeys(pod) : [];
+  needsScheduling(pod) || mayHaveRecreatedClaims(pod) ? claimKeys(pod) : [];
 
 /** Serves pods whose schedulerName is `default-scheduler`. */
 export function createScheduler(context: ControllerContext): Runnable {
@@ -92,8 +92,8 @@ export function createScheduler(context: ControllerContext): Runnable {
     for (const pod of podInformer.lister.byIndex(WAITING_BY_CLAIM, claimKey)) enqueue(keyOf(pod));
   };
   const unsubscribe = [
-    podInformer.addEventHandler(podEvents({ enqueue, state, pending, wake })),
-    nodeInformer.addEventHandler(nodeEvents(state, wake)),
+    podInformer.addEventHandler(podEventHandler({ enqueue, state, pending, wake })),
+    nodeInformer.addEventHandler(nodeEventHandler(state, wake)),
     ...watchVolumes(volumes, { reservations, wake, wakeUsers }),
   ];
   return {

@@ -18,7 +18,7 @@ import { createController } from '../../../core/client/controller.ts';
 import { watchEvents } from '../../../core/client/watches.ts';
 import { createEventRecorder } from '../../../core/client/event-recorder.ts';
 import type { Informer } from '../../../core/client/informer.ts';
-import { noExecute, planEviction } from './plan/plan-eviction.ts';
+import { noExecuteTaints, planEviction } from './plan/plan-eviction.ts';
 
 const BY_NODE = 'tainteviction/node';
 const REASON = 'DeletionByTaintManager';
@@ -35,7 +35,7 @@ export function createTaintEvictionController(context: ControllerContext): Runna
   const running = new Map<string, number>();
 
   const taintsOf = (pod: Pod) =>
-    noExecute(nodeInformer.lister.get({ name: pod.spec?.nodeName ?? '' })?.spec?.taints);
+    noExecuteTaints(nodeInformer.lister.get({ name: pod.spec?.nodeName ?? '' })?.spec?.taints);
   const tell = (pod: Pod, what: string) => {
     const message = `${what} ${keyOf(pod)}`;
     recorder.event(pod, 'Normal', { reason: 'TaintManagerEviction', message });
@@ -107,7 +107,7 @@ function watchPods(
 
 /** Enqueues a node's pods when its NoExecute taints change. */
 function watchTaints(informer: Informer<Node>, podsOf: (node: Node) => readonly Pod[]): Watch {
-  const of = (node: Node) => noExecute(node.spec?.taints);
+  const of = (node: Node) => noExecuteTaints(node.spec?.taints);
   return watchEvents(informer, ({ enqueue }) => {
     const wake = (node: Node) => podsOf(node).forEach((pod) => enqueue(keyOf(pod)));
     return {

@@ -5,7 +5,7 @@ import { volumeAttributesClasses } from '../../../core/api/other-resources.ts';
 import { persistentVolumeClaims, persistentVolumes } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { createProtectionController, watchUsers } from './protection-controller.ts';
+import { createProtectionController, watchReferencingObjects } from './protection-controller.ts';
 
 const BY_CLASS = 'attributes-class';
 
@@ -32,6 +32,9 @@ export function createAttributesClassProtectionController(context: ControllerCon
     finalizer: 'kubernetes.io/vac-protection',
     isInUse: (own) =>
       [claims, volumes].some(({ lister }) => lister.byIndex(BY_CLASS, nameOf(own)).length > 0),
-    users: [watchUsers(claims, classesOfClaim), watchUsers(volumes, classOfVolume)],
+    users: [
+      watchReferencingObjects(claims, classesOfClaim),
+      watchReferencingObjects(volumes, classOfVolume),
+    ],
   });
 }

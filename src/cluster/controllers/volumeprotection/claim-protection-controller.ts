@@ -5,7 +5,7 @@ import { keyOf, namespaceOf, uidOf } from '../../../core/api/meta/object.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import type { Runnable } from '../../../core/base/runnable.ts';
 import type { ControllerContext } from '../../../core/client/controller-context.ts';
-import { createProtectionController, watchUsers } from './protection-controller.ts';
+import { createProtectionController, watchReferencingObjects } from './protection-controller.ts';
 
 const BY_CLAIM = 'protected-claim';
 
@@ -47,7 +47,7 @@ export function createClaimProtectionController(context: ControllerContext): Run
     finalizer: 'kubernetes.io/pvc-protection',
     isInUse,
     users: [
-      watchUsers(informer, (previous, pod) =>
+      watchReferencingObjects(informer, (previous, pod) =>
         !pod || (isShutDown(pod) && !isShutDown(previous)) ? claimKeys(previous) : [],
       ),
     ],

@@ -14,14 +14,14 @@ import { createController } from '../../../core/client/controller.ts';
 import { watchEvents, watchObjects } from '../../../core/client/watches.ts';
 import type { Informer } from '../../../core/client/informer.ts';
 
-export interface Protection<T extends KubernetesObject> {
+export interface ProtectionOptions<T extends KubernetesObject> {
   /** The name of the controller. */
   readonly name: string;
   readonly resource: ResourceDefinition<T>;
   readonly finalizer: string;
   /** Called only for terminating objects. */
   readonly isInUse: (object: T) => boolean | Promise<boolean>;
-  /** Watches of the objects that can use a protected object. Create them with `watchUsers`. */
+  /** Watches of the objects that can use a protected object. Create them with `watchReferencingObjects`. */
   readonly users: readonly Watch[];
 }
 
@@ -29,7 +29,7 @@ export interface Protection<T extends KubernetesObject> {
  * Watches objects that use protected objects. When such a user changes, `letGo` returns the keys of
  * the protected objects that it may have released. `current` is absent if the user was deleted.
  */
-export function watchUsers<T extends KubernetesObject>(
+export function watchReferencingObjects<T extends KubernetesObject>(
   informer: Informer<T>,
   letGo: (previous: T, current?: T) => readonly string[],
 ): Watch {
@@ -41,7 +41,7 @@ export function watchUsers<T extends KubernetesObject>(
 
 export function createProtectionController<T extends KubernetesObject>(
   { client, informers, clock, logger, metrics }: ControllerContext,
-  { name, resource, finalizer, isInUse, users }: Protection<T>,
+  { name, resource, finalizer, isInUse, users }: ProtectionOptions<T>,
 ): Runnable {
   const informer = informers.informer(resource);
 

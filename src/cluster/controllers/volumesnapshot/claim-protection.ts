@@ -13,16 +13,19 @@ import {
 } from './plan/snapshot-facts.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
-export const isHeld = ({ metadata }: PersistentVolumeClaim) =>
+export const hasSnapshotSourceFinalizer = ({ metadata }: PersistentVolumeClaim) =>
   metadata.finalizers?.includes(CLAIM_FINALIZER) === true;
 
-export async function holdClaim(claim: PersistentVolumeClaim, store: SnapshotStore): Promise<void> {
+export async function addSnapshotSourceFinalizer(
+  claim: PersistentVolumeClaim,
+  store: SnapshotStore,
+): Promise<void> {
   const held = withFinalizers(claim, [CLAIM_FINALIZER]);
   if (held) await store.update(persistentVolumeClaims, held);
 }
 
 /** Removes the PVC's finalizer, unless a snapshot other than `done` still needs it. */
-export async function releaseClaim(
+export async function removeSnapshotSourceFinalizer(
   { namespace, name }: { namespace: string; name: string },
   done: KubernetesObject,
   store: SnapshotStore,

@@ -20,7 +20,7 @@ import { isLocallyProvisioned, LOCAL_PROVISIONER } from '../../../core/api/stora
 import type { Clock } from '../../../core/base/clock.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import type { EventRecorder, ReconcileResult } from '../../../core/client/controller-context.ts';
-import { holdClaim } from './claim-protection.ts';
+import { addSnapshotSourceFinalizer } from './claim-protection.ts';
 import {
   classOf,
   isBound,
@@ -54,7 +54,7 @@ interface AnyContent extends KubernetesObject {
 }
 
 /** The volumes to snapshot, or why they are not known yet. */
-export type Sources =
+export type SourceVolumes =
   | {
       readonly claims: readonly PersistentVolumeClaim[];
       readonly volumes: readonly PersistentVolume[];
@@ -92,7 +92,7 @@ export interface SnapshotKind<T extends AnySnapshot, C extends AnyContent> {
   withReference(content: C, reference: SnapshotReference): C;
   /** True for a snapshot that is a member of a group snapshot, and is created by that group. */
   isMadeByOthers?(snapshot: T): boolean;
-  sourcesOf(snapshot: T, store: SnapshotStore): Promise<Sources>;
+  sourcesOf(snapshot: T, store: SnapshotStore): Promise<SourceVolumes>;
   contentFor(
     snapshot: T,
     made: { volumes: readonly PersistentVolume[]; snapshotClass: VolumeSnapshotClass },
@@ -148,7 +148,7 @@ async function begin<T extends AnySnapshot, C extends AnyContent>(
   const snapshotClass = classOf(kind.namesOf(snapshot).className, classes);
   if (!snapshotClass) return await fail(look, `its ${kind.classes.kind} does not exist`);
   if (snapshotClass.driver !== LOCAL_PROVISIONER) return {};
-  for (const claim of claims) await holdClaim(claim, store);
+  for (const claim of claims) await addSnapshotSourceFinalizer(claim, store);
   // Set the class, so that other snapshot controllers ignore this snapshot.
   const kept = withFinalizers(snapshot, kind.finalizers) ?? snapshot;
   const current = await store.update(kind.snapshots, kind.withClass(kept, nameOf(snapshotClass)));

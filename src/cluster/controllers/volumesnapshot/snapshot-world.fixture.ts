@@ -46,9 +46,9 @@ class FakeDisk {
   error: Error | undefined;
 }
 
-export type SnapshotWorld = Awaited<ReturnType<typeof startSnapshotWorld>>;
+export type SnapshotTestCluster = Awaited<ReturnType<typeof startSnapshotTestCluster>>;
 
-export async function startSnapshotWorld() {
+export async function startSnapshotTestCluster() {
   const clock = new ManualClock();
   const disk = new FakeDisk();
   const random = seededRandom(1);

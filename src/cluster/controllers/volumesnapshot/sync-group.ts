@@ -24,7 +24,7 @@ import {
   type VolumeSnapshot,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import type { ReconcileResult } from '../../../core/client/controller-context.ts';
-import { isHeld, releaseClaim } from './claim-protection.ts';
+import { hasSnapshotSourceFinalizer, removeSnapshotSourceFinalizer } from './claim-protection.ts';
 import {
   GROUP_CONTENT_FINALIZER,
   GROUP_FINALIZER,
@@ -33,14 +33,14 @@ import {
   memberContent,
   memberContentStatus,
   memberSnapshot,
-  type Member,
+  type GroupSnapshotMember,
 } from './plan/group-facts.ts';
 import { isBound, isReady, statusFrom } from './plan/snapshot-facts.ts';
 import {
   syncSnapshotKind,
   type SnapshotContext,
   type SnapshotKind,
-  type Sources,
+  type SourceVolumes,
 } from './snapshot-kind.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
@@ -84,7 +84,7 @@ const groupSnapshots: SnapshotKind<VolumeGroupSnapshot, VolumeGroupSnapshotConte
   releaseClaims,
 };
 
-async function sourcesOf(group: VolumeGroupSnapshot, store: SnapshotStore): Promise<Sources> {
+async function sourcesOf(group: VolumeGroupSnapshot, store: SnapshotStore): Promise<SourceVolumes> {
   const claims = await claimsOf(group, store);
   if (claims.length === 0) {
     const selector = formatSelector(selectorFromObject(group.spec.source.selector));
@@ -126,7 +126,7 @@ function groupStatusFrom(
 }
 
 /** Creates one volume's content and then its snapshot. Each step is idempotent. */
-async function provideMember(member: Member, store: SnapshotStore): Promise<void> {
+async function provideMember(member: GroupSnapshotMember, store: SnapshotStore): Promise<void> {
   const volume = await store.volume(member.info.volumeHandle ?? '');
   let content = await store.createOnce(volumeSnapshotContents, memberContent(member, volume));
   if (!isReady(content)) {
@@ -172,7 +172,8 @@ async function isHeldBack(
 async function releaseClaims(group: VolumeGroupSnapshot, store: SnapshotStore): Promise<void> {
   const namespace = namespaceOf(group);
   for (const claim of await store.list(persistentVolumeClaims, { namespace })) {
-    if (isHeld(claim)) await releaseClaim({ namespace, name: nameOf(claim) }, group, store);
+    if (hasSnapshotSourceFinalizer(claim))
+      await removeSnapshotSourceFinalizer({ namespace, name: nameOf(claim) }, group, store);
   }
 }
 

@@ -12,12 +12,12 @@ import {
   type VolumeSnapshotContent,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import type { ReconcileResult } from '../../../core/client/controller-context.ts';
-import { releaseClaim } from './claim-protection.ts';
+import { removeSnapshotSourceFinalizer } from './claim-protection.ts';
 import {
   CONTENT_FINALIZER,
   contentFor,
   contentName,
-  isMember,
+  isGroupSnapshotMember,
   MEMBER_FINALIZER,
   SNAPSHOT_FINALIZERS,
   statusFrom,
@@ -26,7 +26,7 @@ import {
   syncSnapshotKind,
   type SnapshotContext,
   type SnapshotKind,
-  type Sources,
+  type SourceVolumes,
 } from './snapshot-kind.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
@@ -61,7 +61,7 @@ const singleSnapshots: SnapshotKind<VolumeSnapshot, VolumeSnapshotContent> = {
     ...content,
     spec: { ...content.spec, volumeSnapshotRef },
   }),
-  isMadeByOthers: isMember,
+  isMadeByOthers: isGroupSnapshotMember,
   sourcesOf,
   contentFor,
   statusFrom,
@@ -69,11 +69,15 @@ const singleSnapshots: SnapshotKind<VolumeSnapshot, VolumeSnapshotContent> = {
   async releaseClaims(snapshot, store) {
     const { persistentVolumeClaimName: name = '' } = snapshot.spec.source;
     if (name === '') return;
-    await releaseClaim({ namespace: namespaceOf(snapshot), name }, snapshot, store);
+    await removeSnapshotSourceFinalizer(
+      { namespace: namespaceOf(snapshot), name },
+      snapshot,
+      store,
+    );
   },
 };
 
-async function sourcesOf(snapshot: VolumeSnapshot, store: SnapshotStore): Promise<Sources> {
+async function sourcesOf(snapshot: VolumeSnapshot, store: SnapshotStore): Promise<SourceVolumes> {
   const name = snapshot.spec.source.persistentVolumeClaimName ?? '';
   const claim = await store.claim({ namespace: namespaceOf(snapshot), name });
   if (!claim) return { missing: `there is no PVC ${name}` };
@@ -107,7 +111,7 @@ async function groupOf(
   const owner = snapshot.metadata.ownerReferences?.find(
     ({ kind }) => kind === volumeGroupSnapshots.kind,
   );
-  if (!owner || !isMember(snapshot)) return undefined;
+  if (!owner || !isGroupSnapshotMember(snapshot)) return undefined;
   const name = { namespace: namespaceOf(snapshot), name: owner.name };
   const group = await store.find(volumeGroupSnapshots, name);
   return group && uidOf(group) === owner.uid && !isTerminating(group) ? group : undefined;

@@ -13,16 +13,20 @@ import {
   volumeSnapshots,
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
-import { namespace, startSnapshotWorld, type SnapshotWorld } from './snapshot-world.fixture.ts';
+import {
+  namespace,
+  startSnapshotTestCluster,
+  type SnapshotTestCluster,
+} from './snapshot-world.fixture.ts';
 
 const name = { namespace, name: 'all' };
 const V1 = 'groupsnapshot.storage.k8s.io/v1';
 const labels = { app: 'web' };
 
-let world: SnapshotWorld;
+let world: SnapshotTestCluster;
 
 beforeEach(async () => {
-  world = await startSnapshotWorld();
+  world = await startSnapshotTestCluster();
   for (const number of [0, 1]) {
     await world.createVolume(`pv-${number}`, `data-${number}`);
     await world.createClaim(`data-${number}`, 'Bound', {

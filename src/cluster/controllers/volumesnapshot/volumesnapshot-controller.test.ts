@@ -9,16 +9,20 @@ import {
 } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import { SNAPSHOT_FINALIZERS as OUR_FINALIZERS } from './plan/snapshot-facts.ts';
-import { namespace, startSnapshotWorld, type SnapshotWorld } from './snapshot-world.fixture.ts';
+import {
+  namespace,
+  startSnapshotTestCluster,
+  type SnapshotTestCluster,
+} from './snapshot-world.fixture.ts';
 
 const name = { namespace, name: 's' };
 const claimName = { namespace, name: 'data' };
 const V1 = 'snapshot.storage.k8s.io/v1';
 
-let world: SnapshotWorld;
+let world: SnapshotTestCluster;
 
 beforeEach(async () => {
-  world = await startSnapshotWorld();
+  world = await startSnapshotTestCluster();
   await world.createVolume('pv', 'data');
   await world.createClaim('data', 'Bound', { spec: { volumeName: 'pv' } });
 });

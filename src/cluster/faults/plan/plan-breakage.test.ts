@@ -4,7 +4,7 @@ import {
   breakagesOf,
   withoutBreakage,
 } from '../../../core/api/ordinal/breakage.ts';
-import { nextFaultAnnotation, planBreakage } from './plan-breakage.ts';
+import { nextFaultAnnotation, planFault } from './plan-breakage.ts';
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
 const EARLIER = '2029-01-01T00:00:00.000000Z';
@@ -14,7 +14,7 @@ const podWith = (value?: string) => ({
     annotations: value === undefined ? {} : { [breakageAnnotation('freeze')]: value },
   },
 });
-const plan = (value?: string) => planBreakage(podWith(value), 'freeze', NOW_MS);
+const plan = (value?: string) => planFault(podWith(value), 'freeze', NOW_MS);
 
 test.each([
   ['asked', NOW_MS],
@@ -28,7 +28,7 @@ test.each([
 });
 
 test('no fault is planned for an object that no longer exists', () => {
-  expect(planBreakage(undefined, 'cut', NOW_MS).sinceMs).toBeUndefined();
+  expect(planFault(undefined, 'cut', NOW_MS).sinceMs).toBeUndefined();
 });
 
 test.each([

@@ -9,7 +9,7 @@ import {
 } from '../../../core/api/ordinal/breakage.ts';
 import { formatMicroTime, parseTime } from '../../../core/base/pure/time.ts';
 
-export interface BreakagePlan {
+export interface FaultPlan {
   readonly breakage: Breakage;
   readonly state: BreakageState | undefined;
   /** When the fault began; undefined if it should be healed. */
@@ -17,11 +17,11 @@ export interface BreakagePlan {
 }
 
 /** The faults of a deleted or terminating object are healed. */
-export function planBreakage(
+export function planFault(
   object: Breakable | undefined,
   breakage: Breakage,
   nowMs: number,
-): BreakagePlan {
+): FaultPlan {
   const state = object && breakageState(object, breakage);
   const isWanted = state?.phase === 'asked' || state?.phase === 'broken';
   const sinceMs = isWanted ? (parseTime(state.since) ?? nowMs) : undefined;
@@ -29,7 +29,7 @@ export function planBreakage(
 }
 
 /** Whether the fault is active, or why it could not be injected. */
-export interface BreakageOutcome {
+export interface FaultOutcome {
   readonly isBroken: boolean;
   readonly failure?: string;
 }
@@ -39,8 +39,8 @@ export interface BreakageOutcome {
  * unchanged.
  */
 export function nextFaultAnnotation(
-  { state, sinceMs }: BreakagePlan,
-  { isBroken, failure }: BreakageOutcome,
+  { state, sinceMs }: FaultPlan,
+  { isBroken, failure }: FaultOutcome,
 ): string | null | undefined {
   if (!state) return undefined;
   if (sinceMs === undefined) return state.phase === 'mending' ? null : undefined;

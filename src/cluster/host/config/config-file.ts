@@ -6,7 +6,7 @@ import { decodeTextFile } from '../../../core/api/meta/text-encoding.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { readUpTo } from '../../../core/base/read-up-to.ts';
-import type { Layout } from '../../embedded/layout.ts';
+import type { ClusterLayout } from '../../embedded/layout.ts';
 import type { UpOptions } from '../lifecycle/up-options.ts';
 import { readConfig } from './read-config.ts';
 
@@ -69,7 +69,7 @@ function besideOrHere(name: string, configPath: string): string {
  * Returns a warning if the file maps host ports that only root can open. Such files work with kind,
  * whose container engine runs as root.
  */
-function privilegedPorts(layout: Layout | undefined): string[] {
+function privilegedPorts(layout: ClusterLayout | undefined): string[] {
   if (process.platform !== 'linux' || process.geteuid?.() === 0) return [];
   const first = Number(readTextOrEmpty('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1024);
   const ports = (layout?.ports ?? []).map(({ at }) => at.port).filter((port) => port < first);

@@ -15,7 +15,7 @@ interface Source {
 const refusal = (message: string) => new OrdinalError('ORD_CONFIG', message);
 
 /** A field of the file. Its accessors throw OrdinalError `ORD_CONFIG`. */
-export class Field {
+export class ConfigField {
   readonly value: unknown;
   readonly #path: Path;
   readonly #source: Source;
@@ -27,7 +27,7 @@ export class Field {
   }
 
   /** `notes` receives one sentence for each setting that has no effect. */
-  static parse(content: string, { name, notes }: { name: string; notes: string[] }): Field {
+  static parse(content: string, { name, notes }: { name: string; notes: string[] }): ConfigField {
     const lineCounter = new LineCounter();
     const text = content.replaceAll(/\r\n?/g, '\n');
     const document = parseDocument(text, { lineCounter, merge: true, logLevel: 'error' });
@@ -41,7 +41,7 @@ export class Field {
       return `${at(node?.range?.[0])}: ${steps.join('').replace(/^\./, '') || 'the file'}`;
     };
     try {
-      return new Field(document.toJS(), [], { place, notes });
+      return new ConfigField(document.toJS(), [], { place, notes });
     } catch (cause) {
       throw refusal(`${name}: not valid YAML: ${errorMessage(cause)}`);
     }
@@ -62,30 +62,35 @@ export class Field {
       this.#source.notes.push(`${this.#source.place(this.#path)} has no effect${reason}`);
   }
 
-  entries(): [string, Field][] {
+  entries(): [string, ConfigField][] {
     if (!this.isThere) return [];
     if (!isJsonObject(this.value)) throw this.error('must be a map');
     return Object.keys(this.value).map((name) => [name, this.at(name)]);
   }
 
   /** Returns one field of a map, without checking for unknown fields. */
-  at(name: string): Field {
+  at(name: string): ConfigField {
     const { value } = this;
     const member = isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
-    return new Field(member, [...this.#path, name], this.#source);
+    return new ConfigField(member, [...this.#path, name], this.#source);
   }
 
   /** Returns the named fields of a map, and rejects any other field. */
-  members<Name extends string>(...names: Name[]): Record<Name, Field> {
+  members<Name extends string>(...names: Name[]): Record<Name, ConfigField> {
     const unknown = this.entries().find(([name]) => !names.includes(name as Name));
     if (unknown) throw unknown[1].error(`is an unknown field (known fields: ${names.join(', ')})`);
-    return Object.fromEntries(names.map((name) => [name, this.at(name)])) as Record<Name, Field>;
+    return Object.fromEntries(names.map((name) => [name, this.at(name)])) as Record<
+      Name,
+      ConfigField
+    >;
   }
 
-  items(): Field[] {
+  items(): ConfigField[] {
     if (!this.isThere) return [];
     if (!Array.isArray(this.value)) throw this.error('must be a list');
-    return this.value.map((item, index) => new Field(item, [...this.#path, index], this.#source));
+    return this.value.map(
+      (item, index) => new ConfigField(item, [...this.#path, index], this.#source),
+    );
   }
 
   /** Numbers and booleans are converted to strings, as label values require. */
@@ -125,13 +130,13 @@ export class Field {
   }
 
   /** Wraps a part of this field's value. Errors in the part name this field. */
-  part(value: unknown): Field {
-    return new Field(value, this.#path, this.#source);
+  part(value: unknown): ConfigField {
+    return new ConfigField(value, this.#path, this.#source);
   }
 
   /** Parses the field's string value as YAML. */
-  document(): Field {
-    return Field.parse(this.required(), {
+  document(): ConfigField {
+    return ConfigField.parse(this.required(), {
       name: this.#source.place(this.#path),
       notes: this.#source.notes,
     });

@@ -1,6 +1,6 @@
 // Reads the supported parts of kind's `kubeadmConfigPatches`: node labels, taints and admission
 // plugins.
-import type { Field } from './field.ts';
+import type { ConfigField } from './field.ts';
 import { switchPlugin } from './read-admission.ts';
 import { addLabel, addTaint, type NodeDraft } from './read-nodes.ts';
 
@@ -12,7 +12,10 @@ export interface KubeadmPatchTargets {
   readonly plugins: Record<string, boolean>;
 }
 
-export function applyPatch(patch: Field, { nodes, first, plugins }: KubeadmPatchTargets): void {
+export function applyPatch(
+  patch: ConfigField,
+  { nodes, first, plugins }: KubeadmPatchTargets,
+): void {
   const document = patch.document();
   const kind = document.at('kind').text();
   const concerned = nodes.filter((node) => (node === first) === (kind === 'InitConfiguration'));
@@ -23,7 +26,7 @@ export function applyPatch(patch: Field, { nodes, first, plugins }: KubeadmPatch
   }
 }
 
-function register(registration: Field, nodes: readonly NodeDraft[]): void {
+function register(registration: ConfigField, nodes: readonly NodeDraft[]): void {
   for (const [name, field] of registration.entries()) {
     if (name === 'taints') {
       for (const node of nodes) node.taints ??= [];
@@ -34,7 +37,7 @@ function register(registration: Field, nodes: readonly NodeDraft[]): void {
   }
 }
 
-function configureAgents(flag: string, value: Field, nodes: readonly NodeDraft[]): void {
+function configureAgents(flag: string, value: ConfigField, nodes: readonly NodeDraft[]): void {
   if (flag !== 'node-labels' && flag !== 'register-with-taints') return value.noEffect();
   for (const word of wordsOf(value)) {
     const [name = '', ...rest] = word.split('=');
@@ -45,7 +48,7 @@ function configureAgents(flag: string, value: Field, nodes: readonly NodeDraft[]
   }
 }
 
-function configureServer(server: Field, plugins: Record<string, boolean>): void {
+function configureServer(server: ConfigField, plugins: Record<string, boolean>): void {
   for (const [name, field] of server.entries()) if (name !== 'extraArgs') field.noEffect();
   for (const [flag, value] of argumentsOf(server.at('extraArgs'))) {
     const [, verb] = /^(enable|disable)-admission-plugins$/.exec(flag) ?? [];
@@ -65,12 +68,12 @@ const INSTEAD = new Map([
 ]);
 
 /** Extra arguments are a map up to kubeadm's v1beta3, and a list in later versions. */
-function argumentsOf(field: Field): [string, Field][] {
+function argumentsOf(field: ConfigField): [string, ConfigField][] {
   if (!Array.isArray(field.value)) return field.entries();
   return field.items().map((item) => [item.at('name').required(), item.at('value')]);
 }
 
-const wordsOf = (field: Field) =>
+const wordsOf = (field: ConfigField) =>
   (field.text() ?? '')
     .split(',')
     .map((word) => word.trim())

@@ -1,13 +1,13 @@
 // Reads the admission settings of a configuration file: plugins and Pod Security levels.
 import {
-  FIXED_PLUGINS,
+  ALWAYS_ENABLED_PLUGINS,
   OPTIONAL_PLUGINS,
-  USUAL_PLUGINS,
+  DEFAULT_ENABLED_PLUGINS,
   type AdmissionSettings,
 } from '../../apiserver/admission/admission-settings.ts';
-import type { Field } from './field.ts';
+import type { ConfigField } from './field.ts';
 
-const SWITCHES: readonly string[] = [...OPTIONAL_PLUGINS, ...USUAL_PLUGINS];
+const SWITCHES: readonly string[] = [...OPTIONAL_PLUGINS, ...DEFAULT_ENABLED_PLUGINS];
 
 /** Returns false if the plugin cannot be put into the requested state. */
 export function switchPlugin(
@@ -15,7 +15,7 @@ export function switchPlugin(
   name: string,
   isOn: boolean,
 ): boolean {
-  if (!SWITCHES.includes(name)) return isOn && FIXED_PLUGINS.includes(name);
+  if (!SWITCHES.includes(name)) return isOn && ALWAYS_ENABLED_PLUGINS.includes(name);
   plugins[name] = isOn;
   return true;
 }
@@ -24,7 +24,10 @@ export function switchPlugin(
  * Reads the `admission` field. `plugins` holds the plugins that kind's patches have already enabled
  * or disabled.
  */
-export function readAdmission(field: Field, plugins: Record<string, boolean>): AdmissionSettings {
+export function readAdmission(
+  field: ConfigField,
+  plugins: Record<string, boolean>,
+): AdmissionSettings {
   const { enable, disable, podSecurity } = field.members('enable', 'disable', 'podSecurity');
   for (const list of [enable, disable]) {
     const wrong = list
@@ -39,7 +42,7 @@ export function readAdmission(field: Field, plugins: Record<string, boolean>): A
 }
 
 /** Uses the field names of upstream's PodSecurityConfiguration. */
-export function readPodSecurity(field: Field): NonNullable<AdmissionSettings['podSecurity']> {
+export function readPodSecurity(field: ConfigField): NonNullable<AdmissionSettings['podSecurity']> {
   const { defaults, exemptions } = field.members('defaults', 'exemptions');
   defaults.members(...['enforce', 'audit', 'warn'].flatMap((mode) => [mode, `${mode}-version`]));
   const labels = defaults.entries().map(([name, value]) => {

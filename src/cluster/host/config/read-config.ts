@@ -3,9 +3,9 @@
 import { isPodNetwork, POD_NETWORK_RULE } from '../../../core/api/core/node/pod-network.ts';
 import { EMULATED_VERSIONS, type EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import { gatesOf } from '../../../core/api/feature-gates.ts';
-import type { Layout } from '../../embedded/layout.ts';
+import type { ClusterLayout } from '../../embedded/layout.ts';
 import { CLUSTER_NAME, NODES_MAX, type UpOptions } from '../lifecycle/up-options.ts';
-import { Field } from './field.ts';
+import { ConfigField } from './field.ts';
 import { applyPatch } from './kubeadm-patches.ts';
 import { readAdmission } from './read-admission.ts';
 import { addLabel, addTaint, newNode, readMount, readPort, type NodeDraft } from './read-nodes.ts';
@@ -54,7 +54,7 @@ const FIELDS = [
   'apiVersion', 'kind', 'name', 'metadata', 'nodes', 'servers', 'agents', 'image', 'ports', 'volumes',
   'registries', 'admission', 'networking', 'kubeAPI', 'featureGates', 'kubeadmConfigPatches',
 ] as const;
-type Fields = Record<(typeof FIELDS)[number], Field>;
+type Fields = Record<(typeof FIELDS)[number], ConfigField>;
 
 export interface ConfigEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -72,7 +72,10 @@ export function readConfig(
   { env, readFile }: ConfigEnvironment,
 ): ClusterConfig {
   const notes: string[] = [];
-  const root = Field.parse(OF_K3D.test(text) ? withVariables(text, env) : text, { name, notes });
+  const root = ConfigField.parse(OF_K3D.test(text) ? withVariables(text, env) : text, {
+    name,
+    notes,
+  });
   const isOfKind = root.at('apiVersion').oneOf(...VERSIONS) === KIND;
   root.at('kind').oneOf('Cluster', 'Simple');
   const fields = root.members(...FIELDS, ...(Object.keys(IDLE) as (keyof typeof IDLE)[]));
@@ -110,7 +113,10 @@ function readName({ name, metadata }: Fields): string | undefined {
   throw field.error('must consist of lower-case letters, digits and -, and start with a letter');
 }
 
-function readLayout(fields: Fields, isOfKind: boolean): { layout: Layout; images: Field[] } {
+function readLayout(
+  fields: Fields,
+  isOfKind: boolean,
+): { layout: ClusterLayout; images: ConfigField[] } {
   const listed = typeof fields.nodes.value === 'number' ? [] : fields.nodes.items().map(readNode);
   const drafts = listed.length > 0 ? listed.map(({ node }) => node) : countedNodes(fields);
   if (drafts.length > NODES_MAX)
@@ -146,7 +152,7 @@ function readLayout(fields: Fields, isOfKind: boolean): { layout: Layout; images
   return { layout, images: listed.map(({ own }) => own.image) };
 }
 
-function readNode(field: Field) {
+function readNode(field: ConfigField) {
   // prettier-ignore
   const own = field.members(
     'role', 'labels', 'taints', 'image', 'extraMounts', 'extraPortMappings',
@@ -169,7 +175,7 @@ function countedNodes({ nodes, servers, agents }: Fields): NodeDraft[] {
 }
 
 /** `kindest/node:v1.37.0` asks for that version of Kubernetes. */
-function versionOf(images: readonly Field[]): EmulatedVersion | undefined {
+function versionOf(images: readonly ConfigField[]): EmulatedVersion | undefined {
   const versions = images.map((image) => {
     const found = EMULATED_VERSIONS.find((version) => image.text()?.includes(`:v${version}.`));
     if (!found)
@@ -180,7 +186,7 @@ function versionOf(images: readonly Field[]): EmulatedVersion | undefined {
 }
 
 function readGates(
-  field: Field,
+  field: ConfigField,
   file: { emulatedVersion: EmulatedVersion | undefined; isOfKind: boolean },
 ) {
   const known = (file.emulatedVersion ? [file.emulatedVersion] : EMULATED_VERSIONS).flatMap(

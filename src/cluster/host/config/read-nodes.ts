@@ -5,7 +5,7 @@ import { isIpv4Loopback } from '../../../core/api/meta/ip-address.ts';
 import { validateLabelValue, validateQualifiedName } from '../../../core/api/meta/names.ts';
 import type { NodeMount } from '../../node/volume/node-mounts.ts';
 import type { PortMapping } from '../../net/services/plan/map-ports.ts';
-import type { Field } from './field.ts';
+import type { ConfigField } from './field.ts';
 
 export interface NodeDraft {
   readonly isControlPlane: boolean;
@@ -22,7 +22,7 @@ export const newNode = (isControlPlane: boolean): NodeDraft => ({
   mounts: [],
 });
 
-export function addLabel(node: NodeDraft, name: string, field: Field): void {
+export function addLabel(node: NodeDraft, name: string, field: ConfigField): void {
   const value = field.text() ?? '';
   const [fault] = [...validateQualifiedName(name), ...validateLabelValue(value)];
   if (fault !== undefined) throw field.error(`is not a valid label: ${fault}`);
@@ -30,7 +30,7 @@ export function addLabel(node: NodeDraft, name: string, field: Field): void {
 }
 
 /** Accepts a map or `key=value:Effect`. */
-export function addTaint(node: NodeDraft, field: Field): void {
+export function addTaint(node: NodeDraft, field: ConfigField): void {
   const [, ...words] =
     typeof field.value === 'string' ? (/^([^=:]*)=?([^:]*):?(.*)$/s.exec(field.value) ?? []) : [];
   const parts =
@@ -52,7 +52,7 @@ const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
  * Accepts kind's format or k3d's `{ volume: "host:node:ro" }`. Paths are relative to the working
  * directory of `up`.
  */
-export function readMount(field: Field): NodeMount {
+export function readMount(field: ConfigField): NodeMount {
   const short = typeof field.value === 'string' ? field : field.at('volume');
   if (short.isThere) {
     if (short !== field)
@@ -79,7 +79,7 @@ const STORAGE_FOLDERS = [
   '/opt/local-path-provisioner',
 ];
 
-function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
+function mountOf(host: ConfigField, node: ConfigField, readOnly: boolean): NodeMount {
   if (!node.required().startsWith('/')) throw node.error('must be an absolute path');
   const [hostPath, nodePath] = [resolve(host.required()), posix.resolve(node.required())];
   if (STORAGE_FOLDERS.some((folder) => `${folder}/`.startsWith(`${nodePath}/`))) {
@@ -94,7 +94,7 @@ function mountOf(host: Field, node: Field, readOnly: boolean): NodeMount {
  * Reads a port mapping in kind's format or k3d's `{ port: "127.0.0.1:8080:80/tcp" }`. Returns no
  * mapping for a port range that has the same numbers on the host, or if no host port is specified.
  */
-export function readPort(field: Field): PortMapping[] {
+export function readPort(field: ConfigField): PortMapping[] {
   const { containerPort, hostPort, listenAddress, protocol } = portFields(field);
   // Node ports are published under their own numbers anyway.
   const isSameRange =
@@ -127,7 +127,7 @@ export function readPort(field: Field): PortMapping[] {
 const RANGE_PORTS_MAX = 500;
 
 /** `80`, or `30000-30010`. */
-function portRange(field: Field): number[] {
+function portRange(field: ConfigField): number[] {
   const [, from, to] = /^(\d+)-(\d+)$/.exec(field.text() ?? '') ?? [];
   if (from === undefined) return [field.port() ?? 0];
   const [first = 0, last = 0] = [field.part(from).port(), field.part(to).port()];
@@ -137,7 +137,7 @@ function portRange(field: Field): number[] {
   return Array.from({ length }, (_, index) => first + index);
 }
 
-function portFields(field: Field) {
+function portFields(field: ConfigField) {
   const short = typeof field.value === 'object' ? field.at('port') : field;
   if (!short.isThere)
     return field.members('containerPort', 'hostPort', 'listenAddress', 'protocol');

@@ -1,9 +1,9 @@
 // The registries of a configuration file: the built-in one, and mirrors and logins for others.
 import { stringify } from 'yaml';
 import type { UpOptions } from '../lifecycle/up-options.ts';
-import type { Field } from './field.ts';
+import type { ConfigField } from './field.ts';
 
-export function registryPortOf(create: Field): UpOptions['registryPort'] {
+export function registryPortOf(create: ConfigField): UpOptions['registryPort'] {
   if (typeof create.value === 'boolean') return create.value ? undefined : 'none';
   const { hostPort, name, ...others } = create.members(
     'hostPort',
@@ -24,7 +24,7 @@ export function registryPortOf(create: Field): UpOptions['registryPort'] {
  * Mirrors that redirect the names of the registry that k3d would create to the built-in registry.
  * k3d's nodes reach that registry by name, on port 5000 or on its host port.
  */
-function ownMirrors(create: Field): Record<string, object> {
+function ownMirrors(create: ConfigField): Record<string, object> {
   const [name, port] = [create.at('name').text(), create.at('hostPort').text()];
   if (!name || !Number(port)) return {};
   const hosts = [name, `k3d-${name}`].flatMap((one) => [`${one}:${port}`, `${one}:5000`]);
@@ -38,7 +38,7 @@ function ownMirrors(create: Field): Record<string, object> {
  * to it.
  */
 export function readRegistries(
-  field: Field,
+  field: ConfigField,
   readFile: (path: string) => string,
 ): string | undefined {
   const { config, use, create } = field.members('create', 'mirrors', 'configs', 'config', 'use');

@@ -15,7 +15,7 @@ export function isAddress(text: string): boolean {
  * Points `text`, the kubeconfig that the server wrote, at `address`, which must have passed
  * `isAddress`.
  */
-export function addressedKubeconfig(text: string, address: string): string {
+export function kubeconfigWithServerAddress(text: string, address: string): string {
   const [, name, ipv6] = ADDRESS.exec(address) ?? [];
   // Containers can have any name, so for a name that is not in the certificate, clients verify the
   // name `kubernetes` instead.

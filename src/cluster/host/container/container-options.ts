@@ -8,7 +8,7 @@ import type { ContainerRecord } from './container-record.ts';
 import type { EngineCommand } from './engine.ts';
 import { assertMountable, pathInContainer } from './run-arguments.ts';
 import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
-import { differences, optionArguments } from '../lifecycle/running-server.ts';
+import { differingOptions, optionArguments } from '../lifecycle/running-server.ts';
 
 export interface ContainerOptions extends UpOptions {
   readonly in?: EngineCommand;
@@ -78,7 +78,7 @@ export function innerUpArguments(options: UpOptions, mounts: readonly string[]):
 /**
  * Throws OrdinalError `ORD_RUNNING` if the running container does not have the requested options.
  */
-export function assertContainerFits(
+export function assertContainerHasOptions(
   record: ContainerRecord,
   options: ContainerOptions,
   place: readonly string[],
@@ -92,7 +92,7 @@ export function assertContainerFits(
     !given.has('mount') || isDeepStrictEqual(mountsOf(options, record), record.mounts);
   const hasBase = baseImage === undefined || baseImage === record.baseImage;
   const others = [
-    ...differences(running, { options: { ...options }, given }),
+    ...differingOptions(running, { options: { ...options }, given }),
     ...(hasMounts ? [] : [mounts]),
     ...(hasBase ? [] : [`--base-image ${record.baseImage ?? '(the default)'}`]),
   ];

@@ -12,7 +12,7 @@ export interface ContainerEngine {
   readonly isPodman: boolean;
 }
 
-export interface EngineAnswer {
+export interface EngineCommandResult {
   readonly isDone: boolean;
   readonly isInstalled: boolean;
   readonly stdout: string;
@@ -34,7 +34,7 @@ export function tryEngine(
   { command }: Pick<ContainerEngine, 'command'>,
   args: readonly string[],
   timeoutMs = ANSWER_MS,
-): Promise<EngineAnswer> {
+): Promise<EngineCommandResult> {
   const limits = {
     timeout: timeoutMs,
     killSignal: 'SIGKILL' as const,

@@ -3,7 +3,7 @@
 // kubeconfig.
 import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { addressedKubeconfig, isAddress } from './addressed-kubeconfig.ts';
+import { kubeconfigWithServerAddress, isAddress } from './addressed-kubeconfig.ts';
 
 export interface ApiForwarderOptions {
   /** The API server's port on 127.0.0.1, or undefined while the server is down. */
@@ -78,5 +78,5 @@ function answer(
   if (headers.origin !== undefined) return [403, 'the kubeconfig is not served to web pages\n'];
   const { host = '' } = headers;
   if (!isAddress(host)) return [400, 'the Host header must be HOST:PORT\n'];
-  return [200, addressedKubeconfig(kubeconfig(), /:\d+$/.test(host) ? host : `${host}:80`)];
+  return [200, kubeconfigWithServerAddress(kubeconfig(), /:\d+$/.test(host) ? host : `${host}:80`)];
 }

@@ -6,7 +6,7 @@ import type { ContainerRecord } from './container-record.ts';
 import { execArguments } from './container-state.ts';
 import { tryEngine, type ContainerEngine } from './engine.ts';
 
-export interface Counts {
+export interface ClusterObjectCounts {
   readonly nodes: number;
   readonly statefulSets: number;
   readonly pods: number;
@@ -16,20 +16,21 @@ export interface Counts {
   readonly links?: readonly ListedLink[];
 }
 
-export type InnerStatus = { readonly running: boolean } & Partial<
-  Counts & Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }
+export type StatusInContainer = { readonly running: boolean } & Partial<
+  ClusterObjectCounts &
+    Pick<ServerRecord, 'runtime' | 'version'> & { pid: number; stopping: unknown }
 >;
 
 /** Throws OrdinalError `ORD_CONTAINER`. */
-export async function innerStatus(
+export async function readStatusInContainer(
   engine: ContainerEngine,
   record: ContainerRecord,
-): Promise<InnerStatus> {
+): Promise<StatusInContainer> {
   const { stdout, stderr } = await tryEngine(
     engine,
     execArguments(record, ['status', '--output=json']),
   );
-  if (stdout.startsWith('{')) return JSON.parse(stdout) as InnerStatus;
+  if (stdout.startsWith('{')) return JSON.parse(stdout) as StatusInContainer;
   throw new OrdinalError(
     'ORD_CONTAINER',
     `the container of the cluster does not respond: ${stderr.trim()}`,

@@ -21,7 +21,7 @@ import {
   runEngine,
   type ContainerEngine,
 } from './engine.ts';
-import { innerStatus } from './inner-status.ts';
+import { readStatusInContainer } from './inner-status.ts';
 import { ensureImage } from './own-image.ts';
 import { readForwardedPorts } from './port-carrier.ts';
 import { runArguments } from './run-arguments.ts';
@@ -31,7 +31,7 @@ import { releaseDirectory } from '../directory/directory-owner.ts';
 import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
 import { untilSignal } from '../../../core/base/until-stopped.ts';
 import { ordinalCommand, PROGRAM, ROOT } from '../../../core/shell/printed-commands.ts';
-import { applyAtLogin } from '../lifecycle/at-login.ts';
+import { applyAtLoginOption } from '../lifecycle/at-login.ts';
 import { takenPortArguments, registryPorts } from '../lifecycle/machine-ports.ts';
 import { rememberDataDirectory } from '../lifecycle/known-clusters.ts';
 import { rememberAtLogin, rememberStart } from '../lifecycle/last-options.ts';
@@ -40,9 +40,9 @@ import { uninstallContexts } from '../lifecycle/cluster-context.ts';
 import { assertNotRootCluster } from '../lifecycle/root-cluster.ts';
 import { comparedOptions } from '../lifecycle/running-server.ts';
 import { takeDirectory } from '../lifecycle/take-directory.ts';
-import { choosePorts, prepareUp, report } from '../lifecycle/up.ts';
+import { choosePorts, prepareUp, reportClusterReady } from '../lifecycle/up.ts';
 import {
-  assertContainerFits,
+  assertContainerHasOptions,
   innerUpArguments,
   mountsOf,
   type ContainerOptions,
@@ -102,7 +102,7 @@ async function ensureContainer(start: Start) {
   const { engine, options, directory } = start;
   const last = readContainerRecord(directory);
   if (last && !last.isStopped && (await containerState(engine, last.name)).status === 'running') {
-    assertContainerFits(last, options, clusterLocationArguments(directory.root));
+    assertContainerHasOptions(last, options, clusterLocationArguments(directory.root));
     await untilReady(engine, last);
     return { record: last, isOld: true };
   }
@@ -202,14 +202,14 @@ async function connect(
   const address = `127.0.0.1:${record.port}`;
   const [text, { runtime = 'none', nodes = 0 }] = await Promise.all([
     runEngine(engine, execArguments(record, ['kubeconfig', `--server=${address}`])),
-    innerStatus(engine, record),
+    readStatusInContainer(engine, record),
     ensureCarrier(directory),
   ]);
   writeFileSync(directory.kubeconfig, text, { mode: 0o600 });
   const server = `https://${address}`;
   if (!isOld) rememberStart(directory, options, { server, dnsPort: 0 });
   else if (options.given.has('atLogin')) rememberAtLogin(directory, options.atLogin === true);
-  applyAtLogin(directory, options.atLogin);
+  applyAtLoginOption(directory, options.atLogin);
   rememberDataDirectory(directory.root);
   if (runtime === 'process' && options.runtime !== 'process') {
     const logs = ordinalCommand('logs', ...clusterLocationArguments(directory.root));
@@ -219,7 +219,7 @@ async function connect(
   }
   const where = { engine: engine.command, container: record.name };
   const ready = { server, kubeconfig: directory.kubeconfig, runtime, nodes, ...where };
-  await report(ready, { options, directory, version: options.emulatedVersion, isOld });
+  await reportClusterReady(ready, { options, directory, version: options.emulatedVersion, isOld });
 }
 
 const CARRIER_POLLS = 1200;

@@ -8,7 +8,7 @@ import { lockIdentities } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
 
 /** Returns undefined while another process holds the lock. */
-export async function withClaimLock<T>(
+export async function withAcquisitionLock<T>(
   { root }: DataDirectory,
   claim: () => Promise<T | undefined>,
 ): Promise<T | undefined> {

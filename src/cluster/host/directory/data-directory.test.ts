@@ -14,9 +14,9 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { makeAuthority } from '../../../core/pki/certificate-authority.ts';
 import { dataDirectory, defaultDataDirectory, type DataDirectory } from './data-directory.ts';
-import { assertUsable, isOrdinalDirectory, namesInUse } from './directory-mark.ts';
+import { assertNoForeignFiles, isOrdinalDirectory, namesInUse } from './directory-mark.ts';
 import { encodeOwner, ownRecord } from './owner-record.ts';
-import { protectDirectory, protectNode } from './protect-directory.ts';
+import { protectDirectory, protectKubeletDirectory } from './protect-directory.ts';
 
 let directory: DataDirectory;
 
@@ -96,20 +96,20 @@ describe('recognizing a data directory', () => {
       expect(isOrdinalDirectory(directory)).toBe(false);
       await leave();
       expect(isOrdinalDirectory(directory)).toBe(true);
-      expect(() => assertUsable(directory)).not.toThrow();
+      expect(() => assertNoForeignFiles(directory)).not.toThrow();
     },
   );
 
   test('a folder with foreign files under the names that we use is refused', () => {
     mkdirSync(directory.pki);
     writeFileSync(join(directory.root, 'notes.txt'), 'mine');
-    expect(() => assertUsable(directory)).not.toThrow();
+    expect(() => assertNoForeignFiles(directory)).not.toThrow();
     writeFileSync(join(directory.pki, 'ca.crt'), makeAuthority(0, 'my ca').certificate);
     writeFileSync(directory.serverFile, '{"port": 80}');
     mkdirSync(directory.store);
     writeFileSync(join(directory.store, 'store.mdb'), 'x'.repeat(3_000_000));
     expect(namesInUse(directory)).toEqual(['store', 'pki', 'server.json']);
-    expect(() => assertUsable(directory)).toThrow(
+    expect(() => assertNoForeignFiles(directory)).toThrow(
       expect.objectContaining({ code: 'ORD_DATA_DIR_FOREIGN' }) as Error,
     );
   });
@@ -136,7 +136,7 @@ describe('the file modes of a data directory', () => {
     expect([store, pki].map(mode)).toEqual(['700', '700']);
     const node = join(nodes, 'ordinal-0');
     mkdirSync(join(node, 'pods'), { recursive: true, mode: 0o755 });
-    protectNode(node);
+    protectKubeletDirectory(node);
     expect([node, join(node, 'pods')].map(mode)).toEqual(['711', '711']);
     protectDirectory(directory, false);
     expect([root, nodes, runtime, volumes].map(mode)).toEqual(['711', '700', '700', '700']);

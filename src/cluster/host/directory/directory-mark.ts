@@ -35,7 +35,7 @@ export function namesInUse(directory: DataDirectory): string[] {
  * Throws OrdinalError `ORD_DATA_DIR_FOREIGN` if Ordinal's files would mix with or hide the user's
  * files in the directory.
  */
-export function assertUsable(directory: DataDirectory): void {
+export function assertNoForeignFiles(directory: DataDirectory): void {
   const names = namesInUse(directory);
   if (names.length === 0 || isOrdinalDirectory(directory)) return;
   throw foreignDirectoryError(directory, names, 'choose another directory with --data-dir');

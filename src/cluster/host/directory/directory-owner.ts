@@ -25,7 +25,7 @@ import {
   usesDirectory,
 } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
-import { withClaimLock } from './claim-lock.ts';
+import { withAcquisitionLock } from './claim-lock.ts';
 import { lockDescriptor, type LockResult } from './kernel-lock.ts';
 import {
   decodeOwner,
@@ -70,10 +70,10 @@ export interface AcquireOptions {
   /** Called with the reason for a long wait. */
   readonly onWait: (reason: string) => void;
   /** Overridden by tests. */
-  readonly disk?: DiskAbilities;
+  readonly disk?: DiskLocking;
 }
 
-export interface DiskAbilities {
+export interface DiskLocking {
   /** Whether the path is on a disk that no other machine can use. */
   readonly isLocal: (path: string) => boolean;
   readonly lock: (descriptor: number) => Promise<LockResult>;
@@ -104,7 +104,7 @@ export async function acquireDirectory(
 ): Promise<HeldDirectory | undefined> {
   if (IS_LINUX) return await acquire(directory, options);
   announceDirectoryUse(directory.root);
-  return await withClaimLock(directory, () => acquire(directory, options));
+  return await withAcquisitionLock(directory, () => acquire(directory, options));
 }
 
 async function acquire(
@@ -201,7 +201,7 @@ interface OwnerFile {
   readonly owner: OwnerRecord | undefined;
 }
 
-async function openOwnerFile(path: string, disk: DiskAbilities): Promise<OwnerFile> {
+async function openOwnerFile(path: string, disk: DiskLocking): Promise<OwnerFile> {
   for (;;) {
     const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
     const lock = await disk.lock(descriptor);
@@ -242,7 +242,7 @@ function keep(descriptor: number, { ownerFile, here, isLocalDisk }: Claim): Held
 /** Replaces the owner file, and gives a former owner that may be alive time to notice. */
 async function replace(
   old: OwnerFile,
-  claim: Claim & { clock: Clock; disk: DiskAbilities },
+  claim: Claim & { clock: Clock; disk: DiskLocking },
 ): Promise<HeldDirectory> {
   const { ownerFile, here, clock, disk } = claim;
   const staging = `${ownerFile}.${here.id}`;
@@ -313,7 +313,7 @@ export function isLocalDisk(path: string): boolean {
   return LOCAL_DISKS.has(statfsSync(path).type);
 }
 
-const DISK: DiskAbilities = {
+const DISK: DiskLocking = {
   isLocal: isLocalDisk,
   lock: IS_LINUX ? lockDescriptor : async () => 'unknown',
 };

@@ -14,7 +14,7 @@ import { ownRecord, type OwnerRecord } from './owner-record.ts';
  */
 const BEAT_MS = 3000;
 
-export interface DirectoryKeeper {
+export interface OwnershipMonitor {
   /**
    * To be called before every write to the store. Throws OrdinalError `ORD_DATA_DIR_LOST` when
    * another server has the directory, or when that can't be ruled out.
@@ -23,7 +23,7 @@ export interface DirectoryKeeper {
   release(): void;
 }
 
-export interface KeepOptions {
+export interface OwnershipMonitorOptions {
   readonly clock: Clock;
   /**
    * Called once when the directory is lost, after which nothing may be written. `successor` is
@@ -35,8 +35,8 @@ export interface KeepOptions {
 /** Keeps the ownership of the directory for this process. */
 export function keepOwnership(
   ownership: Ownership,
-  { clock, onLost }: KeepOptions,
-): DirectoryKeeper {
+  { clock, onLost }: OwnershipMonitorOptions,
+): OwnershipMonitor {
   announceDirectoryUse(dirname(ownership.path));
   let record = ownRecord(ownership);
   let timer: Timer | undefined;

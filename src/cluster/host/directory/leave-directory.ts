@@ -16,7 +16,7 @@ import { IS_LINUX, machineName } from '../process/known-process.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { pidNamespace, type OwnerRecord } from './owner-record.ts';
 
-export interface LeaveOptions {
+export interface LostOwnershipOptions {
   readonly directory: DataDirectory;
   /** Whether this process was started in the cluster namespace, which only this cluster uses. */
   readonly inNamespace: boolean;
@@ -29,7 +29,7 @@ export interface LeaveOptions {
  */
 export function exitAfterLostOwnership(
   successor: OwnerRecord | undefined,
-  { directory, inNamespace, logger }: LeaveOptions,
+  { directory, inNamespace, logger }: LostOwnershipOptions,
 ): never {
   const { host, process: other, pidNamespace: space } = successor ?? {};
   const isNear = other?.bootId === machineName() && space === pidNamespace();

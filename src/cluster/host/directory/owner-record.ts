@@ -84,9 +84,9 @@ export interface OwnerEvidence {
  * `free`: there is certainly no owner. `here`: the owner is a visible process. `elsewhere`: the
  * owner is in another container. `unknown`: only the heartbeat can decide.
  */
-export type Verdict = 'free' | 'here' | 'elsewhere' | 'unknown';
+export type OwnerVerdict = 'free' | 'here' | 'elsewhere' | 'unknown';
 
-export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): Verdict {
+export function judgeOwner({ owner, lock, isLocalDisk, here }: OwnerEvidence): OwnerVerdict {
   const isSameKernel = owner?.process?.bootId === here.process.bootId;
   const isVisible = isSameKernel && owner.pidNamespace === here.pidNamespace;
   // A lock holder that has not written its record yet counts as a local process.

@@ -40,7 +40,7 @@ export function protectDirectory(directory: DataDirectory, hasGuests: boolean): 
  * Protects a kubelet's state directory. A pod's volumes, including its tokens, can be reached only
  * by knowing the pod's UID.
  */
-export function protectNode(stateDir: string): void {
+export function protectKubeletDirectory(stateDir: string): void {
   for (const path of [stateDir, join(stateDir, 'pods')]) {
     mkdirSync(path, { recursive: true, mode: TRAVERSABLE });
     setMode(path, TRAVERSABLE, () => true);

@@ -4,14 +4,14 @@ import { join, posix } from 'node:path';
 import { ARCHIVE_END, dataPadding, encodeEntry } from '../../../core/archive/tar-encode.ts';
 
 /** An entry without content is a folder. */
-export interface Entry {
+export interface ArchiveEntry {
   readonly name: string;
   readonly mode: number;
   readonly content?: Buffer;
 }
 
 /** The archive entries for a file, or for a folder's whole content, stored under `name`. */
-export function filesOf(name: string, path: string): Entry[] {
+export function filesOf(name: string, path: string): ArchiveEntry[] {
   const stats = statSync(path);
   if (stats.isDirectory()) {
     return readdirSync(path).flatMap((inner) => filesOf(`${name}/${inner}`, join(path, inner)));
@@ -20,7 +20,7 @@ export function filesOf(name: string, path: string): Entry[] {
 }
 
 /** Builds a tar archive of the entries and their parent folders. */
-export function archiveOf(entries: readonly Entry[]): Buffer {
+export function archiveOf(entries: readonly ArchiveEntry[]): Buffer {
   const all = new Map(entries.map((entry) => [entry.name, entry]));
   for (const { name } of all.values()) {
     const folder = posix.dirname(name);

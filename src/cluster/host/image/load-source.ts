@@ -12,7 +12,7 @@ import type { ImageStore } from '../../node/image/store/image-store.ts';
 import { loadArchive, type LoadOptions } from '../../node/image/store/load.ts';
 import { assertNoFileName, saveFromEngine } from './engine-image.ts';
 
-export interface Loaded {
+export interface ImageLoadResult {
   readonly image: StoredImage;
   /** The names under which the image was loaded. */
   readonly names: readonly string[];
@@ -29,14 +29,17 @@ function namesFor(text: string): string[] {
   return typed === undefined ? [whole] : [canonicalName(typed), whole];
 }
 
-export async function loadSource(
+export async function loadImagesFromSource(
   store: ImageStore,
   source: string,
   { signal, name }: { signal: AbortSignal; name: string | undefined },
-): Promise<Loaded[]> {
+): Promise<ImageLoadResult[]> {
   const given = new Set(name === undefined ? [] : [name]);
   const { os, architecture } = linuxPlatform(process.arch);
-  const load = async (from: LoadOptions['source'], repository?: string): Promise<Loaded[]> => {
+  const load = async (
+    from: LoadOptions['source'],
+    repository?: string,
+  ): Promise<ImageLoadResult[]> => {
     const images = await loadArchive(store, {
       source: from,
       platform: { os, architecture },

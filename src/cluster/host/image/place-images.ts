@@ -8,11 +8,11 @@ import type {
   MachineImagesOptions,
   RegistryUser,
 } from '../../node/image/machine-images.ts';
-import { needsLinux } from '../../node/runtime/process-identity.ts';
+import { needsLinuxError } from '../../node/runtime/process-identity.ts';
 import { clusterNamespaceHolder } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { createDataDirectory, type DataDirectory } from '../directory/data-directory.ts';
-import { assertUsable } from '../directory/directory-mark.ts';
+import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import { sandboxAbilities } from '../machine/known-abilities.ts';
 import { sharedImages, shareImages } from './share-images.ts';
@@ -53,18 +53,18 @@ function enterUsers({ runtime }: DataDirectory, ids: SandboxAbilities['ids']): s
  * `ORD_NO_IMAGES` if pods cannot use images here.
  */
 export async function openImages(directory: DataDirectory): Promise<MachineImages> {
-  if (process.platform !== 'linux') throw needsLinux();
+  if (process.platform !== 'linux') throw needsLinuxError();
   // Resets the umask, so that it does not restrict the modes of the files in image layers.
   process.umask(0o022);
   createDataDirectory(directory);
-  assertUsable(directory);
+  assertNoForeignFiles(directory);
   markDirectory(directory);
   shareImages(directory, { isOwner: false });
   return await openThere(directory);
 }
 
 /** Opens an existing image store, even without a cluster. Returns undefined if there is none. */
-export async function openPresentImages(
+export async function openExistingImageStore(
   directory: DataDirectory,
 ): Promise<MachineImages | undefined> {
   if (existsSync(directory.images)) return await openImages(directory);

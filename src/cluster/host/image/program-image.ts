@@ -7,7 +7,7 @@ import { posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { formatReference, parseImageReference } from '../../node/image/reference.ts';
-import { archiveOf, filesOf, type Entry } from './file-archive.ts';
+import { archiveOf, filesOf, type ArchiveEntry } from './file-archive.ts';
 
 export interface ProgramImage {
   /** The archive to write. */
@@ -71,8 +71,12 @@ function ownNodeLayer(): NodeLayer {
   return { archive, node: NODE, architecture: OWN_ARCHITECTURE };
 }
 
-function layoutOf({ tag, main, version }: ProgramImage, base: NodeLayer, program: Buffer): Entry[] {
-  const entries: Entry[] = [];
+function layoutOf(
+  { tag, main, version }: ProgramImage,
+  base: NodeLayer,
+  program: Buffer,
+): ArchiveEntry[] {
+  const entries: ArchiveEntry[] = [];
   const put = (name: string, content: Buffer) => entries.push({ name, mode: 0o644, content });
   const json = (value: object) => Buffer.from(JSON.stringify(value));
   const digestOf = (content: Buffer) =>

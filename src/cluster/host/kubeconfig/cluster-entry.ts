@@ -16,13 +16,13 @@ export interface ClusterEntry {
 export type Kubeconfig = Record<string, unknown>;
 
 /** The lists of a kubeconfig, with the field that their items have beside `name`. */
-export const LISTS = [
+export const KUBECONFIG_LISTS = [
   ['clusters', 'cluster'],
   ['contexts', 'context'],
   ['users', 'user'],
 ] as const;
 
-export type ListName = (typeof LISTS)[number][0];
+export type ListName = (typeof KUBECONFIG_LISTS)[number][0];
 
 /** The fields of an item, undefined if there is none of that name. */
 function fieldsOf(
@@ -31,7 +31,7 @@ function fieldsOf(
   name: string,
 ): Readonly<Record<string, unknown>> | undefined {
   const items = config[list];
-  const field = LISTS.find(([known]) => known === list)?.[1] ?? '';
+  const field = KUBECONFIG_LISTS.find(([known]) => known === list)?.[1] ?? '';
   const found = Array.isArray(items)
     ? (items as unknown[]).find((item) => isJsonObject(item) && item['name'] === name)
     : undefined;
@@ -60,7 +60,7 @@ export function ownerOf(
 ): 'none' | 'ours' | 'former' | 'foreign' {
   const fields = fieldsOf(config, 'clusters', name);
   if (!fields) {
-    const isFree = LISTS.every(([list]) => fieldsOf(config, list, name) === undefined);
+    const isFree = KUBECONFIG_LISTS.every(([list]) => fieldsOf(config, list, name) === undefined);
     return isFree ? 'none' : 'foreign';
   }
   const authority = fields['certificate-authority-data'];
@@ -88,7 +88,7 @@ export function isBlank(config: Kubeconfig): boolean {
 /** Adds the entry, and makes it the current context if there is none. */
 export function withEntry(config: Kubeconfig, entry: ClusterEntry, mayBeCurrent: boolean) {
   const changed = { ...config };
-  for (const [list] of LISTS) {
+  for (const [list] of KUBECONFIG_LISTS) {
     const items = (config[list] ?? []) as readonly { name: string }[];
     const item = kubeconfigItemFor(config, list, entry);
     const isThere = items.some(({ name }) => name === entry.name);
@@ -105,7 +105,7 @@ export function withEntry(config: Kubeconfig, entry: ClusterEntry, mayBeCurrent:
 /** Removes the items called `name`, and unsets the current context if it has that name. */
 export function withoutEntry(config: Kubeconfig, name: string): Kubeconfig {
   const changed = { ...config };
-  for (const [list] of LISTS) {
+  for (const [list] of KUBECONFIG_LISTS) {
     const items = config[list];
     if (!Array.isArray(items)) continue;
     changed[list] = (items as { name: string }[]).filter((item) => item.name !== name);

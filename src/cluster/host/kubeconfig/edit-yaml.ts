@@ -8,7 +8,7 @@ import { OrdinalError } from '../../../core/base/errors.ts';
 import { yamlFault } from '../../../core/client/connection/yaml-fault.ts';
 import {
   kubeconfigItemFor,
-  LISTS,
+  KUBECONFIG_LISTS,
   withEntry,
   withoutEntry,
   type ClusterEntry,
@@ -32,7 +32,7 @@ export function parseKubeconfig(text: string, path: string): ParsedKubeconfig {
   }
   const config: unknown = document.toJS() ?? {};
   if (!isJsonObject(config)) throw unusable(path, 'is not a kubeconfig');
-  const isUsable = LISTS.every(([list]) => isListOfNames(config[list]));
+  const isUsable = KUBECONFIG_LISTS.every(([list]) => isListOfNames(config[list]));
   if (!isUsable) throw unusable(path, 'is not a kubeconfig');
   return { text, config };
 }
@@ -63,7 +63,7 @@ export function addEntry(
   const isNewCurrent = wanted['current-context'] !== config['current-context'];
   // Existing lists are edited first, so that an item appended at the end of the file precedes new
   // lists.
-  const lists = LISTS.map(([list]) => list).toSorted(
+  const lists = KUBECONFIG_LISTS.map(([list]) => list).toSorted(
     (a, b) => Number(!(a in config)) - Number(!(b in config)),
   );
   return edit(parsed, { wanted, path }, (text) => [
@@ -77,7 +77,7 @@ export function removeEntry(parsed: ParsedKubeconfig, name: string, { path }: Ed
   const wanted = withoutEntry(parsed.config, name);
   const isCurrent = parsed.config['current-context'] === name;
   return edit(parsed, { wanted, path }, (text) => [
-    ...LISTS.flatMap(([list]) => text.removeItem(list, name)),
+    ...KUBECONFIG_LISTS.flatMap(([list]) => text.removeItem(list, name)),
     ...(isCurrent ? text.setCurrent('') : []),
   ]);
 }

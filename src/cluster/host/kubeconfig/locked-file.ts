@@ -29,20 +29,20 @@ const POLL_MS = 50;
 const POLLS_MAX = 40;
 
 /** The file's new content. Undefined leaves it unchanged. */
-export type Change = Buffer | 'remove' | undefined;
+export type LockedFileChange = Buffer | 'remove' | undefined;
 
 /**
  * Calls `change` under the lock with the file's content (undefined if it is missing), and writes
  * the result. On failure, throws OrdinalError `ORD_KUBECONFIG` and leaves the file unchanged.
  */
-export async function changeLocked(
+export async function changeFileUnderLock(
   path: string,
-  change: (bytes: Buffer | undefined) => Change,
+  change: (bytes: Buffer | undefined) => LockedFileChange,
 ): Promise<void> {
   try {
     const lock = await takeLock(`${path}.lock`);
     try {
-      const old = read(path);
+      const old = readFileIfExists(path);
       const changed = change(old);
       if (changed === 'remove') rmSync(path);
       else if (changed && !(old && changed.equals(old))) write(path, changed, old);
@@ -77,7 +77,7 @@ async function takeLock(path: string): Promise<string> {
   );
 }
 
-export function read(path: string): Buffer | undefined {
+export function readFileIfExists(path: string): Buffer | undefined {
   try {
     return readFileSync(path);
   } catch (error) {

@@ -5,12 +5,12 @@ import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../../core/api/meta/object.ts';
 import { readEncodedText } from '../../../core/api/meta/text-encoding.ts';
 import type { EncodedText } from '../../../core/api/meta/text-encoding.ts';
-import { localName } from '../../apiserver/identity/kubeconfig-file.ts';
+import { k3dContextName } from '../../apiserver/identity/kubeconfig-file.ts';
 import { OrdinalError, systemErrorCode } from '../../../core/base/errors.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { isBlank, isEmptyText, ownerOf, type ClusterEntry } from './cluster-entry.ts';
 import { addEntry, parseKubeconfig, removeEntry, type ParsedKubeconfig } from './edit-yaml.ts';
-import { changeLocked, read, type Change } from './locked-file.ts';
+import { changeFileUnderLock, readFileIfExists, type LockedFileChange } from './locked-file.ts';
 
 /** Where `up` has put a context; kept in the data directory for `down`. */
 interface PlacedContext {
@@ -32,14 +32,17 @@ export function userKubeconfigs(environment: NodeJS.ProcessEnv): string[] {
 }
 
 function isOfOrdinal(path: string): boolean {
-  return basename(path) === 'kubeconfig' && read(join(dirname(path), 'owner.json')) !== undefined;
+  return (
+    basename(path) === 'kubeconfig' &&
+    readFileIfExists(join(dirname(path), 'owner.json')) !== undefined
+  );
 }
 
 /**
  * The file that a new context goes into, by kubectl's rule: the first that exists, else the last.
  */
 export function fileForNewContext(files: readonly string[]): string {
-  return files.find((path) => read(path) !== undefined) ?? files.at(-1) ?? '';
+  return files.find((path) => readFileIfExists(path) !== undefined) ?? files.at(-1) ?? '';
 }
 
 export interface AddContextOptions {
@@ -71,7 +74,7 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
   const file = fileForNewContext(files);
   const others = files.filter((path) => path !== file).map(currentIn);
   let current = others.find((other) => other !== '') ?? '';
-  const change = (bytes: Buffer | undefined): Change => {
+  const change = (bytes: Buffer | undefined): LockedFileChange => {
     remember(directory, { file, name, isNew: bytes === undefined });
     const decoded = decode(bytes, file);
     if (decoded.text.trim() === '') {
@@ -87,7 +90,7 @@ export async function addContext(options: AddContextOptions): Promise<AddedConte
     return decoded.encode(text);
   };
   if (makesFolder) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  await changeLocked(file, change);
+  await changeFileUnderLock(file, change);
   return { file, name, isCurrent: current === name };
 }
 
@@ -116,7 +119,7 @@ export function assertMayAdd(file: string, name: string): void {
       action: 'create it, or choose another path',
     });
   }
-  const { text } = decode(read(file), file);
+  const { text } = decode(readFileIfExists(file), file);
   if (text.trim() === '') return;
   const { config } = parseKubeconfig(text, file);
   const isForeign = ownerOf(config, { name, cluster: {}, user: {} }) === 'foreign';
@@ -149,12 +152,12 @@ export async function removeContexts(
 
 async function removeContext(directory: DataDirectory, placed: PlacedContext): Promise<void> {
   const { file, name, isNew } = placed;
-  const own = read(directory.kubeconfig)?.toString();
-  if (own === undefined || read(file) === undefined) return;
+  const own = readFileIfExists(directory.kubeconfig)?.toString();
+  if (own === undefined || readFileIfExists(file) === undefined) return;
   const entry = { ...entryIn(own, directory.kubeconfig), name };
-  await changeLocked(file, (bytes) => {
+  await changeFileUnderLock(file, (bytes) => {
     const { text, encode } = decode(bytes, file);
-    const left = [localName(name), name].reduce((rest, one) => {
+    const left = [k3dContextName(name), name].reduce((rest, one) => {
       const parsed = parseKubeconfig(rest, file);
       const isOurs = ownerOf(parsed.config, { ...entry, name: one }) === 'ours';
       return isOurs ? removeEntry(parsed, one, { path: file }) : rest;
@@ -200,7 +203,7 @@ function currentOf({ config }: ParsedKubeconfig): string {
 /** An unreadable file has no current context, as in kubectl. */
 function currentIn(path: string): string {
   try {
-    return currentOf(parseKubeconfig(decode(read(path), path).text, path));
+    return currentOf(parseKubeconfig(decode(readFileIfExists(path), path).text, path));
   } catch (error) {
     if (error instanceof OrdinalError || systemErrorCode(error) !== undefined) return '';
     throw error;

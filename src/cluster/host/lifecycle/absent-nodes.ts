@@ -33,7 +33,7 @@ export interface AbsentNodesOptions {
  * Stops the pods of absent nodes gracefully, then records in the API that none is left. Never
  * rejects.
  */
-export async function endAbsentNodes(options: AbsentNodesOptions): Promise<void> {
+export async function stopPodsOfAbsentNodes(options: AbsentNodesOptions): Promise<void> {
   const { directory, nodes, nodesFor, client, logger } = options;
   const count = nodesOnDisk(directory);
   if (count <= nodes.length) return;

@@ -14,7 +14,7 @@ interface Whereabouts {
   readonly container?: string;
 }
 
-export interface Announcement {
+export interface ReadyAnnouncement {
   readonly ready: Omit<ReadyMessage, 'pid' | 'dnsPort'> & Whereabouts;
   readonly directory: DataDirectory;
   readonly context: AddedContext | undefined;
@@ -25,4 +25,4 @@ export interface Announcement {
   readonly isOld: boolean;
 }
 
-export type AnnounceReady = (announcement: Announcement) => void;
+export type AnnounceReady = (announcement: ReadyAnnouncement) => void;

@@ -41,8 +41,8 @@ export function assertStartsAtLogin(): void {
  * Applies `--at-login` once the server runs. A failure does not stop the server. `isWanted` is
  * undefined if the option was never given.
  */
-export function applyAtLogin(directory: DataDirectory, isWanted: boolean | undefined): void {
-  if (isWanted === false) endAtLogin(directory);
+export function applyAtLoginOption(directory: DataDirectory, isWanted: boolean | undefined): void {
+  if (isWanted === false) removeLoginService(directory);
   if (isWanted !== true) return;
   try {
     if (!startAtLogin(directory)) return;
@@ -78,7 +78,7 @@ function startAtLogin(directory: DataDirectory): boolean {
 const say = (text: string) => process.stderr.write(`ordinal: ${text}\n`);
 
 /** Removes the login service. Returns true if there was one. */
-export function endAtLogin(directory: DataDirectory): boolean {
+export function removeLoginService(directory: DataDirectory): boolean {
   const service = serviceOf(directory);
   if (!existsSync(service.path)) return false;
   tellSystemd('disable', service.name);

@@ -18,7 +18,7 @@ export interface ContextOptions {
  * Throws OrdinalError `ORD_KUBECONFIG` if a context called `name` cannot be added to the
  * `--kubeconfig` file. Call this before anything is started.
  */
-export async function assertFileTakesContext(path: string, name: string): Promise<void> {
+export async function assertContextCanBeAdded(path: string, name: string): Promise<void> {
   const { assertMayAdd } = await import('../kubeconfig/user-kubeconfig.ts');
   assertMayAdd(path, name);
 }

@@ -11,9 +11,13 @@ import { commandRunner } from '../../node/runtime/command-runner.ts';
 import { dnsFile } from '../../node/runtime/process/pod-programs.ts';
 import type { ContainerRuntime } from '../../node/runtime/runtime.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
-import { agentAddress, cutOffPods, rejoinPods } from '../../node/runtime/sandbox/cut-off.ts';
+import {
+  agentAddress,
+  partitionNodePods,
+  healNodePartition,
+} from '../../node/runtime/sandbox/cut-off.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
-import { protectNode } from '../directory/protect-directory.ts';
+import { protectKubeletDirectory } from '../directory/protect-directory.ts';
 import type { RuntimeChoice, ServeOptions } from './serve-options.ts';
 import {
   recordedLoopbackNetwork,
@@ -52,7 +56,7 @@ export async function createNodes(
   for (let index = 0; index < options.nodes; index++) {
     const name = `ordinal-${index}`;
     const stateDir = join(directory.nodes, name);
-    protectNode(stateDir);
+    protectKubeletDirectory(stateDir);
     const runtime = await createRuntime(options.runtime, { index, name, plan, directory, logger });
     if (!runtime) break;
     const address = plan.nodeAddress(index);
@@ -67,8 +71,8 @@ function podCableOf(plan: AddressPlan, index: number): PodNetworkLink {
   const runner = commandRunner();
   return {
     agentAddress: agentAddress(plan, index),
-    cut: () => cutOffPods(runner, plan, index),
-    plugIn: () => rejoinPods(runner, plan, index),
+    cut: () => partitionNodePods(runner, plan, index),
+    plugIn: () => healNodePartition(runner, plan, index),
   };
 }
 

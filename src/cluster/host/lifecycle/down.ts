@@ -10,7 +10,7 @@ import { IS_LINUX, isRunning, signalProcess } from '../process/known-process.ts'
 import { removeClusterNamespace } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { detachDevices } from '../../node/volume/loop-devices.ts';
 import { isInContainer } from '../container/container-record.ts';
-import { endAtLogin } from './at-login.ts';
+import { removeLoginService } from './at-login.ts';
 import {
   dataDirectory,
   isDataDirectoryEntry,
@@ -22,7 +22,7 @@ import {
   namesInUse,
 } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
-import { drainLeftPods } from './drain.ts';
+import { stopLeftoverPods } from './drain.ts';
 import { endNetworkProcesses } from '../network/network-files.ts';
 import { forgetDataDirectory } from './known-clusters.ts';
 import { ordinalCommand, shell } from '../../../core/shell/printed-commands.ts';
@@ -54,12 +54,12 @@ export interface DownOptions {
 const STOP_MS_MAX = 120_000;
 const POLL_MS = 20;
 
-export interface Stopped {
+export interface DownResult {
   readonly wasRunning: boolean;
   readonly isWiped: boolean;
 }
 
-export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Promise<Stopped> {
+export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Promise<DownResult> {
   const directory = dataDirectory(dataDir);
   if (!isOrdinalDirectory(directory)) return leaveAlone(directory, wipe);
   let wasThere = false;
@@ -79,7 +79,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
     found = await findServer(directory);
   }
   const record = readServerRecord(directory)?.record;
-  if (record) await drainLeftPods(directory, { record, now });
+  if (record) await stopLeftoverPods(directory, { record, now });
   removeServerRecord(directory);
   endNetworkProcesses(directory.runtime);
   removeClusterNamespace(directory.runtime);
@@ -88,7 +88,7 @@ export async function down({ dataDir, wipe, now, isRestart }: DownOptions): Prom
     await detachDevices(commandRunner(), directory.volumes);
   if (!isRestart) await uninstallContexts(directory);
   unshareFromSudoCaller(directory);
-  if (!isRestart && endAtLogin(directory) && !wipe) {
+  if (!isRestart && removeLoginService(directory) && !wipe) {
     process.stderr.write(
       'ordinal: the cluster will not start at login until you run `ordinal up` again\n',
     );
@@ -119,7 +119,7 @@ async function announceVolumes(directory: DataDirectory): Promise<void> {
  * Handles a folder that is not a data directory. With `wipe`, throws OrdinalError
  * `ORD_DATA_DIR_FOREIGN` if it has files named like Ordinal's.
  */
-function leaveAlone(directory: DataDirectory, wipe: boolean): Stopped {
+function leaveAlone(directory: DataDirectory, wipe: boolean): DownResult {
   const names = wipe ? namesInUse(directory) : [];
   if (names.length > 0)
     throw foreignDirectoryError(directory, names, 'nothing was deleted; check --data-dir');

@@ -35,7 +35,7 @@ export interface DrainOptions {
  * Stops the pods that a killed server left running. The caller must own the data directory
  * (directory-owner.ts).
  */
-export async function drainLeftPods(
+export async function stopLeftoverPods(
   directory: DataDirectory,
   { record, now }: DrainOptions,
 ): Promise<void> {

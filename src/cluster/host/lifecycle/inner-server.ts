@@ -10,7 +10,12 @@ import {
 } from '../network/dial-host.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { surviveFullDisk } from './full-disk.ts';
-import { INHERITED, LAUNCH_ENVIRONMENT, type ServerReport, type LaunchMessage } from './launch.ts';
+import {
+  INHERITED_DESCRIPTORS,
+  LAUNCH_ENVIRONMENT,
+  type ServerReport,
+  type LaunchMessage,
+} from './launch.ts';
 import { createLogSink } from './log-sink.ts';
 import { serverEnvironment } from './process-settings.ts';
 import type { ProgramHost } from '../run-program.ts';
@@ -83,6 +88,6 @@ function complaint(error: unknown, dataDir: string) {
 }
 
 function report(message: ServerReport): void {
-  writeSync(INHERITED.ready, JSON.stringify(message));
-  closeSync(INHERITED.ready);
+  writeSync(INHERITED_DESCRIPTORS.ready, JSON.stringify(message));
+  closeSync(INHERITED_DESCRIPTORS.ready);
 }

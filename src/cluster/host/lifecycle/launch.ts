@@ -32,7 +32,7 @@ export interface LaunchMessage {
 }
 
 /** The file descriptors that the inner server inherits. 1 and 2 are stdout and stderr. */
-export const INHERITED = {
+export const INHERITED_DESCRIPTORS = {
   /**
    * The registry's socket takes the place of stdin, because 3 to 9 are taken and the intermediate
    * shells cannot close descriptors above 9.
@@ -87,10 +87,10 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   const sockets = await openSockets(options);
   const serve: ServeOptions = {
     ...options.serve,
-    listen: { fd: INHERITED.api },
-    dnsListen: { tcpFd: INHERITED.dnsTcp, udpFd: INHERITED.dnsUdp },
-    forwardFd: INHERITED.forward,
-    registryFd: sockets.registry === undefined ? undefined : INHERITED.registry,
+    listen: { fd: INHERITED_DESCRIPTORS.api },
+    dnsListen: { tcpFd: INHERITED_DESCRIPTORS.dnsTcp, udpFd: INHERITED_DESCRIPTORS.dnsUdp },
+    forwardFd: INHERITED_DESCRIPTORS.forward,
+    registryFd: sockets.registry === undefined ? undefined : INHERITED_DESCRIPTORS.registry,
   };
   const message: LaunchMessage = { serve, log: options.log, logFile: options.detachedLog };
   const { command, args } = outerCommand(options);
@@ -98,7 +98,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
     options.detachedLog === undefined ? undefined : openSync(options.detachedLog, 'a', 0o600);
   const output = log ?? 'inherit';
   const { namespaceDir } = options;
-  const channel = namespaceDir && { [CHANNEL]: `${INHERITED.dialer}` };
+  const channel = namespaceDir && { [CHANNEL]: `${INHERITED_DESCRIPTORS.dialer}` };
   const launched = { [LAUNCH_ENVIRONMENT]: JSON.stringify(message), ...channel };
   const inherited = [
     ...sockets.descriptors,
@@ -118,7 +118,7 @@ export async function launch(options: LaunchOptions): Promise<LaunchedServer> {
   });
   options.onStart(child);
   const ourEnd = (child.stdio as readonly unknown[] | undefined)?.[
-    INHERITED.dialer
+    INHERITED_DESCRIPTORS.dialer
   ] as Socket | null;
   if (namespaceDir && ourEnd) startDialer(ourEnd, { namespaceDir, output });
   sockets.close();
@@ -145,7 +145,7 @@ async function launchPlain(options: LaunchOptions): Promise<LaunchedServer> {
   };
   const message: LaunchMessage = { serve, log: options.log, logFile: detachedLog };
   const output = detachedLog === undefined ? 'inherit' : openSync(detachedLog, 'a', 0o600);
-  const unused = Array.from({ length: INHERITED.ready - 3 }, () => 'ignore' as const);
+  const unused = Array.from({ length: INHERITED_DESCRIPTORS.ready - 3 }, () => 'ignore' as const);
   const child = spawn(process.execPath, serverArguments(), {
     // Windows cannot remove a folder that is the working directory of a process.
     cwd: parse(process.execPath).root,
@@ -333,7 +333,7 @@ export type ServerReport =
   | { readonly error: { code: ErrorCode; message: string; action: string | undefined } };
 
 function readyMessage(child: ChildProcess): Promise<ReadyMessage> {
-  const pipe = (child.stdio as readonly unknown[])[INHERITED.ready] as Readable;
+  const pipe = (child.stdio as readonly unknown[])[INHERITED_DESCRIPTORS.ready] as Readable;
   return new Promise((resolve, reject) => {
     let text = '';
     child.once('error', (cause) =>

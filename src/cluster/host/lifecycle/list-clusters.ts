@@ -10,7 +10,7 @@ import { knownDataDirectories } from './known-clusters.ts';
 import { lastContextName } from './last-options.ts';
 import { readServerRecord, type FoundServer } from '../directory/server-record.ts';
 
-export interface Cluster {
+export interface ListedCluster {
   readonly name: string;
   readonly state: 'running' | 'stopping' | 'stopped' | 'killed';
   readonly server: string | undefined;
@@ -22,7 +22,7 @@ export interface Cluster {
  * Lists the clusters in the default location by name, with the default cluster first, and then the
  * clusters with a custom data directory.
  */
-export async function listClusters(): Promise<Cluster[]> {
+export async function listClusters(): Promise<ListedCluster[]> {
   const home = dataHome(process.env);
   const prefix = `${DEFAULT_NAME}-`;
   const folders = readDirectoryOrEmpty(home)
@@ -39,7 +39,10 @@ export async function listClusters(): Promise<Cluster[]> {
   return found.filter((cluster) => cluster !== undefined);
 }
 
-async function clusterIn(path: string, name: string | undefined): Promise<Cluster | undefined> {
+async function clusterIn(
+  path: string,
+  name: string | undefined,
+): Promise<ListedCluster | undefined> {
   const directory = dataDirectory(path);
   try {
     if (!isOrdinalDirectory(directory)) return undefined;
@@ -56,7 +59,9 @@ async function clusterIn(path: string, name: string | undefined): Promise<Cluste
   }
 }
 
-async function inContainer(record: ContainerRecord): Promise<Omit<Cluster, 'name' | 'dataDir'>> {
+async function inContainer(
+  record: ContainerRecord,
+): Promise<Omit<ListedCluster, 'name' | 'dataDir'>> {
   const none = { server: undefined, nodes: undefined };
   if (record.isStopped) return { state: 'stopped', ...none };
   const found = await inspectContainer(record).catch(() => undefined);
@@ -65,7 +70,7 @@ async function inContainer(record: ContainerRecord): Promise<Omit<Cluster, 'name
   return { state: 'running', server: `https://127.0.0.1:${record.port}`, nodes };
 }
 
-function stateOf(found: FoundServer | undefined): Cluster['state'] {
+function stateOf(found: FoundServer | undefined): ListedCluster['state'] {
   if (!found) return 'stopped';
   if (!found.alive) return 'killed';
   return found.record.stopping ? 'stopping' : 'running';

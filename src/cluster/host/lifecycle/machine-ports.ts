@@ -1,6 +1,6 @@
 // The ports of Ingresses and Gateways and of the registry, for `up` and `status`.
 import { OrdinalError } from '../../../core/base/errors.ts';
-import type { Layout } from '../../embedded/layout.ts';
+import type { ClusterLayout } from '../../embedded/layout.ts';
 import type { DataDirectory } from '../directory/data-directory.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 import type { HttpPorts } from '../network/http-settings.ts';
@@ -14,7 +14,7 @@ export interface PortOptions extends HttpPorts {
   /** For a cluster in a container, the ports that are in use on the host. */
   readonly takenPorts?: readonly number[] | undefined;
   /** The settings from `--config`. */
-  readonly layout?: Layout | undefined;
+  readonly layout?: ClusterLayout | undefined;
 }
 
 const LOOPBACK = '127.0.0.1';
@@ -73,7 +73,7 @@ export async function takenPortArguments(options: PortOptions): Promise<string[]
  * Ingress would get, where 0 means any free port.
  */
 export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord) {
-  const mappings = (options?.['layout'] as Layout | null | undefined)?.ports;
+  const mappings = (options?.['layout'] as ClusterLayout | null | undefined)?.ports;
   const next = (scheme: Scheme) =>
     preferredPort([...candidatePorts(scheme, mappings), 0], { host: LOOPBACK, last: undefined });
   return {
@@ -83,7 +83,7 @@ export async function httpStatus({ httpPort, httpsPort, options }: ServerRecord)
   };
 }
 
-export function httpLine({
+export function formatHttpStatus({
   httpPort,
   httpsPort,
   httpOpen,

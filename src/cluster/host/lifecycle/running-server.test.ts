@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assertSameOptions, comparedOptions, differences } from './running-server.ts';
+import { assertSameOptions, comparedOptions, differingOptions } from './running-server.ts';
 import type { ServerRecord } from '../directory/server-record.ts';
 
 const called = {
@@ -31,7 +31,7 @@ const record: ServerRecord = {
 
 /** As if these options had been given, and no others. */
 const differing = (options: Record<string, unknown>, running = record) =>
-  differences(running, {
+  differingOptions(running, {
     options: { ...called, ...options },
     given: new Set(Object.keys(options)),
   });

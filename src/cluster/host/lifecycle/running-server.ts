@@ -71,7 +71,7 @@ export function comparedOptions(options: Readonly<Record<string, unknown>>) {
  * Lists the given flags that differ from the running server's options, each with the server's
  * value.
  */
-export function differences(
+export function differingOptions(
   record: Pick<ServerRecord, 'options' | 'runtime' | 'nodes' | 'dnsPort' | 'server'> & MachinePorts,
   { options, given }: UpInvocation,
 ): string[] {
@@ -126,7 +126,7 @@ export function assertSameOptions(
   call: UpInvocation,
   place: readonly string[],
 ): void {
-  const others = differences(record, call);
+  const others = differingOptions(record, call);
   if (others.length === 0) return;
   const message = `the cluster is already running (pid ${record.process.pid}) with ${others.join(', ')}`;
   const down = ordinalCommand('down', ...place);

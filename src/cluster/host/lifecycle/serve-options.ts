@@ -6,10 +6,10 @@ import type { NodeMonitorPeriods } from '../../controllers/nodelifecycle/nodelif
 import type { Resolver } from '../../net/dns/forwarder.ts';
 import type { DnsListener } from '../../net/dns/server.ts';
 import type { HttpSettings } from '../../embedded/http-routing.ts';
-import type { Layout } from '../../embedded/layout.ts';
+import type { ClusterLayout } from '../../embedded/layout.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import type { MachineDns } from '../../net/control-channel.ts';
-import type { AccessPolicy, Access } from '../../net/egress/plan/access.ts';
+import type { AccessPolicy, EgressAccessLevel } from '../../net/egress/plan/access.ts';
 import type { ImageChannel } from '../../node/image/image-messages.ts';
 import type { KubeletSettings } from '../../node/kubelet.ts';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
@@ -71,12 +71,12 @@ export interface ServeOptions {
   /** Whether pods may reach the host and link-local addresses. */
   readonly access: AccessPolicy;
   /** Whether pods may connect to the local registry, and so push to it. */
-  readonly registryAccess: Access;
+  readonly registryAccess: EgressAccessLevel;
   /** The SOCKS port on the host's loopback interface; 0 disables it. */
   readonly socksPort: number;
   /** Ports of Ingresses and Gateways. */
   readonly http: Pick<HttpSettings, 'asked' | 'takenPorts'>;
-  readonly layout: Layout | undefined;
+  readonly layout: ClusterLayout | undefined;
   /**
    * The descriptor of the registry's listening socket on the host's loopback interface. Absent if
    * there is no registry.

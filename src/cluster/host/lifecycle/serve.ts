@@ -15,7 +15,7 @@ import type { Client } from '../../../core/client/client.ts';
 import { selectControllers } from '../../embedded/controller-names.ts';
 import { createForwarder, type Forwarder } from '../../net/dns/forwarder.ts';
 import { HOST_IMAGE } from '../../node/plan/choose-root.ts';
-import { ownCommand } from '../../node/runtime/own-program.ts';
+import { ordinalArgv } from '../../node/runtime/own-program.ts';
 import type { EmbeddedNode } from '../../embedded/machines.ts';
 import { startEmbedded, type Embedded } from '../../embedded/embedded.ts';
 import type { ImageService } from '../../node/image/image-service.ts';
@@ -34,12 +34,12 @@ import {
   NO_POLICY_ENFORCER,
 } from '../../net/services/process-node-ports.ts';
 import { createPodNetworking, type PodNetworking } from '../network/pod-networking.ts';
-import { endAbsentNodes } from './absent-nodes.ts';
+import { stopPodsOfAbsentNodes } from './absent-nodes.ts';
 import { createAuditFile, readAuditPolicyFile, type AuditFile } from './audit-file.ts';
-import { operatorsAmong } from '../bundled-operators.ts';
+import { enabledBundledOperators } from '../bundled-operators.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
-import { keepOwnership, type DirectoryKeeper } from '../directory/keep-directory.ts';
+import { keepOwnership, type OwnershipMonitor } from '../directory/keep-directory.ts';
 import { exitAfterLostOwnership } from '../directory/leave-directory.ts';
 import { extraCaSource } from '../network/extra-cas.ts';
 import { machineImages } from '../image/place-images.ts';
@@ -136,11 +136,11 @@ export async function serve(
     createMoreDefaults: (admin) => publishRegistry(admin, registry, logger),
     http: http.settings,
     tunnels: tunnelsOf(options, network && outside && { outside, pods: network.pods }, logger),
-    operators: operatorsAmong(controllers),
+    operators: enabledBundledOperators(controllers),
     layout: options.layout,
     nodeMonitor: options.nodeMonitor,
     kubelet: options.kubelet,
-    guard: inNamespace ? { image: HOST_IMAGE, command: ownCommand() } : undefined,
+    guard: inNamespace ? { image: HOST_IMAGE, command: ordinalArgv() } : undefined,
     featureGates: new Map(Object.entries(options.featureGates)),
     emulatedVersion: options.emulatedVersion,
     auditLog: auditLog && { policy, write: (event) => auditLog.write(event) },
@@ -179,7 +179,7 @@ interface WatchedServer {
   readonly http: MachineHttp;
   readonly registry: LocalRegistry | undefined;
   readonly auditLog: AuditFile | undefined;
-  readonly keeper: DirectoryKeeper;
+  readonly keeper: OwnershipMonitor;
   readonly releaseAddresses: () => void;
   readonly directory: DataDirectory;
   readonly options: ServeOptions;
@@ -235,7 +235,13 @@ function watchOver(watched: WatchedServer): RunningServer {
     logger.error('the cluster cannot be stopped without sudo', { error: errorMessage(error) });
   });
   const nodesFor = (count: number) => createNodes({ ...options, nodes: count }, directory, logger);
-  const settled = endAbsentNodes({ directory, nodes, nodesFor, client: embedded.client, logger });
+  const settled = stopPodsOfAbsentNodes({
+    directory,
+    nodes,
+    nodesFor,
+    client: embedded.client,
+    logger,
+  });
   return {
     ready,
     async stop(how) {
@@ -309,7 +315,7 @@ function recordWriter(directory: DataDirectory, record: ServerRecord, logger: Lo
 
 async function createStore(
   { durability, ownership: { isTakenOver } }: ServeOptions,
-  tools: { directory: DataDirectory; logger: Logger; keeper: DirectoryKeeper },
+  tools: { directory: DataDirectory; logger: Logger; keeper: OwnershipMonitor },
 ) {
   const { directory, logger, keeper } = tools;
   if (durability === 'memory') {

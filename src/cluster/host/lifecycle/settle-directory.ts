@@ -2,7 +2,7 @@
 // directory, the recorded paths and processes are corrected or forgotten, which makes it a separate
 // cluster.
 import { existsSync, rmSync } from 'node:fs';
-import { endAtLogin } from './at-login.ts';
+import { removeLoginService } from './at-login.ts';
 import { forgetCopiedProcesses } from '../directory/copied-process-records.ts';
 import { dataDirectory, type DataDirectory } from '../directory/data-directory.ts';
 import { migrateLastStart, readLastStart, rememberOptionsForCopy } from './last-options.ts';
@@ -18,7 +18,7 @@ export function adaptMovedDirectory(directory: DataDirectory): void {
   // A copy forgets the recorded contexts. They belong to the original cluster, so `down` in the
   // copy must not remove them from the user's kubeconfigs.
   if (!isCopy) {
-    if (former !== undefined) endAtLogin(dataDirectory(former));
+    if (former !== undefined) removeLoginService(dataDirectory(former));
     migrateLastStart(directory, last);
     return;
   }

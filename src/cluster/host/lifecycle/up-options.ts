@@ -1,7 +1,7 @@
 // The options with which a cluster is started, and their limits.
 import type { EmulatedVersion } from '../../../core/api/emulated-version.ts';
 import type { LogLevel } from '../../../core/base/console-logger.ts';
-import type { Access } from '../../net/egress/plan/access.ts';
+import type { EgressAccessLevel } from '../../net/egress/plan/access.ts';
 import type { AnnounceReady } from './announcement.ts';
 import type { PortOptions } from './machine-ports.ts';
 
@@ -32,9 +32,9 @@ export interface UpOptions extends PortOptions {
   readonly auditLog?: string;
   readonly auditPolicyFile?: string;
   readonly dnsPort: number;
-  readonly hostAccess: Access;
-  readonly linkLocalAccess: Access;
-  readonly registryAccess: Access;
+  readonly hostAccess: EgressAccessLevel;
+  readonly linkLocalAccess: EgressAccessLevel;
+  readonly registryAccess: EgressAccessLevel;
   readonly socksPort: number;
   readonly podNetwork: string;
   /** The content of registries.yaml from `--config`. Empty if the file configures no registries. */

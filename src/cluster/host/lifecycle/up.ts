@@ -11,19 +11,19 @@ import {
 import { ordinalCommand } from '../../../core/shell/printed-commands.ts';
 import { chooseRuntime } from '../machine/choose-runtime.ts';
 import { writeRegistries } from '../config/write-registries.ts';
-import type { Announcement } from './announcement.ts';
-import { applyAtLogin, assertStartsAtLogin } from './at-login.ts';
+import type { ReadyAnnouncement } from './announcement.ts';
+import { applyAtLoginOption, assertStartsAtLogin } from './at-login.ts';
 import {
   createDataDirectory,
   dataDirectory,
   homeFolder,
   type DataDirectory,
 } from '../directory/data-directory.ts';
-import { assertUsable } from '../directory/directory-mark.ts';
+import { assertNoForeignFiles } from '../directory/directory-mark.ts';
 import type { HeldDirectory } from '../directory/directory-owner.ts';
 import { assertGatesExist } from './feature-gates.ts';
 import { surviveFullDisk } from './full-disk.ts';
-import { forgetAbilities } from '../machine/known-abilities.ts';
+import { forgetSandboxAbilities } from '../machine/known-abilities.ts';
 import { hostResolvers } from '../network/host-resolvers.ts';
 import { requestedHttpPorts, registryPorts } from './machine-ports.ts';
 import { rememberDataDirectory } from './known-clusters.ts';
@@ -31,7 +31,7 @@ import { withLastOptions, readLastStart, rememberAtLogin, rememberStart } from '
 import { launchServer } from './launched-server.ts';
 import { extraCaPath } from '../network/extra-cas.ts';
 import {
-  assertFileTakesContext,
+  assertContextCanBeAdded,
   installContext,
   preloadContexts,
   uninstallContexts,
@@ -79,9 +79,9 @@ export async function prepareUp<T extends UpOptions>(asked: T) {
   assertGatesExist(options.featureGates, options.emulatedVersion);
   if (asked.atLogin) assertStartsAtLogin();
   createDataDirectory(directory);
-  assertUsable(directory);
+  assertNoForeignFiles(directory);
   if (options.kubeconfig !== undefined) {
-    await assertFileTakesContext(options.kubeconfig, options.name);
+    await assertContextCanBeAdded(options.kubeconfig, options.name);
   }
   return { options, directory };
 }
@@ -111,12 +111,12 @@ async function reportRunning(
   assertSameOptions(record, { options: { ...options }, given: options.given }, place);
   if (options.given.has('atLogin')) {
     rememberAtLogin(directory, options.atLogin === true);
-    applyAtLogin(directory, options.atLogin);
+    applyAtLoginOption(directory, options.atLogin);
   }
   if (options.registries !== undefined) writeRegistries(directory, options.registries);
   const known = record.options?.['emulatedVersion'];
   const version = typeof known === 'string' ? known : options.emulatedVersion;
-  await report(readyMessage(record), { options, directory, version, isOld: true });
+  await reportClusterReady(readyMessage(record), { options, directory, version, isOld: true });
   return 0;
 }
 
@@ -130,8 +130,8 @@ interface ReportOptions {
 }
 
 /** Places the context, and prints the ready line. */
-export async function report(
-  ready: Announcement['ready'],
+export async function reportClusterReady(
+  ready: ReadyAnnouncement['ready'],
   { options, directory, version, isOld }: ReportOptions,
 ): Promise<void> {
   const where = contextOptions(options, directory);
@@ -184,9 +184,9 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
   const version = options.emulatedVersion;
   const onReady = (ready: ReadyMessage) => {
     rememberStart(directory, options, ready);
-    applyAtLogin(directory, options.atLogin);
+    applyAtLoginOption(directory, options.atLogin);
     rememberDataDirectory(directory.root);
-    return report(ready, { options, directory, version, isOld: false });
+    return reportClusterReady(ready, { options, directory, version, isOld: false });
   };
   if (runtime.name !== 'sandbox' && !options.detach) {
     const listen = { host: LOOPBACK, port };
@@ -214,7 +214,7 @@ async function start({ options, directory, held, logger }: StartOptions): Promis
     },
     directory,
   ).catch((error: unknown) => {
-    forgetAbilities(directory);
+    forgetSandboxAbilities(directory);
     throw error;
   });
   try {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { SandboxAbilities } from '../../node/runtime/sandbox/probe-sandbox.ts';
-import { findings, mainFinding } from './doctor-findings.ts';
+import { doctorFindings, mainFinding } from './doctor-findings.ts';
 import type { MachineFacts } from './machine-facts.ts';
 
 const sandbox: SandboxAbilities = {
@@ -34,10 +34,10 @@ const fine: MachineFacts = {
 const refused = { ...sandbox, refusal: 'the kernel refuses namespaces' };
 
 const remediesOf = (facts: Partial<MachineFacts>) =>
-  findings({ ...fine, ...facts }).flatMap(({ remedies }) => remedies);
+  doctorFindings({ ...fine, ...facts }).flatMap(({ remedies }) => remedies);
 
 test('doctor has no findings on a machine that meets all requirements', () => {
-  expect(findings(fine)).toEqual([]);
+  expect(doctorFindings(fine)).toEqual([]);
 });
 
 test('doctor advises an AppArmor profile if AppArmor blocks user namespaces', () => {

@@ -166,7 +166,7 @@ const OTHERS: readonly Look[] = [missingControlGroups, singleUserId, missingNft,
 
 const isFinding = (finding: Finding | undefined) => finding !== undefined;
 
-export function findings(facts: MachineFacts): Finding[] {
+export function doctorFindings(facts: MachineFacts): Finding[] {
   const refusal = REFUSALS.map((look) => look(facts)).find(isFinding);
   const others = OTHERS.map((look) => look(facts));
   return [refusal, missingPrograms(facts), ...others].filter(isFinding);
@@ -174,5 +174,5 @@ export function findings(facts: MachineFacts): Finding[] {
 
 /** The main reason why pods cannot be sandboxed. */
 export function mainFinding(facts: MachineFacts): Finding | undefined {
-  return facts.sandbox.refusal === undefined ? undefined : findings(facts)[0];
+  return facts.sandbox.refusal === undefined ? undefined : doctorFindings(facts)[0];
 }

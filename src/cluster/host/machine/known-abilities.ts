@@ -72,7 +72,7 @@ function rightsOfProcess(): readonly string[] {
 }
 
 /** Discards a cached result that proved wrong, so that the next start probes again. */
-export function forgetAbilities({ root }: DataDirectory): void {
+export function forgetSandboxAbilities({ root }: DataDirectory): void {
   removeCache(cacheName(root));
 }
 

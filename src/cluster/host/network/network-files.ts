@@ -46,7 +46,7 @@ export function forgetNetworkProcess(runtimeDir: string): void {
 }
 
 /** Kills an unreachable network process, which would keep its successor from serving. */
-export function endLostProcess(runtimeDir: string): void {
+export function killUnreachableNetworkProcess(runtimeDir: string): void {
   endRecorded(runtimeDir, [IDENTITY]);
 }
 

@@ -6,7 +6,7 @@ import { connect, type Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
-import type { ZoneContent, ZoneFollower } from '../../net/dns/cluster-dns.ts';
+import type { ZoneContent, ZoneMirror } from '../../net/dns/cluster-dns.ts';
 import type { DnsRecord } from '../../net/dns/plan/record.ts';
 import {
   readLines,
@@ -23,13 +23,13 @@ import {
   routeToEgress,
   EGRESS_PENDING,
 } from '../../node/runtime/sandbox/egress-namespace.ts';
-import type { Traffic } from '../../net/services/plan/traffic.ts';
+import type { TrafficPlan } from '../../net/services/plan/traffic.ts';
 import type {
   PortReport,
-  TrafficContent,
-  TrafficFollower,
+  TrafficByOwner,
+  TrafficSubscriber,
 } from '../../net/services/traffic-feeder.ts';
-import { controlPath, endLostProcess } from './network-files.ts';
+import { controlPath, killUnreachableNetworkProcess } from './network-files.ts';
 
 export interface NetworkProcessClientOptions {
   /** The directory that records which process holds the cluster namespace open. */
@@ -51,7 +51,7 @@ export interface NetworkProcessClientOptions {
   readonly logger: Logger;
 }
 
-export interface NetworkProcessClient extends ZoneFollower, TrafficFollower {
+export interface NetworkProcessClient extends ZoneMirror, TrafficSubscriber {
   /** Signals that a pod exists or is coming, and needs DNS and egress. */
   want(): void;
   /** Sets whether the kernel routes the pods' Service traffic. */
@@ -85,7 +85,7 @@ class Link implements NetworkProcessClient {
   readonly #options: NetworkProcessClientOptions;
   readonly #path: string;
   #content: (() => ZoneContent) | undefined;
-  #traffic: (() => TrafficContent) | undefined;
+  #traffic: (() => TrafficByOwner) | undefined;
   #report: PortReport = () => {};
   /** Whether the kernel routes the pods' Service traffic. Undefined until that is known. */
   #isKernel: boolean | undefined;
@@ -113,13 +113,13 @@ class Link implements NetworkProcessClient {
     this.#tell({ kind: 'names', owner, records });
   }
 
-  followTraffic(content: () => TrafficContent, report: PortReport): void {
+  followTraffic(content: () => TrafficByOwner, report: PortReport): void {
     this.#traffic = content;
     this.#report = report;
     this.#begin();
   }
 
-  redirect(owner: string, traffic: Traffic): void {
+  redirect(owner: string, traffic: TrafficPlan): void {
     this.#tell({ kind: 'traffic', owner, traffic });
   }
 
@@ -254,7 +254,7 @@ class Link implements NetworkProcessClient {
     if (this.#orderedMs === undefined || isLate) {
       if (!this.#isWanted) return void this.#fallBack();
       this.#orderedMs = nowMs;
-      endLostProcess(this.#options.runtimeDir);
+      killUnreachableNetworkProcess(this.#options.runtimeDir);
       order();
       void this.#makeNamespace();
     }

@@ -18,7 +18,7 @@ import type { MachineDns, NetworkConfig } from '../../net/control-channel.ts';
 import type { ListenerSockets } from '../../net/services/listener-sockets.ts';
 import { LINK_LISTENER } from '../../net/transport/flow.ts';
 import { acceptForRelay } from '../../net/transport/relay.ts';
-import type { Services, ServiceProxyOptions } from '../../net/services/service-proxy.ts';
+import type { ServiceProxy, ServiceProxyOptions } from '../../net/services/service-proxy.ts';
 import { createSocksDialer } from '../../net/services/socks-dialer.ts';
 import { openEgress } from '../../net/egress/egress.ts';
 import { hostDns } from '../../node/host-files.ts';
@@ -41,7 +41,7 @@ import {
 } from '../../node/runtime/sandbox/egress-namespace.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
 
-export interface NetworkService extends Pick<Services, 'redirect' | 'setCarrier'> {
+export interface NetworkService extends Pick<ServiceProxy, 'redirect' | 'setCarrier'> {
   /** Applies a new configuration, and resolves once it is in effect. */
   serve(orders: NetworkConfig): Promise<MachineDns>;
   /** Replaces the DNS records that belong to `owner`. */

@@ -9,12 +9,12 @@ import { DNS_SERVICE_ADDRESS, EGRESS_ADDRESS } from '../../node/runtime/cluster-
 import { commandRunner, missingTools } from '../../node/runtime/command-runner.ts';
 import { clusterAddressPlan } from '../../node/runtime/sandbox/cluster-namespace.ts';
 import { parseResolvConf } from '../../node/plan/pod-dns.ts';
-import type { TrafficContent, TrafficFollower } from '../../net/services/traffic-feeder.ts';
+import type { TrafficByOwner, TrafficSubscriber } from '../../net/services/traffic-feeder.ts';
 import { dataDirectory } from '../directory/data-directory.ts';
 import { KernelPolicies } from '../../net/policy/kernel-policies.ts';
 import {
-  createKernelTraffic,
-  type KernelTrafficOptions,
+  createNftServiceRules,
+  type NftServiceRulesOptions,
 } from '../../net/services/kernel-traffic.ts';
 import type { LinkedPodNetwork } from '../../multicluster/link/tunnel/tunnel-carrier.ts';
 import { machineFile, RESOLV_CONF } from './machine-files.ts';
@@ -61,7 +61,7 @@ export function createPodNetworking(
   });
   const tools = { runner, dir: runtimeDir, logger, podNetwork: plan.podNetwork };
   const { kernel, policies } = createKernelParts(tools, link);
-  let content: (() => TrafficContent) | undefined;
+  let content: (() => TrafficByOwner) | undefined;
   let isWanted = false;
   const carry = () => {
     const all = content;
@@ -74,7 +74,7 @@ export function createPodNetworking(
     carry();
   };
   watchNetworkRequests(runtimeDir, logger, want);
-  const traffic: TrafficFollower = {
+  const traffic: TrafficSubscriber = {
     followTraffic(all, report) {
       content = all;
       carry();
@@ -124,7 +124,7 @@ function machineDnsOf({ machineDns }: ServeOptions) {
  * routing, because traffic through the network process appears to come from the node.
  */
 function createKernelParts(
-  tools: Omit<KernelTrafficOptions, 'onCarrier'> & { readonly podNetwork: string },
+  tools: Omit<NftServiceRulesOptions, 'onCarrier'> & { readonly podNetwork: string },
   link: { setCarrier(isKernel: boolean): void },
 ) {
   let isCarriedByProcess = false;
@@ -139,5 +139,5 @@ function createKernelParts(
     isCarriedByProcess = !isKernel;
     if (!isKernel) void policies.enforce();
   };
-  return { policies, kernel: createKernelTraffic({ ...tools, onCarrier }) };
+  return { policies, kernel: createNftServiceRules({ ...tools, onCarrier }) };
 }

@@ -53,7 +53,11 @@ exec "$@"`;
  * Runs the program in the cluster's network. This process then exits with the program's exit code,
  * or by the same signal.
  */
-export async function run({ dataDir, namespace, argv }: RunOptions): Promise<never> {
+export async function runInClusterNetwork({
+  dataDir,
+  namespace,
+  argv,
+}: RunOptions): Promise<never> {
   const directory = dataDirectory(dataDir);
   assertNotRootCluster(directory, 'run');
   const { runtime } = directory;

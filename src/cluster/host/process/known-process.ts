@@ -9,7 +9,7 @@ import {
   sendSignal,
   type ProcessIdentity,
 } from '../../node/runtime/process-identity.ts';
-import type { Identities } from '../../storage/directory-lock.ts';
+import type { ProcessIdentities } from '../../storage/directory-lock.ts';
 import { fileId, hasOpenFiles } from '../../storage/open-files.ts';
 import {
   queryLiveness,
@@ -65,7 +65,7 @@ export function signalProcess(known: KnownProcess, signal: StopSignal | 'SIGKILL
 }
 
 /** Process identities for the store's lock. On Linux, the lock reads /proc itself. */
-export const lockIdentities: Identities | undefined = IS_LINUX
+export const lockIdentities: ProcessIdentities | undefined = IS_LINUX
   ? undefined
   : {
       own: () => `${ownLivenessAddress().port}/${ownLivenessAddress().token}`,

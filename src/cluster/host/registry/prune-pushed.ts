@@ -1,5 +1,5 @@
 // Deletes pushed images that are untagged or that no pod uses.
-import { partsOf, type PushedImages } from './pushed-images.ts';
+import { referencedDigests, type PushedImages } from './pushed-images.ts';
 
 export interface PruneOptions {
   /** Images that pods use, by `name:tag` or `name@digest` without the registry. */
@@ -21,7 +21,7 @@ export async function prunePushed(
   const keep = async (name: string, reference: string) => {
     const manifest = await images.manifest(name, reference);
     kept.add(manifest?.digest ?? reference);
-    for (const part of manifest ? partsOf(manifest.content) : []) await keep(name, part);
+    for (const part of manifest ? referencedDigests(manifest.content) : []) await keep(name, part);
   };
   for (const name of await images.repositories()) {
     for (const tag of await images.tags(name)) {

@@ -45,7 +45,7 @@ export const isDigest = (text: string): boolean =>
   /^sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(text);
 
 /** The digests that a manifest or index requires in this registry. Throws for other content. */
-export function partsOf(content: Buffer): string[] {
+export function referencedDigests(content: Buffer): string[] {
   type Part = { readonly digest: string; readonly urls?: unknown };
   const all = JSON.parse(content.toString()) as {
     config?: Part;

@@ -4,7 +4,13 @@ import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../core/base/errors.ts';
 import { isHostName } from '../../net/dns/machine-names.ts';
-import { digestOf, isDigest, partsOf, type PushedImages, UploadTooLarge } from './pushed-images.ts';
+import {
+  digestOf,
+  isDigest,
+  referencedDigests,
+  type PushedImages,
+  UploadTooLarge,
+} from './pushed-images.ts';
 
 interface Call {
   readonly images: PushedImages;
@@ -170,7 +176,7 @@ const putManifest: Handler = async ({ images, request, name, reference }) => {
   }
   let parts: string[];
   try {
-    parts = partsOf(content);
+    parts = referencedDigests(content);
   } catch {
     return failure(
       400,

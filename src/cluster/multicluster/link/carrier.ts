@@ -4,7 +4,7 @@ import type { LinkTunnel, TunnelState } from '../../../core/api/multicluster/lin
 import type { Flow } from '../../net/transport/flow.ts';
 
 /** `unknown`: the target is not exported. `stopped`: a NetworkPolicy denies the flow. */
-export type Admission = 'admitted' | 'unknown' | 'stopped';
+export type FlowAdmissionResult = 'admitted' | 'unknown' | 'stopped';
 
 export interface TunnelOptions {
   readonly settings: LinkTunnel;
@@ -19,7 +19,7 @@ export interface TunnelOptions {
   readonly onNews: (news: unknown) => void;
   readonly onState: () => void;
   /** Decides whether the other cluster may open a flow. */
-  readonly admit: (flow: Flow) => Admission;
+  readonly admit: (flow: Flow) => FlowAdmissionResult;
 }
 
 export interface Tunnel {

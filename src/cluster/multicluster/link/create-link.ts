@@ -29,7 +29,7 @@ import { issuePeer, makeAuthority } from '../../../core/pki/certificate-authorit
 import { systemClock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { checkScope, grantAccount, grantedScope, untilSecret } from './link-account.ts';
+import { checkScope, createLinkAccount, grantedScope, waitForSecret } from './link-account.ts';
 import { podRanges, sharedRange } from './plan/pod-networks.ts';
 
 export interface LinkEnd extends Pick<OpenCluster, 'client' | 'connection'> {
@@ -199,7 +199,11 @@ async function linkOf(
   peer: Seen,
   { scope, peerPods }: { scope: LinkScope; peerPods: string },
 ): Promise<Link> {
-  const account = await grantAccount(peer.client, { name: end.name, ownName: peer.name, scope });
+  const account = await createLinkAccount(peer.client, {
+    name: end.name,
+    ownName: peer.name,
+    scope,
+  });
   const { connection, server = connection.server } = peer;
   // Use the cluster's own CA if the user's context skips verification, or if the link uses a
   // different address than the context.
@@ -263,7 +267,7 @@ async function untilState(
 ): Promise<TunnelState> {
   const stateOf = (secret: Secret) => tunnelStateOf(secret) ?? { isUp: false };
   const is = (secret: Secret) => stateOf(secret).isListening === false || fits(stateOf(secret));
-  const secret = await untilSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
+  const secret = await waitForSecret(end.client, linkObjectName(peer.name), { is, ms: UP_MS_MAX });
   const state = stateOf(secret);
   if (fits(state)) return state;
   const why = state.message ?? 'its server has not opened the tunnel';

@@ -7,7 +7,7 @@ import { endpointSlices, pods, services } from '../../../core/api/resources.ts';
 import type { InformerFactory } from '../../../core/client/informer.ts';
 import type { Flow } from '../../net/transport/flow.ts';
 import { admitFlow, type ExportedEndpoint } from './plan/admit-flow.ts';
-import type { Admission } from './carrier.ts';
+import type { FlowAdmissionResult } from './carrier.ts';
 
 const BY_ADDRESS = 'link-address';
 
@@ -15,7 +15,9 @@ const BY_ADDRESS = 'link-address';
  * Creates the check for incoming flows. A flow's source address must already be translated for this
  * cluster.
  */
-export function createFlowAdmission(informers: InformerFactory): (flow: Flow) => Admission {
+export function createFlowAdmission(
+  informers: InformerFactory,
+): (flow: Flow) => FlowAdmissionResult {
   const slices = informers.informer(endpointSlices);
   const exports = informers.informer(serviceExports);
   const serviceInformer = informers.informer(services);

@@ -82,7 +82,7 @@ export async function checkScope(
 }
 
 /** Creates the account for the named cluster. Idempotent. Throws `ORD_LINK` and StatusError. */
-export async function grantAccount(
+export async function createLinkAccount(
   client: Client,
   { name, ownName, scope }: { name: string; ownName: string; scope: LinkScope },
 ): Promise<{ token: string; ca: string }> {
@@ -123,7 +123,7 @@ export async function grantAccount(
   const type = 'kubernetes.io/service-account-token';
   await apply(secrets, { type }, { name: tokenName(name), annotations });
   const hasToken = ({ data }: Secret) => data?.['token'] !== undefined;
-  const secret = await untilSecret(client, tokenName(name), { is: hasToken, ms: TOKEN_MS_MAX });
+  const secret = await waitForSecret(client, tokenName(name), { is: hasToken, ms: TOKEN_MS_MAX });
   if (!hasToken(secret)) {
     throw new OrdinalError(
       'ORD_LINK',
@@ -138,7 +138,7 @@ export async function grantAccount(
 }
 
 /** Polls a Secret in `kube-system` until `is` holds or `ms` have passed, and returns it. */
-export async function untilSecret(
+export async function waitForSecret(
   client: Client,
   name: string,
   { is, ms }: { is: (secret: Secret) => boolean; ms: number },

@@ -32,7 +32,7 @@ import {
   readPeerAnnouncement,
   type PeerAnnouncement,
 } from './plan/peer-exports.ts';
-import type { Admission, LinkTransport, Tunnel, TunnelOptions } from './carrier.ts';
+import type { FlowAdmissionResult, LinkTransport, Tunnel, TunnelOptions } from './carrier.ts';
 import { createFlowAdmission } from './flow-admission.ts';
 
 export interface LinkControllerOptions extends Pick<TunnelOptions, 'api'> {
@@ -68,7 +68,7 @@ export class LinkController implements ClusterSet, Runnable {
   readonly #options: LinkControllerOptions;
   readonly #secrets: Informer<Secret>;
   readonly #controller: Controller;
-  readonly #admit: (flow: Flow) => Admission;
+  readonly #admit: (flow: Flow) => FlowAdmissionResult;
   /** The state of each link, keyed by the `namespace/name` of its Secret. */
   readonly #kept = new Map<string, Kept>();
   readonly #published = new Map<string, ExportedService>();

@@ -44,7 +44,7 @@ function at(address: TunnelAddress | undefined, port = address?.port): string | 
 }
 
 /** The OrdinalSets that need the link to a cluster, as `namespace/name`. */
-export async function setsSpanning(client: Client, name: string): Promise<string[]> {
+export async function setsUsingLink(client: Client, name: string): Promise<string[]> {
   const list = await listAll(client.resource(ordinalSets), {}).catch(
     ignoring(isNotFoundOrForbidden),
   );

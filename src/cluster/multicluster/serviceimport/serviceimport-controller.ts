@@ -26,7 +26,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import type { ControllerContext, Watch } from '../../../core/client/controller-context.ts';
 import { createController } from '../../../core/client/controller.ts';
 import { watchMapped, watchObjects } from '../../../core/client/watches.ts';
-import { mergeExports, type MergedExport, type Source } from './plan/merge-exports.ts';
+import { mergeExports, type MergedExport, type ClusterExport } from './plan/merge-exports.ts';
 import { exportConditions, planExport } from './plan/plan-export.ts';
 import {
   derivedName,
@@ -34,7 +34,7 @@ import {
   MANAGER,
   planDependents,
   planImport,
-  sourcesOfPeers,
+  exportsOfPeers,
 } from './plan/plan-import.ts';
 
 const BY_SERVICE = 'serviceimport-service';
@@ -106,7 +106,7 @@ class Importer {
     const current = this.#all(serviceImports).get(place);
     const sources = [
       ...(service ? [{ cluster: this.#clusterSet.ownId(), service }] : []),
-      ...sourcesOfPeers(key, this.#clusterSet.peers(), current),
+      ...exportsOfPeers(key, this.#clusterSet.peers(), current),
     ];
     const merged = mergeExports(sources);
     const namespace = this.#all(namespaces).get({ name: place.namespace });
@@ -137,7 +137,7 @@ class Importer {
     await client.resource(serviceExports).patch(name, patch).catch(ignoring(isNotFound));
   }
 
-  async #import(key: string, merged: MergedExport | undefined, sources: readonly Source[]) {
+  async #import(key: string, merged: MergedExport | undefined, sources: readonly ClusterExport[]) {
     const place = splitKey(key);
     const service = this.#all(services).get({ ...place, name: derivedName(place.name) });
     const owner = merged && (await this.#apply(serviceImports, planImport(place, merged, service)));

@@ -1,7 +1,7 @@
 // Sends one DNS query over TCP, for answers that are too long for a datagram (RFC 7766).
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../../core/base/clock.ts';
-import { readMessages, withLength } from './tcp-messages.ts';
+import { readMessages, withLengthPrefix } from './tcp-messages.ts';
 
 const ANSWER_MS = 3000;
 
@@ -31,7 +31,7 @@ export async function askByTcp(
       connected.on('error', () => finish());
       connected.on('close', () => finish());
       readMessages(connected, finish);
-      connected.write(withLength(query));
+      connected.write(withLengthPrefix(query));
     };
     connect().then(ask, () => finish());
   });

@@ -1,18 +1,18 @@
 // The cluster's DNS server, which resolves the names of the Services and pods in the API. It also
 // passes its records to the network process, which answers while the server is down.
 import type { InformerFactory } from '../../../core/client/informer.ts';
-import { feedClusterSet } from './clusterset-feeder.ts';
+import { syncClusterSetRecords } from './clusterset-feeder.ts';
 import { hostRecords } from './machine-names.ts';
 import type { DnsRecord } from './plan/record.ts';
 import { createDnsServer, type DnsServer, type DnsServerOptions } from './server.ts';
-import { feedZone } from './zone-feeder.ts';
+import { syncZoneRecords } from './zone-feeder.ts';
 import { Zone } from './zone.ts';
 
 /** All records of a zone by owner, as the initial state for a follower. */
 export type ZoneContent = readonly (readonly [owner: string, records: readonly DnsRecord[]])[];
 
 /** Another DNS server that mirrors the zone. */
-export interface ZoneFollower {
+export interface ZoneMirror {
   /**
    * Called once all names are known, with the initial content. Every later change is passed to
    * `replace()`.
@@ -30,7 +30,7 @@ export interface ClusterDnsOptions extends Omit<DnsServerOptions, 'zone'> {
   readonly hostAddress: string;
   /** The API has ServiceImports. */
   readonly hasImports?: boolean;
-  readonly follower?: ZoneFollower | undefined;
+  readonly follower?: ZoneMirror | undefined;
 }
 
 /**
@@ -46,7 +46,7 @@ export function createClusterDns(options: ClusterDnsOptions): DnsServer {
   const { informers, domain, hostAddress, follower, hasImports, ...serverOptions } = options;
   const zone = new Zone(domain);
   zone.replace(HOST, hostRecords(hostAddress));
-  const feeders = hasImports ? [feedZone, feedClusterSet] : [feedZone];
+  const feeders = hasImports ? [syncZoneRecords, syncClusterSetRecords] : [syncZoneRecords];
   const stops = feeders.map((feed) => feed(zone, informers));
   const server = createDnsServer({ ...serverOptions, zone });
   return {

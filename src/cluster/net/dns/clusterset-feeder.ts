@@ -20,7 +20,7 @@ const SPECIFICATION_VERSION = '1.0.0';
  * Subscribes the zone to the informers, and returns a function that unsubscribes. Records are
  * updated synchronously with the informers' caches.
  */
-export function feedClusterSet(zone: Zone, informers: InformerFactory): () => void {
+export function syncClusterSetRecords(zone: Zone, informers: InformerFactory): () => void {
   const version = `dns-version.${CLUSTERSET_ZONE}`;
   zone.replace(CLUSTERSET_ZONE, [{ name: version, type: 'TXT', text: SPECIFICATION_VERSION }]);
   const imports = informers.informer(serviceImports);

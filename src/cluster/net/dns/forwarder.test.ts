@@ -16,7 +16,7 @@ import { withHostsFile } from './machine-resolver.ts';
 import type { DnsRecord } from './plan/record.ts';
 import { resolveQuery } from './resolve.ts';
 import { createDnsServer } from './server.ts';
-import { readMessages, withLength } from './tcp-messages.ts';
+import { readMessages, withLengthPrefix } from './tcp-messages.ts';
 import { Zone } from './zone.ts';
 
 const stops: (() => unknown)[] = [];
@@ -48,7 +48,7 @@ async function startResolver(reply: Reply): Promise<Resolver & { readonly asked:
     connection.on('error', () => {});
     readMessages(connection, (message) => {
       const said = answer(message, Infinity);
-      if (said) connection.write(withLength(said));
+      if (said) connection.write(withLengthPrefix(said));
     });
   });
   server.listen(0, '127.0.0.1');

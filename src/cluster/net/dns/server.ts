@@ -7,7 +7,7 @@ import type { Runnable } from '../../../core/base/runnable.ts';
 import { readQuery } from './answer.ts';
 import { listenOnTcpAndUdp } from './listen-on-both.ts';
 import { resolveQuery, type ResolveOptions } from './resolve.ts';
-import { readMessages, withLength } from './tcp-messages.ts';
+import { readMessages, withLengthPrefix } from './tcp-messages.ts';
 
 /**
  * An address to bind, or descriptors of sockets that are bound already (opened in another network
@@ -138,7 +138,7 @@ export function answerConnection(connection: Socket, options: ResolveOptions): v
     const query = readQuery(message);
     if (!query) return void connection.destroy();
     void resolveQuery(options, query, { message, transport: 'tcp' }).then((answer) => {
-      if (!connection.destroyed) connection.write(withLength(answer));
+      if (!connection.destroyed) connection.write(withLengthPrefix(answer));
     });
   });
 }

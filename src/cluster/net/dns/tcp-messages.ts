@@ -15,7 +15,7 @@ export function readMessages(connection: Duplex, onMessage: (message: Buffer) =>
   });
 }
 
-export function withLength(message: Buffer): Buffer {
+export function withLengthPrefix(message: Buffer): Buffer {
   const length = Buffer.alloc(2);
   length.writeUInt16BE(message.length);
   return Buffer.concat([length, message]);

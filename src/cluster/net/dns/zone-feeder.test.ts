@@ -11,7 +11,7 @@ import { createInformerFactory } from '../../../core/client/informer-factory.ts'
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
 import { Zone } from './zone.ts';
-import { feedZone } from './zone-feeder.ts';
+import { syncZoneRecords } from './zone-feeder.ts';
 
 const namespace = 'shop';
 const NAME = 'nginx.shop.svc.cluster.local';
@@ -25,7 +25,7 @@ beforeEach(async () => {
   client = createClient(createFakeApi({ clock, random }).transport);
   const informers = createInformerFactory({ client, clock, random, logger: silentLogger });
   zone = new Zone('cluster.local');
-  const stop = feedZone(zone, informers);
+  const stop = syncZoneRecords(zone, informers);
   await informers.start();
   onTestFinished(async () => {
     stop();

@@ -18,7 +18,7 @@ const ownerOf = (slice: EndpointSlice) => `EndpointSlice ${keyOf(slice)}`;
  * Subscribes the zone to the informers, and returns a function that unsubscribes. Records are
  * updated synchronously with the informers' caches.
  */
-export function feedZone(zone: Zone, informers: InformerFactory): () => void {
+export function syncZoneRecords(zone: Zone, informers: InformerFactory): () => void {
   const serviceInformer = informers.informer(services);
   const sliceInformer = informers.informer(endpointSlices);
   sliceInformer.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);

@@ -3,7 +3,7 @@
 import { parseIp } from '../../../core/api/meta/ip-address.ts';
 import { addressRecord, CLUSTERSET_ZONE, type DnsRecord } from './plan/record.ts';
 
-export type Lookup =
+export type LookupResult =
   | { readonly result: 'records'; readonly records: readonly DnsRecord[] }
   /** The name exists (or names below it do), without a record of this type. */
   | { readonly result: 'no-data' }
@@ -64,7 +64,7 @@ export class Zone {
   }
 
   /** Records of `type` at `name` (lower case). For SRV, these are the addresses that have ports. */
-  lookup(name: string, type: string): Lookup {
+  lookup(name: string, type: string): LookupResult {
     const all = this.#byName.get(name) ?? this.#podRecords(name);
     const found = all.filter((record) => answers(record, type));
     // Removes duplicates, because slices for different ports list the same address.

@@ -2,7 +2,7 @@
 // addresses. Each is opened with the first connection to its port.
 import type { Server, Socket } from 'node:net';
 
-export interface ListenersOptions {
+export interface EgressListenersOptions {
   /**
    * Listens on a port in the pods' network. The first call is slow, because it must start a helper
    * program there.
@@ -11,7 +11,7 @@ export interface ListenersOptions {
   readonly accept: (pod: Socket) => void;
 }
 
-export interface Listeners {
+export interface EgressListeners {
   /** Resolves when connections to `port` are accepted. */
   readonly listen: (port: number) => Promise<void>;
   stop(): void;
@@ -23,7 +23,7 @@ export interface Listeners {
  */
 const LISTENERS_MAX = 1000;
 
-export function createListeners({ open, accept }: ListenersOptions): Listeners {
+export function createEgressListeners({ open, accept }: EgressListenersOptions): EgressListeners {
   const opened = new Map<number, Promise<Server>>();
   const start = async (port: number): Promise<Server> => {
     const server = await open(port);

@@ -6,7 +6,7 @@ import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { LinkedEgress } from './linked-egress.ts';
-import { createListeners } from './egress-listeners.ts';
+import { createEgressListeners } from './egress-listeners.ts';
 import { isSyn } from './packet.ts';
 import {
   decideAccess,
@@ -17,7 +17,7 @@ import {
 } from './plan/access.ts';
 import {
   createServiceProxy,
-  type Services,
+  type ServiceProxy,
   type ServiceProxyOptions,
 } from '../services/service-proxy.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
@@ -56,7 +56,7 @@ export interface EgressOptions extends Pick<
 }
 
 export interface Egress {
-  readonly services: Pick<Services, 'serve' | 'redirect' | 'connect' | 'setCarrier'>;
+  readonly services: Pick<ServiceProxy, 'serve' | 'redirect' | 'connect' | 'setCarrier'>;
   /** Listens on `port` in advance, instead of on the first connection. */
   readonly listen: (port: number) => Promise<void>;
   /** Sets the access policy, which also applies to open connections. */
@@ -94,7 +94,7 @@ export function openEgress(options: EgressOptions): Egress {
       ? linked.connect({ ...target, protocol: 'tcp', source })
       : options.lead(target);
   const services = createServiceProxy({ ...options, wire, address, connect: lead });
-  const listeners = createListeners({
+  const listeners = createEgressListeners({
     open: (port) => options.listen(port),
     accept: (pod) => options.takes(pod) || tcp.accept(pod),
   });

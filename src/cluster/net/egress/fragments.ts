@@ -18,7 +18,7 @@ interface Unfinished {
   bytes: number | undefined;
 }
 
-export class Fragments {
+export class FragmentReassembler {
   readonly #unfinished = new Map<string, Unfinished>();
 
   /**

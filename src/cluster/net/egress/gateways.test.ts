@@ -6,9 +6,9 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { datagram, ENDS, firstPacket, read } from './testing/packet-builder.ts';
-import { datagramOf, isSyn, UNREACHABLE } from './packet.ts';
-import type { AccessDecision, Decision } from './plan/access.ts';
+import { datagram, TEST_ENDPOINTS, synPacket, expectPacket } from './testing/packet-builder.ts';
+import { datagramOf, isSyn, ICMP_UNREACHABLE_CODES } from './packet.ts';
+import type { AccessDecision, EgressDecision } from './plan/access.ts';
 import { createTcpGateway } from './tcp-gateway.ts';
 import { createUdpGateway } from './udp-gateway.ts';
 
@@ -55,7 +55,7 @@ describe('TCP', () => {
     const port = (server.address() as AddressInfo).port;
     const wire = recordingWire();
     const clock = new ManualClock();
-    const state: { decision: Decision; dialled: number } = { decision, dialled: 0 };
+    const state: { decision: EgressDecision; dialled: number } = { decision, dialled: 0 };
     const gateway = createTcpGateway({
       wire,
       clock,
@@ -83,8 +83,11 @@ describe('TCP', () => {
     ];
     server.close();
     closers.push(() => pod.destroy());
-    const ends = { remoteAddress: source, remotePort: ENDS.sourcePort, localPort: port };
-    for (const [name, value] of Object.entries({ ...ends, localAddress: ENDS.destination })) {
+    const ends = { remoteAddress: source, remotePort: TEST_ENDPOINTS.sourcePort, localPort: port };
+    for (const [name, value] of Object.entries({
+      ...ends,
+      localAddress: TEST_ENDPOINTS.destination,
+    })) {
       Object.defineProperty(socket, name, { value });
     }
     return { pod: pod.on('error', () => {}), socket };
@@ -92,13 +95,13 @@ describe('TCP', () => {
 
   test("a pod's connection is accepted only after the gateway has connected to the destination", async () => {
     const { gateway, wire, port, outside, state } = await start();
-    const first = read(firstPacket({ destinationPort: port }));
+    const first = expectPacket(synPacket({ destinationPort: port }));
     gateway.onFirst(first);
     gateway.onFirst(first); // asked again before there was an answer
-    expect(isSyn(read(await wire.next()))).toBe(true);
+    expect(isSyn(expectPacket(await wire.next()))).toBe(true);
     gateway.onFirst(first); // what we gave back was lost
-    expect(isSyn(read(await wire.next()))).toBe(true);
-    const { pod, socket } = await accepted(ENDS.source, port);
+    expect(isSyn(expectPacket(await wire.next()))).toBe(true);
+    const { pod, socket } = await accepted(TEST_ENDPOINTS.source, port);
     gateway.accept(socket);
     pod.write('hello');
     const [said] = (await once(outside[0] as Socket, 'data')) as [Buffer];
@@ -112,17 +115,17 @@ describe('TCP', () => {
   test('a refused connection gives the pod a reset, and a forbidden one an ICMP error', async () => {
     const { gateway, wire, port, server, state } = await start();
     await new Promise((resolve) => server.close(resolve));
-    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    gateway.onFirst(expectPacket(synPacket({ destinationPort: port })));
     expect((await wire.next())[33]).toBe(0x14);
     state.decision = CLOSED;
-    gateway.onFirst(read(firstPacket()));
-    expect(codeOf(await wire.next())).toEqual([3, UNREACHABLE.prohibited]);
+    gateway.onFirst(expectPacket(synPacket()));
+    expect(codeOf(await wire.next())).toEqual([3, ICMP_UNREACHABLE_CODES.prohibited]);
     expect(gateway.size).toBe(0);
   });
 
   test('an abandoned connection is cleaned up, and an unexpected one is closed', async () => {
     const { gateway, wire, clock, port, outside } = await start();
-    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    gateway.onFirst(expectPacket(synPacket({ destinationPort: port })));
     await wire.next();
     const ended = once(outside[0] as Socket, 'close');
     outside[0]?.resume();
@@ -136,9 +139,9 @@ describe('TCP', () => {
 
   test('an open connection is closed when its destination becomes forbidden', async () => {
     const { gateway, wire, port, state } = await start();
-    gateway.onFirst(read(firstPacket({ destinationPort: port })));
+    gateway.onFirst(expectPacket(synPacket({ destinationPort: port })));
     await wire.next();
-    const { pod, socket } = await accepted(ENDS.source, port);
+    const { pod, socket } = await accepted(TEST_ENDPOINTS.source, port);
     gateway.accept(socket);
     gateway.review();
     expect(gateway.size).toBe(1);
@@ -176,18 +179,18 @@ describe('UDP', () => {
   test('a pod receives datagrams only from the address that it has sent to', async () => {
     const { gateway, wire } = start();
     const [friend, stranger] = [await socketOnLoopback(), await socketOnLoopback()];
-    gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: friend.port })));
+    gateway.onDatagram(expectPacket(datagram(Buffer.from('hi'), { destinationPort: friend.port })));
     const [message, from] = (await once(friend.socket, 'message')) as [Buffer, AddressInfo];
     expect(message.toString()).toBe('hi');
     stranger.socket.send('psst', from.port, from.address);
     friend.socket.send('hello', from.port, from.address);
-    const answer = read(await wire.next());
+    const answer = expectPacket(await wire.next());
     expect(datagramOf(answer).toString()).toBe('hello');
     expect(answer).toMatchObject({
-      source: ENDS.destination, // as the pod knows it
+      source: TEST_ENDPOINTS.destination, // as the pod knows it
       sourcePort: friend.port,
-      destination: ENDS.source,
-      destinationPort: ENDS.sourcePort,
+      destination: TEST_ENDPOINTS.source,
+      destinationPort: TEST_ENDPOINTS.sourcePort,
     });
   });
 
@@ -199,7 +202,7 @@ describe('UDP', () => {
       return socket as unknown as UdpSocket;
     });
     for (let sourcePort = 1; sourcePort <= 5000; sourcePort++) {
-      gateway.onDatagram(read(datagram(Buffer.from('hi'), { sourcePort })));
+      gateway.onDatagram(expectPacket(datagram(Buffer.from('hi'), { sourcePort })));
     }
     expect([gateway.size, open]).toEqual([4096, 4096]);
     clock.advance(120_000);
@@ -209,11 +212,11 @@ describe('UDP', () => {
   test('a forbidden destination gives an ICMP error, also if it was allowed before', async () => {
     const { gateway, wire, state } = start();
     const { port } = await socketOnLoopback();
-    gateway.onDatagram(read(datagram(Buffer.from('hi'), { destinationPort: port })));
+    gateway.onDatagram(expectPacket(datagram(Buffer.from('hi'), { destinationPort: port })));
     state.decision = CLOSED;
     gateway.review();
     expect(gateway.size).toBe(0);
-    gateway.onDatagram(read(datagram(Buffer.from('hi'))));
-    expect(codeOf(await wire.next())).toEqual([3, UNREACHABLE.prohibited]);
+    gateway.onDatagram(expectPacket(datagram(Buffer.from('hi'))));
+    expect(codeOf(await wire.next())).toEqual([3, ICMP_UNREACHABLE_CODES.prohibited]);
   });
 });

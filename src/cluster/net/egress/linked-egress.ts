@@ -1,7 +1,7 @@
 // Sends the traffic for pods of linked clusters to the server, which has the tunnels.
 import type { Socket } from 'node:net';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
-import { readMessages, withLength } from '../dns/tcp-messages.ts';
+import { readMessages, withLengthPrefix } from '../dns/tcp-messages.ts';
 import { datagramOf, udpHeader, type Packet } from './packet.ts';
 import type { VxlanSocket } from './packet-socket.ts';
 import { requestFlow, errorWithCode, type Flow } from '../transport/flow.ts';
@@ -57,7 +57,7 @@ export class LinkedEgress {
     this.#flows.delete(key); // marks it as most recently used
     this.#flows.set(key, flow);
     if (flow.waitingBytes > WAITING_BYTES_MAX) return;
-    const message = withLength(datagramOf(packet));
+    const message = withLengthPrefix(datagramOf(packet));
     flow.waitingBytes += message.length;
     void flow.upstream.then((upstream) =>
       upstream?.write(message, () => (flow.waitingBytes -= message.length)),

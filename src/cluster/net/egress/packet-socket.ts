@@ -1,7 +1,7 @@
 // Exchanges raw IP packets with pods over a UDP socket. Its peer is a kernel VXLAN device (RFC
 // 7348), to which TCP SYNs and all datagrams are routed.
 import type { Socket } from 'node:dgram';
-import { Fragments } from './fragments.ts';
+import { FragmentReassembler } from './fragments.ts';
 import { readPacket, type Packet } from './packet.ts';
 
 export interface VxlanAddresses {
@@ -37,7 +37,7 @@ export function openVxlanSocket(
   { address, port, network, mac }: VxlanAddresses,
   onPacket: (packet: Packet) => void,
 ): VxlanSocket {
-  const fragments = new Fragments();
+  const fragments = new FragmentReassembler();
   const header = Buffer.alloc(HEADER_BYTES);
   header[0] = HAS_NETWORK;
   header.writeUIntBE(network, 4, 3);

@@ -97,7 +97,7 @@ export function resetPacket(packet: Packet): Buffer {
 }
 
 /** Codes of ICMP's "destination unreachable", by the error that the sender's program gets. */
-export const UNREACHABLE = {
+export const ICMP_UNREACHABLE_CODES = {
   /** "Network is unreachable" */
   network: 0,
   /** "No route to host" */
@@ -111,11 +111,14 @@ export const UNREACHABLE = {
   prohibited: 13,
 } as const;
 
-export function unreachable(packet: Packet, reason: keyof typeof UNREACHABLE): Buffer {
+export function icmpUnreachablePacket(
+  packet: Packet,
+  reason: keyof typeof ICMP_UNREACHABLE_CODES,
+): Buffer {
   const quoted = packet.bytes.subarray(0, packet.offset + UDP_HEADER_BYTES);
   const answer = ipHeader(reversed(packet), 'icmp', 8 + quoted.length);
   answer[IP_HEADER_BYTES] = 3;
-  answer[IP_HEADER_BYTES + 1] = UNREACHABLE[reason];
+  answer[IP_HEADER_BYTES + 1] = ICMP_UNREACHABLE_CODES[reason];
   quoted.copy(answer, IP_HEADER_BYTES + 8);
   const message = answer.subarray(IP_HEADER_BYTES);
   message.writeUInt16BE(checksum(sumOf(message)), 2);

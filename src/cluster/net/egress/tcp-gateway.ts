@@ -3,8 +3,8 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { finishChecksum, resetPacket, unreachable, type Packet } from './packet.ts';
-import type { Decision, Destination } from './plan/access.ts';
+import { finishChecksum, resetPacket, icmpUnreachablePacket, type Packet } from './packet.ts';
+import type { EgressDecision, Destination } from './plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import type { VxlanSocket } from './packet-socket.ts';
 
@@ -12,7 +12,7 @@ export interface TcpGatewayOptions {
   readonly wire: Pick<VxlanSocket, 'send'>;
   readonly clock: Clock;
   /** `client` is the source pod's address. */
-  readonly decide: (destination: Destination, client: string) => Decision;
+  readonly decide: (destination: Destination, client: string) => EgressDecision;
   /** Connects in the machine's network, to the first address that accepts; throws Node's error. */
   readonly connect: (addresses: readonly string[], port: number) => Promise<Socket>;
   /** Connects in the cluster, or in a linked one. */
@@ -41,7 +41,7 @@ const OPENING_MAX = 1024;
 /** A pod that does not complete its handshake within this time has given up. */
 const ACCEPT_MS = 10_000;
 
-type Way = Exclude<Decision, { kind: 'refuse' }>;
+type Way = Exclude<EgressDecision, { kind: 'refuse' }>;
 
 interface Opening {
   readonly pod: string;
@@ -164,7 +164,7 @@ class Connections implements TcpGateway {
 
 function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Buffer {
   if (because === 'nobody') return resetPacket(packet);
-  return unreachable(packet, because === 'closed' ? 'prohibited' : 'network');
+  return icmpUnreachablePacket(packet, because === 'closed' ? 'prohibited' : 'network');
 }
 
 /**
@@ -173,8 +173,8 @@ function refusalOf(packet: Packet, because: 'closed' | 'nowhere' | 'nobody'): Bu
  */
 function answerTo(packet: Packet, code: string | undefined): Buffer | undefined {
   if (code === 'ETIMEDOUT') return undefined;
-  if (code === 'ENETUNREACH') return unreachable(packet, 'network');
-  if (code === 'EHOSTUNREACH' || code === 'EHOSTDOWN') return unreachable(packet, 'host');
-  if (code === 'EACCES' || code === 'EPERM') return unreachable(packet, 'prohibited');
+  if (code === 'ENETUNREACH') return icmpUnreachablePacket(packet, 'network');
+  if (code === 'EHOSTUNREACH' || code === 'EHOSTDOWN') return icmpUnreachablePacket(packet, 'host');
+  if (code === 'EACCES' || code === 'EPERM') return icmpUnreachablePacket(packet, 'prohibited');
   return resetPacket(packet);
 }

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:dgram';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { systemErrorCode } from '../../../core/base/errors.ts';
-import { datagramOf, udpHeader, unreachable, type Packet } from './packet.ts';
+import { datagramOf, udpHeader, icmpUnreachablePacket, type Packet } from './packet.ts';
 import type { AccessDecision, Destination } from './plan/access.ts';
 import type { VxlanSocket } from './packet-socket.ts';
 
@@ -64,14 +64,16 @@ class Flows implements UdpGateway {
     const { decide, wire } = this.#options;
     const decision = decide({ address: destination, port });
     if (decision.kind === 'refuse') {
-      wire.send(unreachable(packet, decision.because === 'closed' ? 'prohibited' : 'network'));
+      wire.send(
+        icmpUnreachablePacket(packet, decision.because === 'closed' ? 'prohibited' : 'network'),
+      );
       return;
     }
     const address = decision.addresses[0] ?? destination;
     const flow = this.#flowOf(packet);
     remember(flow.peers, `${address} ${port}`, destination);
     flow.socket.send(datagramOf(packet), port, address, (error) => {
-      if (error) wire.send(unreachable(packet, reasonOf(error)));
+      if (error) wire.send(icmpUnreachablePacket(packet, reasonOf(error)));
     });
   }
 

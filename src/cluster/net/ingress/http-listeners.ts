@@ -6,7 +6,7 @@ import { LOOPBACK, type PortPlan } from './plan/plan-ports.ts';
 import { SCHEMES, candidatePorts, type Scheme } from './plan/routes.ts';
 import type { PortMapping } from '../services/plan/map-ports.ts';
 
-export type Ports = RequestListener['ports'];
+export type ListenerPorts = RequestListener['ports'];
 
 export interface HttpListener {
   readonly port: number;
@@ -56,7 +56,7 @@ export class HttpListeners {
     this.#claimOn = claimOn;
   }
 
-  get ports(): Ports {
+  get ports(): ListenerPorts {
     return Object.fromEntries([...this.#shared].map(([scheme, { port }]) => [scheme, port]));
   }
 

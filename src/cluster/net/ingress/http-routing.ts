@@ -22,10 +22,10 @@ import { oldestFirst } from './plan/facts.ts';
 import { gatewayPorts, sharedPortRoutes } from './plan/plan-ports.ts';
 import { planGateways } from './plan/plan-gateways.ts';
 import { planIngress } from './plan/plan-ingress.ts';
-import { HttpListeners, type PortListenersOptions, type Ports } from './http-listeners.ts';
-import { createFactReader, type FactReader } from './read-facts.ts';
+import { HttpListeners, type PortListenersOptions, type ListenerPorts } from './http-listeners.ts';
+import { createRoutingLookupReader, type RoutingLookupReader } from './read-facts.ts';
 import { StatusWriter, type ServedRoutes } from './status-writer.ts';
-import { PassThrottle } from './work-share.ts';
+import { ReconcileThrottle } from './work-share.ts';
 
 export interface HttpRoutingOptions extends PortListenersOptions {
   /** For a cluster in a container, the ports that are in use on the host. */
@@ -34,7 +34,7 @@ export interface HttpRoutingOptions extends PortListenersOptions {
   readonly servesIngresses: boolean;
   readonly servesGateways: boolean;
   /** Called with the open ports whenever they may have changed. */
-  readonly onPorts: (ports: Ports) => void;
+  readonly onPorts: (ports: ListenerPorts) => void;
 }
 
 /**
@@ -58,12 +58,12 @@ export function createHttpRouting(
   const { client, informers, clock, logger } = context;
   const recorder = createEventRecorder({ ...context, component: 'ingress-controller' });
   const writer = new StatusWriter(client, recorder);
-  const facts = createFactReader(informers, { ...options, key: PLAN });
+  const facts = createRoutingLookupReader(informers, { ...options, key: PLAN });
   const claimOn = (port: number) =>
     options.takenPorts.includes(port) ? 'the machine around the container' : facts.claimOn(port);
   const listeners = new HttpListeners(options, claimOn);
   const { watches, plan } = createPlanner(context, facts, options);
-  const share = new PassThrottle(clock);
+  const share = new ReconcileThrottle(clock);
   let served: ServedRoutes | undefined;
 
   const serve = async () => {
@@ -118,7 +118,7 @@ function syncedOrGone(informer: Watch['informer'], clock: Clock): Promise<void> 
 
 function createPlanner(
   { informers, clock }: ControllerContext,
-  reader: FactReader,
+  reader: RoutingLookupReader,
   options: HttpRoutingOptions,
 ) {
   const watches: Watch[] = [];

@@ -15,14 +15,14 @@ import {
 import type { Watch } from '../../../core/client/controller-context.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
 import { watchMapped } from '../../../core/client/watches.ts';
-import type { Facts } from './plan/facts.ts';
+import type { RoutingLookups } from './plan/facts.ts';
 import { portsOfPod, targetPorts } from './plan/plan-ports.ts';
 import { mappedPort, type PortMapping } from '../services/plan/map-ports.ts';
 
-export interface FactReader {
+export interface RoutingLookupReader {
   readonly watches: readonly Watch[];
   /** Starts reading for a new plan. */
-  read(grants: (namespace: string) => readonly ReferenceGrant[]): Facts;
+  read(grants: (namespace: string) => readonly ReferenceGrant[]): RoutingLookups;
   /** Names the object that needs this host port, if any. */
   readonly claimOn: (port: number) => string | undefined;
 }
@@ -31,14 +31,14 @@ const BY_SERVICE = 'traffic-service';
 const BY_PORT = 'machine-port';
 
 /** Creates the reader. Its watches enqueue `key` when a relevant object changes. */
-export function createFactReader(
+export function createRoutingLookupReader(
   informers: InformerFactory,
   {
     key,
     arePodsPlain,
     portMappings,
   }: { key: string; arePodsPlain: boolean; portMappings: readonly PortMapping[] },
-): FactReader {
+): RoutingLookupReader {
   const [serviceInformer, slices] = [
     informers.informer(services),
     informers.informer(endpointSlices),
@@ -57,7 +57,7 @@ export function createFactReader(
   const look = <T>(name: string, found: T) => (seen.add(name), found);
   const watch = <T extends KubernetesObject>(informer: Informer<T>, names: (one: T) => string[]) =>
     watchMapped(informer, (one) => (names(one).some((name) => seen.has(name)) ? [key] : []));
-  const pairs = new WeakMap<Secret, ReturnType<Facts['keyPair']>>();
+  const pairs = new WeakMap<Secret, ReturnType<RoutingLookups['keyPair']>>();
   return {
     watches: [
       watch(serviceInformer, (one) => [`Service ${keyOf(one)}`, ...ofService(one)]),

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { PassThrottle } from './work-share.ts';
+import { ReconcileThrottle } from './work-share.ts';
 
 test('the pause between passes grows with the duration of a pass, up to one second', () => {
   const clock = new ManualClock();
-  const share = new PassThrottle(clock);
+  const share = new ReconcileThrottle(clock);
   expect(share.waitMs).toBe(0);
   share.count(() => clock.advance(2));
   expect(share.waitMs).toBe(38);

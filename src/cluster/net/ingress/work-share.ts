@@ -7,7 +7,7 @@ const PAUSE_FACTOR = 19;
 /** A change takes effect within this time, however many objects there are. */
 const PAUSE_MS_MAX = 1000;
 
-export class PassThrottle {
+export class ReconcileThrottle {
   readonly #clock: Clock;
   #pauseUntilMs = -Infinity;
 

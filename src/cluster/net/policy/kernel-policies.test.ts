@@ -24,7 +24,7 @@ import { createPodNamespaces, podNamespaces } from '../../node/runtime/sandbox/p
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import { NO_POLICY_RULES } from './plan/nft-policies.ts';
 import { planPolicies } from './plan/plan-policies.ts';
-import { MEMBERS, snapshotOf, testPolicy } from './plan/policies.fixture.ts';
+import { POLICY_PODS, snapshotOf, testPolicy } from './plan/policies.fixture.ts';
 import { KernelPolicies } from './kernel-policies.ts';
 
 let dir = '';
@@ -51,7 +51,7 @@ const createKernel = (runner: CommandRunner, refusal?: string) => {
 };
 
 /** x/a, which is 10.244.0.2, is open at these ports. */
-const openAt = (ports: number[], members = MEMBERS) => {
+const openAt = (ports: number[], members = POLICY_PODS) => {
   const ingress = ports.map((port) => ({ ports: [{ port }] }));
   return () => planPolicies(snapshotOf([testPolicy('x/a', { ingress })], members));
 };

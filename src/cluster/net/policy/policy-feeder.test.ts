@@ -14,11 +14,11 @@ import { settle } from '../../../core/client/testing/settle.ts';
 import type { PolicyPlan } from './plan/plan-policies.ts';
 import { testPod, testPolicy } from './plan/policies.fixture.ts';
 import { NOT_ENFORCED_ANNOTATION } from './plan/policy-meaning.ts';
-import { createPolicyFeeder, type PolicyFeeder } from './policy-feeder.ts';
+import { createNetworkPolicyController, type NetworkPolicyController } from './policy-feeder.ts';
 
 const WALL = { namespace: 'x', name: 'wall' };
 let client: Client;
-let feeder: PolicyFeeder;
+let feeder: NetworkPolicyController;
 let plans: (PolicyPlan | undefined)[];
 let written: Promise<void>;
 let setObstacle: (obstacle: string | undefined) => void;
@@ -30,7 +30,7 @@ beforeEach(async () => {
   const informers = createInformerFactory({ client, clock, random, logger: silentLogger });
   plans = [];
   let obstacle: string | undefined;
-  feeder = createPolicyFeeder(
+  feeder = createNetworkPolicyController(
     { client, informers, clock, random, logger: silentLogger },
     {
       dnsAddress: '10.96.0.10',

@@ -17,7 +17,7 @@ import {
   hasOwnNetwork,
   NOT_ENFORCED_ANNOTATION,
 } from './plan/policy-meaning.ts';
-import { policyMembers } from './plan/policy-members.ts';
+import { resolvePolicyPods } from './plan/policy-members.ts';
 
 export interface PolicyEnforcer {
   /** The currently known reason why policies cannot be enforced, if any. */
@@ -31,16 +31,16 @@ export interface PolicyEnforcer {
   onObstacle?(listener: () => void): void;
 }
 
-export interface PolicyFeeder extends Runnable {
+export interface NetworkPolicyController extends Runnable {
   /** Called when a pod gets its address. Its containers wait for the returned promise. */
   readonly guardPod: (pod: Pod, address: string) => Promise<void> | undefined;
 }
 
 /** Call this before the informers start. */
-export function createPolicyFeeder(
+export function createNetworkPolicyController(
   context: ControllerContext,
   { enforcer, dnsAddress }: { enforcer: PolicyEnforcer; dnsAddress: string },
-): PolicyFeeder {
+): NetworkPolicyController {
   const { informers } = context;
   const policyInformer = informers.informer(networkPolicies);
   const podInformer = informers.informer(pods);
@@ -52,7 +52,7 @@ export function createPolicyFeeder(
   const plan = () => {
     const policies = policyInformer.lister.list();
     if (policies.length === 0) return undefined;
-    const members = policyMembers(podInformer.lister.list(), given, labelsOf);
+    const members = resolvePolicyPods(podInformer.lister.list(), given, labelsOf);
     return planPolicies({
       policies,
       members,

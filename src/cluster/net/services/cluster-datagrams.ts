@@ -1,7 +1,7 @@
 // Proxies UDP from Service and host addresses to pods. Each flow gets its own source port, which
 // routes the replies back.
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
-import type { Target } from './plan/traffic.ts';
+import type { TargetEndpoint } from './plan/traffic.ts';
 import { datagramOf, udpHeader, type Packet } from '../egress/packet.ts';
 import { isSameTarget } from './service-table.ts';
 import type { VxlanSocket } from '../egress/packet-socket.ts';
@@ -11,9 +11,9 @@ export interface IncomingDatagram {
   readonly key: string;
   readonly data: Buffer;
   /** The current endpoints. */
-  readonly targets: readonly Target[];
+  readonly targets: readonly TargetEndpoint[];
   /** Picks an endpoint for the first datagram, and again if that endpoint is removed. */
-  readonly choose: () => Target | undefined;
+  readonly choose: () => TargetEndpoint | undefined;
   readonly answer: (data: Buffer) => void;
 }
 
@@ -27,7 +27,7 @@ export interface ClusterDatagramsOptions {
 interface Flow {
   readonly key: string;
   readonly port: number;
-  target: Target;
+  target: TargetEndpoint;
   answer: IncomingDatagram['answer'];
   lastMs: number;
 }

@@ -16,8 +16,8 @@ import { installSyscallRunner } from '../../node/runtime/caller-file.ts';
 import { createPodNamespaces, podNamespaces } from '../../node/runtime/sandbox/pod-network.ts';
 import { probeSandbox } from '../../node/runtime/sandbox/probe-sandbox.ts';
 import type { PodRecord } from '../../node/runtime/records.ts';
-import type { PortTraffic, Traffic } from './plan/traffic.ts';
-import { createKernelTraffic, type KernelTraffic } from './kernel-traffic.ts';
+import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
+import { createNftServiceRules, type NftServiceRules } from './kernel-traffic.ts';
 
 const { refusal, rootless } = await probeSandbox();
 const hasNft = spawnSync('nft', ['--version']).status === 0;
@@ -88,7 +88,7 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
   () => {
     let dir = '';
     let runner: CommandRunner;
-    let kernel: KernelTraffic;
+    let kernel: NftServiceRules;
     const servers: ChildProcess[] = [];
 
     const enter = (number: number) => ['nsenter', `--net=${podNamespaces(podRecord(number)).net}`];
@@ -105,9 +105,9 @@ describe.skipIf(!isPossible && process.env['NOTHING_MISSING'] !== 'true')(
     };
 
     const createCarrier = () =>
-      createKernelTraffic({ runner, dir, logger: silentLogger, onCarrier: () => {} });
+      createNftServiceRules({ runner, dir, logger: silentLogger, onCarrier: () => {} });
     const carry = async (ports: readonly PortTraffic[]) => {
-      const traffic: Traffic = { virtual: [VIRTUAL], ports };
+      const traffic: TrafficPlan = { virtual: [VIRTUAL], ports };
       kernel.carry(() => [traffic]);
       await kernel.settled();
     };

@@ -6,16 +6,16 @@ import { BRIDGE_NAME } from '../../node/runtime/cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../../node/runtime/command-runner.ts';
 import { deleteConntrackFlows } from '../../node/runtime/sandbox/forget-flows.ts';
 import { nftRules, type NftRules } from './plan/nft-rules.ts';
-import type { Traffic } from './plan/traffic.ts';
+import type { TrafficPlan } from './plan/traffic.ts';
 
-export interface KernelTraffic {
+export interface NftServiceRules {
   /** Schedules the replacement of all rules. Changes during a write are batched. */
-  carry(traffic: () => readonly Traffic[]): void;
+  carry(traffic: () => readonly TrafficPlan[]): void;
   /** Resolves when all requested changes are applied. */
   settled(): Promise<void>;
 }
 
-export interface KernelTrafficOptions {
+export interface NftServiceRulesOptions {
   /** Runs commands in the cluster namespace. */
   readonly runner: CommandRunner;
   /** A directory for working files. */
@@ -33,9 +33,9 @@ const TABLE = 'ip ordinal';
 const LEAD_FROM_LOOPBACK = `echo 1 >/proc/sys/net/ipv4/conf/${BRIDGE_NAME}/route_localnet`;
 const FAILURE = { code: 'ORD_NFT', what: 'nft could not apply the Service rules' } as const;
 
-export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffic {
+export function createNftServiceRules(options: NftServiceRulesOptions): NftServiceRules {
   const { runner, dir, logger, onCarrier } = options;
-  let wanted: (() => readonly Traffic[]) | undefined;
+  let wanted: (() => readonly TrafficPlan[]) | undefined;
   let working: Promise<void> | undefined;
   let isRefused = false;
   /**
@@ -43,7 +43,7 @@ export function createKernelTraffic(options: KernelTrafficOptions): KernelTraffi
    * because the sets hold the session affinity state.
    */
   let known: Pick<NftRules, 'sets' | 'marks'> | undefined;
-  const write = async (traffic: readonly Traffic[]) => {
+  const write = async (traffic: readonly TrafficPlan[]) => {
     const isFirst = known === undefined;
     known ??= await knownRules(runner);
     const { marks } = known;

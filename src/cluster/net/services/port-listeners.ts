@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../../core/base/clock.ts';
 import { errorMessage, systemErrorCode } from '../../../core/base/errors.ts';
-import { NO_TRAFFIC, type PortTraffic, type Traffic } from './plan/traffic.ts';
+import { NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
 import {
   serveConnections,
   serveDatagrams,
@@ -38,7 +38,7 @@ const AGAIN_MS = 15_000;
 
 export class PortListeners {
   readonly #options: PortListenersOptions;
-  readonly #wanted = new Map<string, Traffic>();
+  readonly #wanted = new Map<string, TrafficPlan>();
   readonly #open = new Map<string, Listener>();
   readonly #again = new Map<string, Timer>();
 
@@ -46,7 +46,7 @@ export class PortListeners {
     this.#options = options;
   }
 
-  replace(owner: string, traffic: Traffic): void {
+  replace(owner: string, traffic: TrafficPlan): void {
     this.#again.get(owner)?.cancel();
     this.#again.delete(owner);
     const wanted = this.#frontendsOf(traffic);
@@ -132,7 +132,7 @@ export class PortListeners {
     }
   }
 
-  #frontendsOf({ ports }: Traffic): Map<string, { port: PortTraffic; at: Destination }> {
+  #frontendsOf({ ports }: TrafficPlan): Map<string, { port: PortTraffic; at: Destination }> {
     const frontends = ports.flatMap((port) =>
       this.#options.addressesOf(port).map((at) => {
         const key = `${port.protocol} ${at.address} ${at.port}`;

@@ -5,15 +5,15 @@ import { systemRandom } from '../../../core/base/random.ts';
 import { dialFirst } from '../transport/dial.ts';
 import { machineSockets } from './listener-sockets.ts';
 import { createServiceProxy } from './service-proxy.ts';
-import { processTraffic } from './plan/process-traffic.ts';
+import { trafficForProcessRuntime } from './plan/process-traffic.ts';
 import type { PolicyEnforcer } from '../policy/policy-feeder.ts';
-import type { PortReport, TrafficFollower } from './traffic-feeder.ts';
+import type { PortReport, TrafficSubscriber } from './traffic-feeder.ts';
 
 export const NO_POLICY_ENFORCER: PolicyEnforcer = {
   obstacle: () => 'pods run as plain processes in the host network',
 };
 
-export function createProcessNodePorts(): TrafficFollower {
+export function createProcessNodePorts(): TrafficSubscriber {
   let report: PortReport = () => {};
   /** The problems of ports that are not opened here, by owner. */
   const refused = new Map<string, readonly string[]>();
@@ -29,8 +29,8 @@ export function createProcessNodePorts(): TrafficFollower {
     nodeSockets: machineSockets,
     isOfNode: () => false,
   });
-  const redirect: TrafficFollower['redirect'] = (owner, all) => {
-    const { traffic, problems } = processTraffic(owner, all);
+  const redirect: TrafficSubscriber['redirect'] = (owner, all) => {
+    const { traffic, problems } = trafficForProcessRuntime(owner, all);
     if (problems.length > 0) refused.set(owner, problems);
     else refused.delete(owner);
     services.redirect(owner, traffic);

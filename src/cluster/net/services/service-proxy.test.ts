@@ -5,19 +5,19 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
-import type { PortTraffic, Traffic } from './plan/traffic.ts';
+import type { PortTraffic, TrafficPlan } from './plan/traffic.ts';
 import { dialFirst } from '../transport/dial.ts';
-import { datagram, read } from '../egress/testing/packet-builder.ts';
+import { datagram, expectPacket } from '../egress/testing/packet-builder.ts';
 import { datagramOf } from '../egress/packet.ts';
 import { machineSockets } from './listener-sockets.ts';
-import { createServiceProxy, type Services } from './service-proxy.ts';
+import { createServiceProxy, type ServiceProxy } from './service-proxy.ts';
 
 const OWNER = 'Service shop/web';
 const POD = { address: '10.244.0.2', port: 8080 };
 const OUR_ADDRESS = '10.111.255.255';
 const clock = new ManualClock();
 let pod: Server;
-let services: Services;
+let services: ServiceProxy;
 let reports: (readonly string[])[];
 let packets: Buffer[];
 
@@ -59,7 +59,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-const at = (port: number, changes: Partial<PortTraffic> = {}): Traffic => ({
+const at = (port: number, changes: Partial<PortTraffic> = {}): TrafficPlan => ({
   virtual: [],
   ports: [
     {
@@ -149,7 +149,7 @@ test('a UDP datagram reaches the pod, and its reply reaches the client', async (
   const client = createSocket('udp4');
   client.send('question', port, '127.0.0.1');
   await expect.poll(() => packets).toHaveLength(1);
-  const question = read(packets[0] ?? Buffer.alloc(0));
+  const question = expectPacket(packets[0] ?? Buffer.alloc(0));
   expect(datagramOf(question).toString()).toBe('question');
   expect(question).toMatchObject({ source: OUR_ADDRESS, destination: POD.address });
   const ends = {
@@ -158,9 +158,9 @@ test('a UDP datagram reaches the pod, and its reply reaches the client', async (
     destination: OUR_ADDRESS,
     destinationPort: question.sourcePort,
   };
-  const stranger = read(datagram(Buffer.from('psst'), { ...ends, source: '10.244.0.3' }));
+  const stranger = expectPacket(datagram(Buffer.from('psst'), { ...ends, source: '10.244.0.3' }));
   expect(services.takes(stranger)).toBe(false);
-  expect(services.takes(read(datagram(Buffer.from('answer'), ends)))).toBe(true);
+  expect(services.takes(expectPacket(datagram(Buffer.from('answer'), ends)))).toBe(true);
   const [answer] = (await once(client, 'message')) as [Buffer];
   expect(answer.toString()).toBe('answer');
   client.close();

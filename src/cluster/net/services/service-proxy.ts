@@ -4,13 +4,13 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
-import { everyTarget, NO_TRAFFIC, type PortTraffic, type Traffic } from './plan/traffic.ts';
-import type { TrafficContent } from './traffic-feeder.ts';
+import { allEndpointsOf, NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './plan/traffic.ts';
+import type { TrafficByOwner } from './traffic-feeder.ts';
 import { ClusterDatagrams } from './cluster-datagrams.ts';
 import { machineSockets, type Datagram, type ListenerSockets } from './listener-sockets.ts';
 import { PortListeners, type PortListenersOptions } from './port-listeners.ts';
-import { datagramOf, udpHeader, unreachable, type Packet } from '../egress/packet.ts';
-import type { Decision, Destination } from '../egress/plan/access.ts';
+import { datagramOf, udpHeader, icmpUnreachablePacket, type Packet } from '../egress/packet.ts';
+import type { EgressDecision, Destination } from '../egress/plan/access.ts';
 import { acceptForRelay, relay } from '../transport/relay.ts';
 import { ServiceTable } from './service-table.ts';
 import type { VxlanSocket } from '../egress/packet-socket.ts';
@@ -29,14 +29,14 @@ export interface ServiceProxyOptions extends Pick<PortListenersOptions, 'report'
   readonly isOfNode: (address: string) => boolean;
 }
 
-export interface Services {
+export interface ServiceProxy {
   /** Replaces all routes. Open connections are kept. */
-  serve(content: TrafficContent): void;
-  redirect(owner: string, traffic: Traffic): void;
+  serve(content: TrafficByOwner): void;
+  redirect(owner: string, traffic: TrafficPlan): void;
   /** Sets whether the kernel carries the pods' traffic. By default it does. */
   setCarrier(isKernel: boolean): void;
   /** Routes a pod's connection. Returns undefined if the destination is not a Service. */
-  decide(destination: Destination, client: string): Decision | undefined;
+  decide(destination: Destination, client: string): EgressDecision | undefined;
   /** Connects a host program to a Service or pod; throws Node's error. */
   connect(destination: Destination): Promise<Socket>;
   /** Forwards a pod's datagram. Returns false if the destination is not a Service. */
@@ -47,18 +47,18 @@ export interface Services {
   retire(): Promise<void>;
 }
 
-export function createServiceProxy(options: ServiceProxyOptions): Services {
+export function createServiceProxy(options: ServiceProxyOptions): ServiceProxy {
   return new Carrier(options);
 }
 
-class Carrier implements Services {
+class Carrier implements ServiceProxy {
   readonly #options: ServiceProxyOptions;
   readonly #table: ServiceTable;
   readonly #datagrams: ClusterDatagrams;
   readonly #listeners: PortListeners;
   /** The listeners on node addresses. Undefined while the kernel routes that traffic. */
   #nodeListeners: PortListeners | undefined;
-  readonly #traffic = new Map<string, Traffic>();
+  readonly #traffic = new Map<string, TrafficPlan>();
   readonly #open = new Set<Socket>();
   #onLast = () => {};
 
@@ -85,14 +85,14 @@ class Carrier implements Services {
     return this.#open.size;
   }
 
-  serve(content: TrafficContent): void {
+  serve(content: TrafficByOwner): void {
     const owners = new Set(content.map(([owner]) => owner));
     for (const owner of this.#traffic.keys())
       if (!owners.has(owner)) this.redirect(owner, NO_TRAFFIC);
     for (const [owner, traffic] of content) this.redirect(owner, traffic);
   }
 
-  redirect(owner: string, traffic: Traffic): void {
+  redirect(owner: string, traffic: TrafficPlan): void {
     if (traffic.ports.length + traffic.virtual.length === 0) this.#traffic.delete(owner);
     else this.#traffic.set(owner, traffic);
     this.#table.replace(owner, traffic);
@@ -119,7 +119,7 @@ class Carrier implements Services {
     for (const [owner, traffic] of this.#traffic) this.#nodeListeners.replace(owner, traffic);
   }
 
-  decide(destination: Destination, client: string): Decision | undefined {
+  decide(destination: Destination, client: string): EgressDecision | undefined {
     const port = this.#table.find('tcp', destination);
     if (!port && !this.#table.has(destination.address)) return undefined;
     const target = port && this.#table.choose(port, client);
@@ -150,7 +150,7 @@ class Carrier implements Services {
       data: datagramOf(packet),
       answer: (data) => wire.send(udpHeader(back, data.length), data),
     });
-    if (!isSent) wire.send(unreachable(packet, 'port'));
+    if (!isSent) wire.send(icmpUnreachablePacket(packet, 'port'));
     return true;
   }
 
@@ -166,7 +166,7 @@ class Carrier implements Services {
 
   #send(port: PortTraffic, datagram: Datagram): boolean {
     const choose = () => this.#table.choose(port, datagram.client);
-    return this.#datagrams.send({ ...datagram, targets: everyTarget(port), choose });
+    return this.#datagrams.send({ ...datagram, targets: allEndpointsOf(port), choose });
   }
 
   async #accept(port: PortTraffic, accepted: Socket): Promise<void> {

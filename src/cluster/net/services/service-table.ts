@@ -2,21 +2,21 @@
 import { inNetwork } from '../../../core/api/meta/ip-address.ts';
 import { steadyMs, type Clock } from '../../../core/base/clock.ts';
 import type { Random } from '../../../core/base/random.ts';
-import type { PortTraffic, Target, Traffic } from './plan/traffic.ts';
+import type { PortTraffic, TargetEndpoint, TrafficPlan } from './plan/traffic.ts';
 import type { Destination } from '../egress/plan/access.ts';
 
 /** The limit of session affinity entries. The longest idle client is evicted. */
 const CLIENTS_MAX = 10_000;
 
 interface Remembered {
-  readonly target: Target;
+  readonly target: TargetEndpoint;
   readonly untilMs: number;
 }
 
 export class ServiceTable {
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #byOwner = new Map<string, Traffic>();
+  readonly #byOwner = new Map<string, TrafficPlan>();
   readonly #byFrontend = new Map<string, PortTraffic>();
   /** By Service port and client. */
   readonly #clients = new Map<string, Remembered>();
@@ -26,7 +26,7 @@ export class ServiceTable {
     this.#random = random;
   }
 
-  replace(owner: string, traffic: Traffic): void {
+  replace(owner: string, traffic: TrafficPlan): void {
     for (const port of this.#byOwner.get(owner)?.ports ?? []) {
       for (const frontend of port.inside)
         this.#byFrontend.delete(frontendKey(port.protocol, frontend));
@@ -49,7 +49,7 @@ export class ServiceTable {
   }
 
   /** Returns undefined if there is no endpoint for this client. */
-  choose(port: PortTraffic, client: string): Target | undefined {
+  choose(port: PortTraffic, client: string): TargetEndpoint | undefined {
     const { near, affinitySeconds } = port;
     const own = near?.find(({ from }) => inNetwork(client, from));
     const targets = near ? (own?.targets ?? []) : port.targets;
@@ -67,12 +67,12 @@ export class ServiceTable {
     return target;
   }
 
-  #anyOf(targets: readonly Target[]): Target | undefined {
+  #anyOf(targets: readonly TargetEndpoint[]): TargetEndpoint | undefined {
     return targets.length === 0 ? undefined : targets[this.#random.integer(targets.length)];
   }
 }
 
-export function isSameTarget(one: Target, other: Target): boolean {
+export function isSameTarget(one: TargetEndpoint, other: TargetEndpoint): boolean {
   return one.address === other.address && one.port === other.port;
 }
 

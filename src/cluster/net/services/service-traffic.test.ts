@@ -11,12 +11,12 @@ import { createInformerFactory } from '../../../core/client/informer-factory.ts'
 import { createFakeApi } from '../../../core/client/testing/fake-api.ts';
 import { settle } from '../../../core/client/testing/settle.ts';
 import { createServiceTraffic } from './service-traffic.ts';
-import type { PortReport, TrafficContent } from './traffic-feeder.ts';
+import type { PortReport, TrafficByOwner } from './traffic-feeder.ts';
 
 const OWNER = 'Service shop/web';
 let client: Client;
 let report: PortReport;
-let content: () => TrafficContent;
+let content: () => TrafficByOwner;
 let changes: string[];
 
 beforeEach(async () => {

@@ -4,14 +4,14 @@ import { isDottedIpv4 } from '../../../core/api/meta/ip-address.ts';
 import { findInZone } from '../dns/search.ts';
 import type { Zone } from '../dns/zone.ts';
 import { dialFirst } from '../transport/dial.ts';
-import type { Services } from './service-proxy.ts';
+import type { ServiceProxy } from './service-proxy.ts';
 import { createSocksServer } from './socks-server.ts';
 
 export interface SocksDialerOptions {
   readonly zone: () => Zone;
   /** Whether the address belongs to this cluster or to a linked one. */
   readonly isInside: (address: string) => boolean;
-  readonly services: Pick<Services, 'connect'>;
+  readonly services: Pick<ServiceProxy, 'connect'>;
   readonly onError: (error: Error) => void;
 }
 

@@ -10,10 +10,10 @@ import type { InformerFactory } from '../../../core/client/informer.ts';
 import { mapPorts, type PortMapping } from './plan/map-ports.ts';
 import { planHostPorts } from './plan/plan-host-ports.ts';
 import { planService, type NodeNetwork } from './plan/plan-service.ts';
-import { NO_TRAFFIC, type Traffic } from './plan/traffic.ts';
+import { NO_TRAFFIC, type TrafficPlan } from './plan/traffic.ts';
 
 /** By owner: `Service default/web`, `Pod default/web-0`. */
-export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic])[];
+export type TrafficByOwner = readonly (readonly [owner: string, traffic: TrafficPlan])[];
 
 /**
  * Called after an owner's host ports have been tried, with the reasons for any that could not be
@@ -21,12 +21,12 @@ export type TrafficContent = readonly (readonly [owner: string, traffic: Traffic
  */
 export type PortReport = (owner: string, problems: readonly string[]) => void;
 
-export interface TrafficFollower {
+export interface TrafficSubscriber {
   /**
    * Called once, with the complete initial state; from then on every change goes to `redirect()`.
    */
-  followTraffic(content: () => TrafficContent, report: PortReport): void;
-  redirect(owner: string, traffic: Traffic): void;
+  followTraffic(content: () => TrafficByOwner, report: PortReport): void;
+  redirect(owner: string, traffic: TrafficPlan): void;
 }
 
 export interface TrafficFeederOptions {
@@ -35,7 +35,7 @@ export interface TrafficFeederOptions {
   /** Addresses at which the cluster itself answers: those of the API and of DNS. */
   readonly served: readonly string[];
   readonly portMappings?: readonly PortMapping[] | undefined;
-  readonly follower: TrafficFollower;
+  readonly follower: TrafficSubscriber;
   readonly report: PortReport;
 }
 
@@ -44,9 +44,9 @@ const BY_SERVICE = 'traffic-service';
 /** Subscribes to the informers immediately. Call `start()` once they have synced. */
 export function createTrafficFeeder(options: TrafficFeederOptions): Runnable {
   const { informers, follower } = options;
-  const known = new Map<string, Traffic>();
+  const known = new Map<string, TrafficPlan>();
   let isFollowed = false;
-  const replace = (owner: string, planned: Traffic) => {
+  const replace = (owner: string, planned: TrafficPlan) => {
     const traffic = mapPorts(planned, options.portMappings ?? []);
     if (jsonEqual(known.get(owner) ?? NO_TRAFFIC, traffic)) return;
     if (traffic.ports.length + traffic.virtual.length === 0) known.delete(owner);
@@ -76,7 +76,7 @@ const ownerOfPod = (pod: Pod) => `Pod ${keyOf(pod)}`;
 
 function feedServices(
   { informers, served: addresses }: TrafficFeederOptions,
-  replace: (owner: string, traffic: Traffic) => void,
+  replace: (owner: string, traffic: TrafficPlan) => void,
 ): () => void {
   const served = new Set(addresses);
   const serviceInformer = informers.informer(services);

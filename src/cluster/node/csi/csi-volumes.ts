@@ -15,7 +15,7 @@ import { KUBELET_DIRECTORY, pathOnMachine, PLUGINS } from '../kubelet-directory.
 import {
   grownClaim,
   appliesFsGroup,
-  lifecycleRefusal,
+  unsupportedLifecycleMessage,
   type CsiVolume,
 } from '../plan/csi-volume.ts';
 import { podDirectories } from '../pod-directories.ts';
@@ -24,11 +24,16 @@ import type { ObjectReader } from '../volume/object-reader.ts';
 import { KeyedQueue } from '../volume/turns.ts';
 import { VolumeError } from '../volume/volume-error.ts';
 import { CAPABILITY, NODE_UNPUBLISH_VOLUME, NODE_UNSTAGE_VOLUME } from './csi-messages.ts';
-import { expandVolume, publishVolume, stageVolume, type CallSources } from './driver-calls.ts';
+import {
+  expandVolume,
+  publishVolume,
+  stageVolume,
+  type SecretAndTokenSources,
+} from './driver-calls.ts';
 import type { CsiDriver } from './plugin-registry.ts';
 import { VolumeRecords, type VolumeRecord } from './volume-records.ts';
 
-export interface CsiVolumesOptions extends CallSources {
+export interface CsiVolumesOptions extends SecretAndTokenSources {
   readonly nodeName: string;
   /** The kubelet's directory, which pods see as /var/lib/kubelet. */
   readonly directory: string;
@@ -83,7 +88,7 @@ export class CsiVolumes {
     const isSettled = running && known;
     if (isSettled && about?.spec?.requiresRepublish !== true)
       return { ...published, ownable: false };
-    const refusal = lifecycleRefusal(volume, about);
+    const refusal = unsupportedLifecycleMessage(volume, about);
     if (refusal !== undefined) throw new VolumeError(refusal);
     const driver = this.#driver(volume.driver);
     const publishContext = await this.#attached(volume, about);

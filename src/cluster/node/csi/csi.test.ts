@@ -20,7 +20,13 @@ import {
   secrets,
 } from '../../../core/api/resources.ts';
 import { KUBELET_DIRECTORY, pathOnMachine } from '../kubelet-directory.ts';
-import { AgentHarness, isTrue, NODE_NAME, testPod, until } from '../testing/agent-harness.ts';
+import {
+  AgentHarness,
+  isPodConditionTrue,
+  NODE_NAME,
+  testPod,
+  until,
+} from '../testing/agent-harness.ts';
 import { CAPABILITY } from './csi-messages.ts';
 import { startTestDriver, type TestDriver } from './testing/test-driver.ts';
 
@@ -109,7 +115,8 @@ const createPod = (name: string, volume: object = CLAIM, spec: Partial<PodSpec> 
   const all = { containers, volumes: [{ name: 'data', ...volume }], ...spec };
   return harness.client.resource(pods).create(testPod(name, all));
 };
-const ready = (name: string) => harness.untilPod(name, 'is ready', (pod) => isTrue(pod, 'Ready'));
+const ready = (name: string) =>
+  harness.untilPod(name, 'is ready', (pod) => isPodConditionTrue(pod, 'Ready'));
 const hostPath = () =>
   harness.runtime
     .container('main')

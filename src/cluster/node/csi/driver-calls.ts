@@ -13,7 +13,7 @@ import {
 } from './csi-messages.ts';
 import type { CsiDriver } from './plugin-registry.ts';
 
-export interface CallSources {
+export interface SecretAndTokenSources {
   readonly reader: Pick<ObjectReader, 'secret'>;
   readonly tokens: Pick<TokenSource, 'token'>;
 }
@@ -36,7 +36,7 @@ export interface VolumePublication {
 
 /** Called once per node, before the volume is published. */
 export async function stageVolume(
-  sources: CallSources,
+  sources: SecretAndTokenSources,
   publication: VolumePublication,
 ): Promise<void> {
   const { volume, driver, publishContext, stagingTargetPath } = publication;
@@ -51,7 +51,7 @@ export async function stageVolume(
 }
 
 export async function publishVolume(
-  sources: CallSources,
+  sources: SecretAndTokenSources,
   publication: VolumePublication,
 ): Promise<void> {
   const { pod, volume, about, driver } = publication;
@@ -77,7 +77,7 @@ export async function publishVolume(
 
 /** Asks the driver to expand the file system of a published volume to its new size. */
 export async function expandVolume(
-  sources: CallSources,
+  sources: SecretAndTokenSources,
   publication: Omit<VolumePublication, 'about' | 'publishContext'>,
   requiredBytes: number,
 ): Promise<void> {
@@ -113,7 +113,7 @@ function capabilityOf({
 }
 
 async function secretsOf(
-  { reader }: CallSources,
+  { reader }: SecretAndTokenSources,
   reference: SecretReference | undefined,
 ): Promise<Record<string, string>> {
   if (reference === undefined) return {};
@@ -128,7 +128,7 @@ async function secretsOf(
 
 /** Issues the ServiceAccount tokens that a driver requests in order to act on behalf of the pod. */
 async function serviceAccountTokens(
-  { tokens }: CallSources,
+  { tokens }: SecretAndTokenSources,
   pod: Pod,
   about: CSIDriver | undefined,
 ): Promise<Record<string, string>> {

@@ -16,10 +16,10 @@ import {
   NODE_GET_INFO,
   NOTIFY_REGISTRATION_STATUS,
 } from './csi-messages.ts';
-import { socketCaller, type Call } from './socket-caller.ts';
+import { socketCaller, type GrpcCall } from './socket-caller.ts';
 
 export interface CsiDriver {
-  readonly call: Call;
+  readonly call: GrpcCall;
   /** Numbers as in CAPABILITY. */
   readonly capabilities: ReadonlySet<number>;
 }

@@ -12,12 +12,12 @@ import { callUnary, type Method } from '../grpc/unary-call.ts';
 const TIMEOUT_MS = 120_000;
 
 /** Throws GrpcError, or the error of a socket that nobody listens on. */
-export type Call = <Request, Reply>(
+export type GrpcCall = <Request, Reply>(
   method: Method<Request, Reply>,
   request: Request,
 ) => Promise<Reply>;
 
-export function socketCaller(path: string, clock: Clock): Call {
+export function socketCaller(path: string, clock: Clock): GrpcCall {
   return async (method, request) => {
     const connection = await connectSocket(path);
     return await callUnary(method, request, { connection, clock, timeoutMs: TIMEOUT_MS });

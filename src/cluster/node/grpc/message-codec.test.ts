@@ -1,16 +1,25 @@
 // Protobuf messages and their encodings.
 import { expect, test } from 'vitest';
-import { flag, integer, message, part, parts, text, textMap, texts } from './message-codec.ts';
+import {
+  protoBoolField,
+  protoIntegerField,
+  message,
+  protoMessageField,
+  repeatedMessageField,
+  protoStringField,
+  stringMapField,
+  repeatedStringField,
+} from './message-codec.ts';
 
-const INNER = message({ name: text(1), size: integer(2) });
+const INNER = message({ name: protoStringField(1), size: protoIntegerField(2) });
 const ALL = message({
-  id: text(1),
-  on: flag(2),
-  tags: texts(3),
-  inner: part(4, INNER),
-  many: parts(5, INNER),
-  labels: textMap(6),
-  far: integer(100),
+  id: protoStringField(1),
+  on: protoBoolField(2),
+  tags: repeatedStringField(3),
+  inner: protoMessageField(4, INNER),
+  many: repeatedMessageField(5, INNER),
+  labels: stringMapField(6),
+  far: protoIntegerField(100),
 });
 
 const HEX: readonly (readonly [object, string])[] = [

@@ -59,54 +59,58 @@ function signed({ low, high }: Int64): number {
   return (high | 0) * 2 ** 32 + low;
 }
 
-export const text = (number: number): Field<string> => ({
+export const protoStringField = (number: number): Field<string> => ({
   number,
   encode: (value) => (value === '' ? Buffer.alloc(0) : bytesField(number, Buffer.from(value))),
   decode: (value) => expectBytes(value, 'text').toString('utf8'),
 });
 
 /** Also for enumerations. */
-export const integer = (number: number): Field<number> => ({
+export const protoIntegerField = (number: number): Field<number> => ({
   number,
   encode: (value) => (value === 0 ? Buffer.alloc(0) : varintField(number, value)),
   decode: (value) => signed(expectVarint(value, 'integer')),
 });
 
-export const flag = (number: number): Field<boolean> => ({
+export const protoBoolField = (number: number): Field<boolean> => ({
   number,
-  encode: (value) => integer(number).encode(value ? 1 : 0),
+  encode: (value) => protoIntegerField(number).encode(value ? 1 : 0),
   decode: (value) => signed(expectVarint(value, 'flag')) !== 0,
 });
 
 /** A message in a message. */
-export const part = <T>(number: number, codec: Codec<T>): Field<T> => ({
+export const protoMessageField = <T>(number: number, codec: Codec<T>): Field<T> => ({
   number,
   encode: (value) => bytesField(number, codec.encode(value)),
   decode: (value) => codec.decode(expectBytes(value, 'message')),
 });
 
 /** Any number of messages. */
-export const parts = <T>(number: number, codec: Codec<T>): Field<readonly T[]> => ({
+export const repeatedMessageField = <T>(number: number, codec: Codec<T>): Field<readonly T[]> => ({
   number,
-  encode: (values) => Buffer.concat(values.map((value) => part(number, codec).encode(value))),
+  encode: (values) =>
+    Buffer.concat(values.map((value) => protoMessageField(number, codec).encode(value))),
   decode: (value, previous = []) => [...previous, codec.decode(expectBytes(value, 'message'))],
 });
 
-export const texts = (number: number): Field<readonly string[]> => ({
+export const repeatedStringField = (number: number): Field<readonly string[]> => ({
   number,
   encode: (values) => Buffer.concat(values.map((value) => bytesField(number, Buffer.from(value)))),
   decode: (value, previous = []) => [...previous, expectBytes(value, 'text').toString('utf8')],
 });
 
-const MAP_ENTRY = message({ key: text(1), value: text(2) });
+const MAP_ENTRY = message({ key: protoStringField(1), value: protoStringField(2) });
 
-export const textMap = (number: number): Field<Readonly<Record<string, string>>> => {
-  const entries = parts(number, MAP_ENTRY);
+export const stringMapField = (number: number): Field<Readonly<Record<string, string>>> => {
+  const entries = repeatedMessageField(number, MAP_ENTRY);
   return {
     number,
     encode: (map) => entries.encode(Object.entries(map).map(([key, value]) => ({ key, value }))),
     decode(value, previous = {}) {
-      const { key = '', value: content = '' } = part(number, MAP_ENTRY).decode(value, undefined);
+      const { key = '', value: content = '' } = protoMessageField(number, MAP_ENTRY).decode(
+        value,
+        undefined,
+      );
       return { ...previous, [key]: content };
     },
   };

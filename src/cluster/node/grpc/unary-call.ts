@@ -80,13 +80,13 @@ export function callUnary<Request, Reply>(
       const code = Number(status['grpc-status'] ?? GRPC.OK);
       if (code !== GRPC.OK) return fail(code, statusMessage(status));
       try {
-        const answer = reply.decode(unframed(Buffer.concat(chunks)));
+        const answer = reply.decode(withoutGrpcFrameHeader(Buffer.concat(chunks)));
         end(() => resolve(answer));
       } catch (error) {
         fail(GRPC.UNKNOWN, errorMessage(error));
       }
     });
-    stream.end(framed(request.encode(message)));
+    stream.end(withGrpcFrameHeader(request.encode(message)));
   });
 }
 
@@ -98,12 +98,12 @@ function statusMessage({ 'grpc-message': message = '' }: IncomingHttpHeaders): s
   }
 }
 
-export function framed(message: Buffer): Buffer {
+export function withGrpcFrameHeader(message: Buffer): Buffer {
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   header.writeUInt32BE(message.length, 1);
   return Buffer.concat([header, message]);
 }
 
-export function unframed(frame: Buffer): Buffer {
+export function withoutGrpcFrameHeader(frame: Buffer): Buffer {
   return frame.subarray(FRAME_HEADER_BYTES);
 }

@@ -1,6 +1,6 @@
 // Content digests (`sha256:…`), with which downloads are verified before they are used.
 import { createHash, type Hash } from 'node:crypto';
-import { digestFault } from './reference.ts';
+import { digestErrorMessage } from './reference.ts';
 
 /** The digest with the default algorithm, SHA-256. */
 export function digestOf(bytes: Uint8Array | string): string {
@@ -23,5 +23,5 @@ export function isContentOf(bytes: Uint8Array, digest: string): boolean {
 
 /** Digests that can be checked; others are refused before anything is fetched. */
 export function isDigest(value: unknown): value is string {
-  return typeof value === 'string' && digestFault(value) === undefined;
+  return typeof value === 'string' && digestErrorMessage(value) === undefined;
 }

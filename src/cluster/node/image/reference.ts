@@ -64,7 +64,7 @@ export function parseImageReference(text: string): ImageReference {
   if (repository.length > REPOSITORY_LENGTH_MAX) {
     throw fault(`repository name must not be more than ${REPOSITORY_LENGTH_MAX} characters`);
   }
-  const badDigest = digest === undefined ? undefined : digestFault(digest);
+  const badDigest = digest === undefined ? undefined : digestErrorMessage(digest);
   if (badDigest !== undefined) throw fault(badDigest);
   return { registry, repository, tag: tag ?? (digest ? undefined : 'latest'), digest };
 }
@@ -114,7 +114,7 @@ function splitRegistry(text: string): { registry: string; rest: string } {
 }
 
 /** Upstream's error message for an invalid digest; undefined if it is valid. */
-export function digestFault(digest: string): string | undefined {
+export function digestErrorMessage(digest: string): string | undefined {
   const colon = digest.indexOf(':');
   const encoded = digest.slice(colon + 1);
   const length = DIGEST_LENGTHS.get(digest.slice(0, Math.max(colon, 0)));

@@ -19,7 +19,7 @@ import type { MachineImagesOptions } from './machine-images.ts';
 import { formatReference, parseImageReference } from './reference.ts';
 import { digestName } from './store/digest.ts';
 import { imageFile, imageIdOf, readImage, readNames, readRecords } from './store/image-records.ts';
-import { NAMES } from './store/store-context.ts';
+import { IMAGE_NAMES_DIRECTORY } from './store/store-context.ts';
 import { markImageInUse, registerCluster } from './store/store-users.ts';
 
 export interface StoredImagesOptions {
@@ -149,7 +149,9 @@ function cachedImages(directory: string, clock: Clock) {
     all = undefined;
   };
   const fresh = () => {
-    const nowMs = statSync(join(directory, NAMES), { throwIfNoEntry: false })?.mtimeMs;
+    const nowMs = statSync(join(directory, IMAGE_NAMES_DIRECTORY), {
+      throwIfNoEntry: false,
+    })?.mtimeMs;
     if (nowMs !== changedMs || clock.now() - (nowMs ?? 0) < TICK_MS) forget();
     changedMs = nowMs;
     return nowMs !== undefined;

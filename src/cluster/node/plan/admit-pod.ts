@@ -2,7 +2,7 @@
 import { safeSysctls, sysctlName } from '../../../core/api/core/pod/safe-sysctls.ts';
 import type { Container, Pod } from '../../../core/api/generated/types.ts';
 import { parseQuantity, quantityMillis } from '../../../core/api/meta/quantity.ts';
-import type { PodVerdict } from './pod-snapshot.ts';
+import type { PodFailure } from './pod-snapshot.ts';
 import { isSidecar } from './pod-snapshot.ts';
 
 const RESOURCES = ['cpu', 'memory', 'ephemeral-storage'] as const;
@@ -60,7 +60,7 @@ function portsCollide(pod: Pod, others: readonly Pod[]): boolean {
 function outOf(
   resource: string,
   amounts: { requested: bigint; used: bigint; capacity: bigint },
-): PodVerdict {
+): PodFailure {
   const { requested, used, capacity } = amounts;
   return {
     reason: `OutOf${resource}`,
@@ -70,7 +70,7 @@ function outOf(
   };
 }
 
-function forbiddenSysctl({ spec }: Pod): PodVerdict | undefined {
+function forbiddenSysctl({ spec }: Pod): PodFailure | undefined {
   const names = (spec?.securityContext?.sysctls ?? []).map(({ name }) => sysctlName(name));
   const bad = names.find((name) => !safeSysctls.has(name));
   if (bad === undefined) return undefined;
@@ -83,7 +83,7 @@ export function admitPod(
   pod: Pod,
   others: readonly Pod[],
   allocatable: Readonly<Record<string, string>>,
-): PodVerdict | undefined {
+): PodFailure | undefined {
   if (pod.spec?.os?.name === 'windows') {
     const message = "Pod was rejected: Failed to admit pod as the OS field doesn't match node OS";
     return { reason: 'PodOSNotSupported', message };
@@ -123,7 +123,7 @@ export function admitResize(
   pod: Pod,
   others: readonly Pod[],
   allocatable: Readonly<Record<string, string>>,
-): PodVerdict | undefined {
+): PodFailure | undefined {
   const alone = admitPod(pod, [], allocatable);
   const refused = alone ?? admitPod(pod, others, allocatable);
   if (refused === undefined) return undefined;

@@ -1,10 +1,13 @@
 // What a container is started from, as a table of cases.
 import { describe, expect, test } from 'vitest';
 import type { Container } from '../../../core/api/generated/types.ts';
-import { chooseRoot, type RootFacts } from './choose-root.ts';
+import { chooseRootFileSystem, type RootChoiceInput } from './choose-root.ts';
 import { imageUser } from './image-user.ts';
 
-const facts = (container: Partial<Container>, more: Partial<RootFacts> = {}): RootFacts => ({
+const facts = (
+  container: Partial<Container>,
+  more: Partial<RootChoiceInput> = {},
+): RootChoiceInput => ({
   container: { name: 'main', image: 'postgres:17', imagePullPolicy: 'IfNotPresent', ...container },
   noImages: undefined,
   isPresent: false,
@@ -17,17 +20,17 @@ const command = ['node', '-e', ''];
 describe('chooseRoot()', () => {
   test("image: host always uses the machine's root file system", () => {
     const host = facts({ image: 'host', imagePullPolicy: 'Always' }, { isPresent: true });
-    expect(chooseRoot(host)).toEqual({ from: 'machine', because: undefined });
+    expect(chooseRootFileSystem(host)).toEqual({ from: 'machine', because: undefined });
   });
 
   test('imagePullPolicy decides between the local image and the registry', () => {
     const from = (policy: string, isPresent: boolean) =>
-      chooseRoot(facts({ imagePullPolicy: policy as 'Always' }, { isPresent })).from;
+      chooseRootFileSystem(facts({ imagePullPolicy: policy as 'Always' }, { isPresent })).from;
     expect(from('IfNotPresent', false)).toBe('registry');
     expect(from('IfNotPresent', true)).toBe('image');
     expect(from('Always', true)).toBe('registry');
     expect(from('Never', true)).toBe('image');
-    expect(chooseRoot(facts({ imagePullPolicy: 'Never' }))).toEqual({
+    expect(chooseRootFileSystem(facts({ imagePullPolicy: 'Never' }))).toEqual({
       from: 'nowhere',
       reason: 'ErrImageNeverPull',
     });
@@ -41,24 +44,27 @@ describe('chooseRoot()', () => {
   ] as const)(
     'for a container with a command whose pull result is %s, the root is: %s',
     ([pull, from]) => {
-      expect(chooseRoot(facts({ command }, { pull })).from).toBe(from);
+      expect(chooseRootFileSystem(facts({ command }, { pull })).from).toBe(from);
       // Without a command there is no host program to fall back to.
-      expect(chooseRoot(facts({}, { pull })).from).toBe('nowhere');
+      expect(chooseRootFileSystem(facts({}, { pull })).from).toBe('nowhere');
       // A container that has run from an image never falls back.
-      expect(chooseRoot(facts({ command }, { pull, hasRun: true })).from).toBe('nowhere');
+      expect(chooseRootFileSystem(facts({ command }, { pull, hasRun: true })).from).toBe('nowhere');
     },
   );
 
   test('if the registry is unreachable, a local image is used even with imagePullPolicy Always', () => {
     const here = facts({ imagePullPolicy: 'Always' }, { isPresent: true, pull: 'unreachable' });
-    expect(chooseRoot(here)).toEqual({ from: 'image' });
-    expect(chooseRoot({ ...here, pull: 'failing' }).from).toBe('nowhere');
+    expect(chooseRootFileSystem(here)).toEqual({ from: 'image' });
+    expect(chooseRootFileSystem({ ...here, pull: 'failing' }).from).toBe('nowhere');
   });
 
   test("a node without image support uses the machine's root file system", () => {
     const because = 'plain processes';
-    expect(chooseRoot(facts({}, { noImages: because }))).toEqual({ from: 'machine', because });
-    const asked = chooseRoot(facts({}, { noImages: 'asked' }));
+    expect(chooseRootFileSystem(facts({}, { noImages: because }))).toEqual({
+      from: 'machine',
+      because,
+    });
+    const asked = chooseRootFileSystem(facts({}, { noImages: 'asked' }));
     expect(asked).toEqual({ from: 'machine', because: undefined });
   });
 });

@@ -6,7 +6,7 @@ import type { Container } from '../../../core/api/generated/types.ts';
 /** The name that asks for the machine's own files. */
 export const HOST_IMAGE = 'host';
 
-export interface RootFacts {
+export interface RootChoiceInput {
   readonly container: Container;
   /** Why images are unavailable, or `asked` if the user turned them off. Undefined if they work. */
   readonly noImages: 'asked' | (string & {}) | undefined;
@@ -34,7 +34,7 @@ export type RootChoice =
 
 const FAILED: RootChoice = { from: 'nowhere', reason: 'ErrImagePull' };
 
-export function chooseRoot(facts: RootFacts): RootChoice {
+export function chooseRootFileSystem(facts: RootChoiceInput): RootChoice {
   const { container, noImages, isPresent, pull } = facts;
   const { image = '', imagePullPolicy: policy } = container;
   if (image === HOST_IMAGE || noImages === 'asked') return { from: 'machine', because: undefined };
@@ -51,7 +51,7 @@ export function chooseRoot(facts: RootFacts): RootChoice {
 }
 
 function afterFailure(
-  facts: RootFacts,
+  facts: RootChoiceInput,
   pull: 'missing' | 'unreachable' | 'failing' | 'name',
 ): RootChoice {
   if (pull === 'name') return { from: 'nowhere', reason: 'InvalidImageName' };
@@ -64,7 +64,11 @@ function afterFailure(
 
 /** Falls back to host programs, if the container has a `command`. */
 export function fallBackToHost(
-  { container, hasRun, lacksProgram }: Pick<RootFacts, 'container' | 'hasRun' | 'lacksProgram'>,
+  {
+    container,
+    hasRun,
+    lacksProgram,
+  }: Pick<RootChoiceInput, 'container' | 'hasRun' | 'lacksProgram'>,
   because: string,
 ): RootChoice | undefined {
   if ((container.command ?? []).length === 0 || hasRun || lacksProgram) return undefined;

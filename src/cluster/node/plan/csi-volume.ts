@@ -118,7 +118,7 @@ export function appliesFsGroup(volume: CsiVolume, driver: CSIDriver | undefined)
 }
 
 /** The error if the driver does not support the volume's lifecycle mode. */
-export function lifecycleRefusal(
+export function unsupportedLifecycleMessage(
   { lifecycle, driver: name }: CsiVolume,
   driver: CSIDriver | undefined,
 ): string | undefined {

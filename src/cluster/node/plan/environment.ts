@@ -12,7 +12,7 @@ import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { envFileValue } from './env-file.ts';
 import { expandVariables } from './expand-variables.ts';
 import { fieldValue, resourceValue } from './field-ref.ts';
-import type { PodFacts } from './field-ref.ts';
+import type { DownwardApiValues } from './field-ref.ts';
 
 /** The pod's configuration refers to something that is not there; `message` is for the user. */
 export class ConfigError extends Error {
@@ -30,7 +30,7 @@ export interface EnvironmentSources {
 export interface EnvironmentInput {
   readonly pod: Pod;
   readonly container: Container;
-  readonly facts: PodFacts;
+  readonly facts: DownwardApiValues;
   readonly sources: EnvironmentSources;
   readonly services: ReadonlyMap<string, string>;
 }

@@ -3,7 +3,7 @@ import type { Container, Pod, ResourceFieldSelector } from '../../../core/api/ge
 import { parseQuantity } from '../../../core/api/meta/quantity.ts';
 
 /** Values that the Pod object does not contain, or not yet. */
-export interface PodFacts {
+export interface DownwardApiValues {
   readonly podIP: string;
   readonly hostIP: string;
   /** The node's allocatable resources, which are the default for containers without limits. */
@@ -21,7 +21,11 @@ function formatMap(map: Readonly<Record<string, string>> | undefined): string {
 const SUBSCRIPT = /^metadata\.(labels|annotations)\['(.*)'\]$/;
 
 /** The value of a field path; undefined if there is no such field. */
-export function fieldValue(pod: Pod, fieldPath: string, facts: PodFacts): string | undefined {
+export function fieldValue(
+  pod: Pod,
+  fieldPath: string,
+  facts: DownwardApiValues,
+): string | undefined {
   const subscript = SUBSCRIPT.exec(fieldPath);
   if (subscript !== null) {
     const map = subscript[1] === 'labels' ? pod.metadata.labels : pod.metadata.annotations;
@@ -72,7 +76,7 @@ function divide(value: string, divisor: string): string {
 export function resourceValue(
   container: Container,
   { resource, divisor }: ResourceFieldSelector,
-  facts: PodFacts,
+  facts: DownwardApiValues,
 ): string | undefined {
   const [list, ...rest] = resource.split('.');
   const name = rest.join('.');

@@ -1,18 +1,18 @@
 // Decides whether a pod may run on this node, for how long, and with which resources.
 import type { Pod, PodStatus } from '../../../core/api/generated/types.ts';
 import { parseTime } from '../../../core/base/pure/time.ts';
-import type { PodVerdict } from './pod-snapshot.ts';
-import { allocationOf, withAllocation, type Allocation } from './resize.ts';
+import type { PodFailure } from './pod-snapshot.ts';
+import { allocationOf, withAllocation, type ResourceAllocation } from './resize.ts';
 
 export interface PodAdmission {
   /** True once admission has run, whatever its result. */
   readonly admitted: boolean;
   /** Why the node has failed the whole pod, if it has. */
-  readonly verdict: PodVerdict | undefined;
+  readonly verdict: PodFailure | undefined;
   /** Resources by container. */
-  readonly allocation: Allocation;
+  readonly allocation: ResourceAllocation;
   /** Why a requested resize has not been granted. */
-  readonly resizePending: PodVerdict | undefined;
+  readonly resizePending: PodFailure | undefined;
 }
 
 export interface PodAdmissionInput {
@@ -29,9 +29,9 @@ export interface PodAdmissionInput {
   /**
    * Checks whether the pod fits beside the node's other pods. Returns the reason if it does not.
    */
-  readonly admit: (pod: Pod) => PodVerdict | undefined;
+  readonly admit: (pod: Pod) => PodFailure | undefined;
   /** Checks whether the pod's new resources fit. Returns the reason if they do not. */
-  readonly admitResize: (pod: Pod) => PodVerdict | undefined;
+  readonly admitResize: (pod: Pod) => PodFailure | undefined;
 }
 
 /** An event about the pod. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
-import { hiddenClaims } from './hidden-claims.ts';
+import { hiddenClaimWarnings } from './hidden-claims.ts';
 
 const container = {
   name: 'db',
@@ -21,12 +21,12 @@ const pod: Pod = {
 };
 
 test('a VOLUME below the mount of a PVC is reported', () => {
-  expect(hiddenClaims(pod, container, ['/var/lib/db/data'])).toEqual([
+  expect(hiddenClaimWarnings(pod, container, ['/var/lib/db/data'])).toEqual([
     expect.stringMatching(/VOLUME \/var\/lib\/db\/data, which hides .* PVC data-db-0/),
   ]);
 });
 
 test.for(['/var/lib/db', '/var/lib', '/var/lib/db2', '/var/lib/db/tmp/x'])(
   'VOLUME %s hides no part of the PVC',
-  (path) => expect(hiddenClaims(pod, container, [path])).toEqual([]),
+  (path) => expect(hiddenClaimWarnings(pod, container, [path])).toEqual([]),
 );

@@ -5,7 +5,7 @@ import type { Container, Pod } from '../../../core/api/generated/types.ts';
 const partsOf = (path: string) => path.split('/').filter((part) => part !== '' && part !== '.');
 
 /** The message of a warning for each VOLUME that is below the mount of a PVC. */
-export function hiddenClaims(
+export function hiddenClaimWarnings(
   pod: Pod,
   container: Container,
   declared: readonly string[],

@@ -12,8 +12,8 @@ import {
   missingBytes,
   type FreeSpace,
 } from './node-pressure.ts';
-import type { PodVerdict } from './pod-snapshot.ts';
-import { evicted } from './storage-limits.ts';
+import type { PodFailure } from './pod-snapshot.ts';
+import { evictionFailure } from './storage-limits.ts';
 
 export type ScarceResource = 'memory' | 'ephemeral-storage';
 
@@ -42,7 +42,7 @@ export function planEviction<T>(
   resource: ScarceResource,
   room: FreeSpace,
   uses: readonly PodResourceUsage<T>[],
-): { readonly owner: T; readonly verdict: PodVerdict } | undefined {
+): { readonly owner: T; readonly verdict: PodFailure } | undefined {
   if (!isUnderPressure(room)) return undefined;
   const [first] = uses
     .map((use) => candidate(resource, use))
@@ -52,7 +52,7 @@ export function planEviction<T>(
   if (!first) return undefined;
   const sizes = `Threshold quantity: ${text(pressureThresholdBytes(room))}, available: ${text(room.freeBytes)}. `;
   const message = `The node was low on resource: ${resource}. ${sizes}${excesses(resource, first.use)}`;
-  return { owner: first.use.owner, verdict: evicted(message) };
+  return { owner: first.use.owner, verdict: evictionFailure(message) };
 }
 
 function candidate<T>(resource: ScarceResource, use: PodResourceUsage<T>): Candidate<T> {

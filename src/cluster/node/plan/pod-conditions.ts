@@ -10,7 +10,7 @@ import { formatTime } from '../../../core/base/pure/time.ts';
 import { hasStarted } from './pod-phase.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { isSidecar } from './pod-snapshot.ts';
-import type { PodVerdict } from './pod-snapshot.ts';
+import type { PodFailure } from './pod-snapshot.ts';
 import { containersThatRestartAll } from './restart-rules.ts';
 
 export interface ConditionsInput {
@@ -23,7 +23,7 @@ export interface ConditionsInput {
   readonly previous: PodStatus;
   readonly generation: number | undefined;
   /** Why a resize has to wait. */
-  readonly resizePending: PodVerdict | undefined;
+  readonly resizePending: PodFailure | undefined;
   /** A running container does not have its new resources yet. */
   readonly resizing: boolean;
   /** Containers are being stopped because one has exited with a code that restarts them all. */

@@ -66,7 +66,7 @@ export interface VolumesView {
 }
 
 /** Why the node fails a whole pod: it was not admitted, exceeded its deadline, or was evicted. */
-export interface PodVerdict {
+export interface PodFailure {
   readonly reason: string;
   readonly message: string;
   /** Overrides the pod's own grace period. */
@@ -77,7 +77,7 @@ export interface PodSnapshot {
   /** The pod, with the resources that the node has granted it. */
   readonly pod: Pod;
   /** Why a requested resize has not been granted. */
-  readonly resizePending?: PodVerdict | undefined;
+  readonly resizePending?: PodFailure | undefined;
   /** All sandboxes of the pod, newest first. */
   readonly sandboxes: readonly SandboxView[];
   /** All containers of the pod that the runtime still knows, of all attempts. */
@@ -98,7 +98,7 @@ export interface PodSnapshot {
   readonly images?: ReadonlyMap<string, ImageState>;
   /** The state of the pod's volumes. Absent if it has none. */
   readonly volumes?: VolumesView | undefined;
-  readonly verdict: PodVerdict | undefined;
+  readonly verdict: PodFailure | undefined;
   /** True once the object was deleted from the API, so that there is no grace period. */
   readonly gone: boolean;
   /** Wall-clock time. */

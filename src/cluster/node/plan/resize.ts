@@ -5,7 +5,7 @@ import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { ContainerView } from './pod-snapshot.ts';
 
 /** Resources by container name. */
-export type Allocation = ReadonlyMap<string, ResourceRequirements>;
+export type ResourceAllocation = ReadonlyMap<string, ResourceRequirements>;
 
 /** The resources whose running values differ from the spec. */
 function changedResources({ resources }: Container, running: ContainerView): string[] {
@@ -29,13 +29,13 @@ export function resizeOf(
 }
 
 /** The resources in the pod's current spec. */
-export function allocationOf({ spec }: Pod): Allocation {
+export function allocationOf({ spec }: Pod): ResourceAllocation {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   return new Map(containers.map(({ name, resources }) => [name, resources ?? {}]));
 }
 
 /** Recovers the allocation from the pod's status after a kubelet restart. */
-export function allocationFromStatus(pod: Pod): Allocation {
+export function allocationFromStatus(pod: Pod): ResourceAllocation {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const shown = [...initContainerStatuses, ...containerStatuses].flatMap(({ name, resources }) =>
     resources === undefined ? [] : [[name, resources] as const],
@@ -47,7 +47,7 @@ export function allocationFromStatus(pod: Pod): Allocation {
  * The pod with the allocated resources in its spec. Returns the same object if they equal the
  * requested ones.
  */
-export function withAllocation(pod: Pod, allocation: Allocation): Pod {
+export function withAllocation(pod: Pod, allocation: ResourceAllocation): Pod {
   const { spec } = pod;
   const granted = ({ name }: Container) => allocation.get(name) ?? {};
   const asked = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];

@@ -7,7 +7,7 @@ import {
   parseQuantityToNumber,
   quantityToNumber,
 } from '../../../core/api/meta/quantity.ts';
-import type { PodVerdict } from './pod-snapshot.ts';
+import type { PodFailure } from './pod-snapshot.ts';
 
 /** What a pod has on the disk, in bytes. */
 export interface StorageUse {
@@ -46,13 +46,13 @@ export function hasStorageLimits(pod: Pod): boolean {
 /**
  * The eviction verdict, with upstream's order of checks and messages. Undefined if within limits.
  */
-export function exceededStorage(pod: Pod, use: StorageUse): PodVerdict | undefined {
+export function exceededStorage(pod: Pod, use: StorageUse): PodFailure | undefined {
   const volume = emptyDirLimits(pod).find(
     ({ name, limit }) => (use.emptyDirs.get(name) ?? 0) > parseQuantityToNumber(limit),
   );
   if (volume) {
     const { name, limit } = volume;
-    return evicted(`Usage of EmptyDir volume "${name}" exceeds the limit "${limit}". `);
+    return evictionFailure(`Usage of EmptyDir volume "${name}" exceeds the limit "${limit}". `);
   }
   const limits = containerLimits(pod);
   if (limits.length === 0) return undefined;
@@ -62,22 +62,24 @@ export function exceededStorage(pod: Pod, use: StorageUse): PodVerdict | undefin
   const used = [...use.emptyDirs.values(), ...use.containers.values()];
   if (used.reduce((sum, bytes) => sum + bytes, 0) > quantityToNumber(total)) {
     const what = 'Pod ephemeral local storage usage exceeds the total limit of containers';
-    return evicted(`${what} ${formatQuantity(total)}. `);
+    return evictionFailure(`${what} ${formatQuantity(total)}. `);
   }
   const container = limits.find(
     ({ name, limit }) => (use.containers.get(name) ?? 0) > parseQuantityToNumber(limit),
   );
   if (!container) return undefined;
   const { name, limit } = container;
-  return evicted(`Container ${name} exceeded its local ephemeral storage limit "${limit}". `);
+  return evictionFailure(
+    `Container ${name} exceeded its local ephemeral storage limit "${limit}". `,
+  );
 }
 
 export const EVICTED = 'Evicted';
 
 /** A short grace period keeps the pod from writing more. */
-export function evicted(message = ''): PodVerdict {
+export function evictionFailure(message = ''): PodFailure {
   return { reason: EVICTED, message, graceSeconds: 1 };
 }
 
 /** The verdict of a pod whose eviction began before a kubelet restart. */
-export const evictionOf = ({ message }: PodStatus): PodVerdict => evicted(message);
+export const evictionOf = ({ message }: PodStatus): PodFailure => evictionFailure(message);

@@ -1,15 +1,15 @@
 // One call of grpc.health.v1.Health/Check.
 import { connect } from 'node:net';
-import { integer, message, text } from '../grpc/message-codec.ts';
+import { protoIntegerField, message, protoStringField } from '../grpc/message-codec.ts';
 import { callUnary, GRPC, GrpcError } from '../grpc/unary-call.ts';
-import { sourceAddressOption, type RequestTools } from './http-request.ts';
-import { failed, SUCCEEDED } from './probe-outcome.ts';
+import { sourceAddressOption, type HttpRequestOptions } from './http-request.ts';
+import { failedProbe, SUCCEEDED } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
 
 const CHECK = {
   path: '/grpc.health.v1.Health/Check',
-  request: message({ service: text(1) }),
-  reply: message({ status: integer(1) }),
+  request: message({ service: protoStringField(1) }),
+  reply: message({ status: protoIntegerField(1) }),
 };
 const SERVING = 1;
 const STATUS_NAMES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
@@ -17,7 +17,7 @@ const STATUS_NAMES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 /** Checks the health of `service` at `host`:`port`. Never throws. */
 export async function grpcHealth(
   { host, port, service }: { host: string; port: number; service: string },
-  { clock, timeoutMs, localAddress }: RequestTools,
+  { clock, timeoutMs, localAddress }: HttpRequestOptions,
 ): Promise<ProbeOutcome> {
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   try {
@@ -33,14 +33,14 @@ export async function grpcHealth(
     );
     if (status === SERVING) return SUCCEEDED;
     const name = STATUS_NAMES[status] ?? String(status);
-    return failed(`service unhealthy (responded with "${name}")`);
+    return failedProbe(`service unhealthy (responded with "${name}")`);
   } catch (error) {
     const code = error instanceof GrpcError ? error.code : GRPC.UNKNOWN;
     if (code === GRPC.DEADLINE_EXCEEDED) {
       const limit = `within ${timeoutMs / 1000}s`;
-      return failed(`timeout: failed to connect service "${address}" ${limit}`);
+      return failedProbe(`timeout: failed to connect service "${address}" ${limit}`);
     }
-    if (code !== GRPC.UNAVAILABLE) return failed('error: health rpc probe failed');
-    return failed(`error: failed to connect service at "${address}"`);
+    if (code !== GRPC.UNAVAILABLE) return failedProbe('error: health rpc probe failed');
+    return failedProbe(`error: failed to connect service at "${address}"`);
   }
 }

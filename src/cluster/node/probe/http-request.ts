@@ -17,7 +17,7 @@ export interface HttpReply {
   readonly leavesHost: boolean;
 }
 
-export interface RequestTools {
+export interface HttpRequestOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** The source address; any if undefined. */
@@ -71,7 +71,7 @@ export function sourceAddressOption(localAddress: string | undefined): { localAd
 }
 
 async function open(
-  target: HttpTarget & Pick<RequestTools, 'localAddress'>,
+  target: HttpTarget & Pick<HttpRequestOptions, 'localAddress'>,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   const secure = target.url.startsWith('https:');
@@ -96,7 +96,7 @@ function redirectOf(message: IncomingMessage, url: string): URL | undefined {
 /** Throws the connection's error, or Error `timeout` after `timeoutMs`. */
 export async function httpGet(
   target: HttpTarget,
-  { clock, timeoutMs, localAddress }: RequestTools,
+  { clock, timeoutMs, localAddress }: HttpRequestOptions,
 ): Promise<HttpReply> {
   const abort = new AbortController();
   const timer = clock.schedule(timeoutMs, () => abort.abort(new Error('timeout')));

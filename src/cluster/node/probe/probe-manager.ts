@@ -8,7 +8,7 @@ import type { PodEvents } from '../pod-events.ts';
 import { ProbeWorker } from './probe-worker.ts';
 import type { ProbeKind } from './probe-worker.ts';
 import { runProbe } from './run-probe.ts';
-import type { ProbeTools } from './run-probe.ts';
+import type { ProbeDependencies } from './run-probe.ts';
 
 export interface ProbeManager {
   /**
@@ -29,7 +29,7 @@ export interface ProbeManager {
   remove(podUid: string): void;
 }
 
-export interface ProbeManagerOptions extends ProbeTools {
+export interface ProbeManagerOptions extends ProbeDependencies {
   readonly events: PodEvents;
   /** A result has changed, so the pod needs a sync. */
   onResult(podUid: string): void;

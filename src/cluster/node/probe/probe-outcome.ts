@@ -9,7 +9,7 @@ export interface ProbeOutcome {
 /** Longer outputs are cut, as a kubelet does. */
 export const OUTPUT_BYTES_MAX = 10 * 1024;
 
-export function failed(output: string): ProbeOutcome {
+export function failedProbe(output: string): ProbeOutcome {
   return { success: false, output };
 }
 

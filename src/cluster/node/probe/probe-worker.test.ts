@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { SUCCEEDED, failed } from './probe-outcome.ts';
+import { SUCCEEDED, failedProbe } from './probe-outcome.ts';
 import { ProbeWorker } from './probe-worker.ts';
 import type { ProbeKind } from './probe-worker.ts';
 
@@ -33,7 +33,7 @@ async function runWorker(
       run: async () => {
         const success = answers[Math.min(count++, answers.length - 1)] ?? true;
         note(success ? 'ok' : 'bad');
-        return success ? SUCCEEDED : failed('why');
+        return success ? SUCCEEDED : failedProbe('why');
       },
       onFailure: () => {},
       onWarning: () => {},

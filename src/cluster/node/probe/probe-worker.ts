@@ -4,7 +4,7 @@
 import type { Probe } from '../../../core/api/generated/types.ts';
 import { steadyMs, type Clock, type Timer } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
-import { failed } from './probe-outcome.ts';
+import { failedProbe } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
 
 export type ProbeKind = 'startup' | 'liveness' | 'readiness';
@@ -76,7 +76,7 @@ export class ProbeWorker {
     const { clock, probe, run } = this.#options;
     const periodMs = (probe.periodSeconds ?? 10) * 1000;
     if (!extra) this.#dueMs = steadyMs(clock) + periodMs;
-    const outcome = await run().catch((error: unknown) => failed(errorMessage(error)));
+    const outcome = await run().catch((error: unknown) => failedProbe(errorMessage(error)));
     if (this.#stopped) return;
     if (!extra || outcome.success) this.#record(outcome);
     if (!this.#onHold()) this.#schedule();

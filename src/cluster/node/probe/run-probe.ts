@@ -7,7 +7,7 @@ import type { ContainerRuntime } from '../runtime/runtime.ts';
 import { grpcHealth } from './grpc-health.ts';
 import { sourceAddressOption, httpGet, httpTarget } from './http-request.ts';
 import type { HttpTarget } from './http-request.ts';
-import { OUTPUT_BYTES_MAX, SUCCEEDED, failed } from './probe-outcome.ts';
+import { OUTPUT_BYTES_MAX, SUCCEEDED, failedProbe } from './probe-outcome.ts';
 import type { ProbeOutcome } from './probe-outcome.ts';
 
 export interface ProbeTarget {
@@ -16,7 +16,7 @@ export interface ProbeTarget {
   readonly podIP: string;
 }
 
-export interface ProbeTools {
+export interface ProbeDependencies {
   readonly runtime: Pick<ContainerRuntime, 'execSync'>;
   readonly clock: Clock;
   /** `kube-probe/1.36`. */
@@ -46,22 +46,22 @@ function dialError(error: unknown, address: string): string {
 }
 
 async function execProbe(
-  { runtime }: ProbeTools,
+  { runtime }: ProbeDependencies,
   { containerId }: ProbeTarget,
   { command, timeoutMs }: { command: readonly string[]; timeoutMs: number },
 ): Promise<ProbeOutcome> {
   const result = await runtime.execSync(containerId, command, timeoutMs);
   if (result.timedOut) {
     const seconds = timeoutMs / 1000;
-    return failed(`command timed out: "${command.join(' ')}" timed out after ${seconds}s`);
+    return failedProbe(`command timed out: "${command.join(' ')}" timed out after ${seconds}s`);
   }
   if (result.exitCode === 0) return SUCCEEDED;
   const output = Buffer.concat([result.stdout, result.stderr]);
-  return failed(output.subarray(0, OUTPUT_BYTES_MAX).toString());
+  return failedProbe(output.subarray(0, OUTPUT_BYTES_MAX).toString());
 }
 
 async function httpProbe(
-  { clock, agentAddress }: ProbeTools,
+  { clock, agentAddress }: ProbeDependencies,
   target: HttpTarget,
   timeoutMs: number,
 ): Promise<ProbeOutcome> {
@@ -75,18 +75,18 @@ async function httpProbe(
       return { success: true, output: `Probe terminated redirects, Response body: ${body}` };
     }
     if (statusCode >= 200 && statusCode < 400) return SUCCEEDED;
-    return failed(`HTTP probe failed with statuscode: ${statusCode}`);
+    return failedProbe(`HTTP probe failed with statuscode: ${statusCode}`);
   } catch (error) {
     const why =
       errorMessage(error) === 'timeout'
         ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
         : dialError(error, new URL(target.url).host);
-    return failed(`Get "${target.url}": ${why}`);
+    return failedProbe(`Get "${target.url}": ${why}`);
   }
 }
 
 function tcpProbe(
-  { clock, agentAddress }: ProbeTools,
+  { clock, agentAddress }: ProbeDependencies,
   { host, port, timeoutMs }: { host: string; port: number; timeoutMs: number },
 ): Promise<ProbeOutcome> {
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
@@ -98,16 +98,16 @@ function tcpProbe(
       resolve(outcome);
     };
     const timer = clock.schedule(timeoutMs, () =>
-      finish(failed(`dial tcp ${address}: i/o timeout`)),
+      finish(failedProbe(`dial tcp ${address}: i/o timeout`)),
     );
     socket.on('connect', () => finish(SUCCEEDED));
-    socket.on('error', (error) => finish(failed(dialError(error, address))));
+    socket.on('error', (error) => finish(failedProbe(dialError(error, address))));
   });
 }
 
 /** Runs the probe once. Throws if it can't be run at all (the container is gone, no such port). */
 export async function runProbe(
-  tools: ProbeTools,
+  tools: ProbeDependencies,
   target: ProbeTarget,
   probe: Probe,
 ): Promise<ProbeOutcome> {

@@ -31,7 +31,7 @@ export interface CommandRunner {
 }
 
 /** The descriptor that a started program closes when it is ready or fails. */
-export const READY = 4;
+export const READY_DESCRIPTOR = 4;
 
 /** Copies of tools that AppArmor allows to create namespaces. */
 export const ALLOWED_TOOLS = '/usr/local/libexec/ordinal';
@@ -78,7 +78,7 @@ export function commandRunner(prefix: readonly string[] = []): CommandRunner {
     },
     async start(argv) {
       const child = runner.spawn(argv, ['ignore', 'ignore', 'ignore', 'ignore', 'pipe']);
-      const channel = child.stdio[READY] as Duplex;
+      const channel = child.stdio[READY_DESCRIPTOR] as Duplex;
       await new Promise((resolve, reject) => {
         child.once('error', reject);
         channel.once('close', resolve);

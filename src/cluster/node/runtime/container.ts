@@ -9,17 +9,22 @@ import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { ContainerLog, type OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
 import {
-  holdProcess,
+  openProcessHandle,
   isAlive,
   readIdentity,
   sendSignal,
-  type HeldProcess,
+  type ProcessHandle,
   type ProcessIdentity,
 } from './process-identity.ts';
-import { recordOutcome, type ContainerRecord, type Outcome, type PodRecord } from './records.ts';
+import {
+  recordOutcome,
+  type ContainerRecord,
+  type ContainerOutcome,
+  type PodRecord,
+} from './records.ts';
 import type { ContainerLimits, ContainerStatus } from './runtime.ts';
 import type { RuntimeDriver } from './runtime-driver.ts';
-import { forgetLaunch, launchShim, releaseInput, setupFailure } from './shim.ts';
+import { cancelPreparedLaunch, launchShim, unblockStdinRelay, setupFailure } from './shim.ts';
 import { stopSignalNumber } from './stop-signal.ts';
 import type { Ticker } from './ticker.ts';
 
@@ -69,7 +74,7 @@ export class Container {
   #attached = false;
   #watcher: FSWatcher | undefined;
   #timer: Timer | undefined;
-  #shim: HeldProcess | undefined;
+  #shim: ProcessHandle | undefined;
   #looks = 0;
   #resolveEnded: (exitCode: number) => void = () => {};
 
@@ -110,7 +115,7 @@ export class Container {
       return;
     }
     // If the kubelet died mid-launch, prevent the container from starting late.
-    if (!readIdentity(join(this.dir, 'shim'))) forgetLaunch(this.dir);
+    if (!readIdentity(join(this.dir, 'shim'))) cancelPreparedLaunch(this.dir);
     this.#isAdopted = true;
     this.#follow();
   }
@@ -285,11 +290,11 @@ export class Container {
   }
 
   /** How it ended, or undefined while it runs. */
-  #observe(): Outcome | 'never-run' | undefined {
+  #observe(): ContainerOutcome | 'never-run' | undefined {
     // Checks the shim before the exit file, because the shim writes the exit code just before it
     // exits.
     const shim = readIdentity(join(this.dir, 'shim'));
-    this.#shim ??= shim && holdProcess(shim);
+    this.#shim ??= shim && openProcessHandle(shim);
     const shimAlive = isAlive(shim) || (!shim && this.#mayStillStart());
     const exit = readExit(join(this.dir, 'exit'));
     if (exit) return this.#outcome(exit);
@@ -305,18 +310,24 @@ export class Container {
     return steadyMs(this.#options.clock) - this.#followedSinceMs < SHIM_WAIT_MS_MAX;
   }
 
-  #outcome({ exitCode, finishedAtMs }: { exitCode: number; finishedAtMs: number }): Outcome {
+  #outcome({
+    exitCode,
+    finishedAtMs,
+  }: {
+    exitCode: number;
+    finishedAtMs: number;
+  }): ContainerOutcome {
     const failure = setupFailure(this.dir);
-    if (failure !== undefined) return notStarted(failure, finishedAtMs);
+    if (failure !== undefined) return startErrorOutcome(failure, finishedAtMs);
     const oomKilled = exitCode !== 0 && this.#options.driver.wasOomKilled(this.#record);
     const reason = oomKilled ? 'OOMKilled' : exitCode === 0 ? 'Completed' : 'Error';
     return { exitCode, reason, message: undefined, finishedAtMs };
   }
 
-  #lost(): Outcome | 'never-run' {
+  #lost(): ContainerOutcome | 'never-run' {
     const finishedAtMs = this.#options.clock.now();
     if (!this.#init && this.#isAdopted) return 'never-run';
-    if (!this.#init) return notStarted('it was killed while it was starting', finishedAtMs);
+    if (!this.#init) return startErrorOutcome('it was killed while it was starting', finishedAtMs);
     if (isAlive(this.#init)) this.#options.driver.killContainer(this.#record, this.#init);
     return {
       exitCode: EXIT_CODE_KILLED,
@@ -326,10 +337,10 @@ export class Container {
     };
   }
 
-  async #end(outcome: Outcome): Promise<void> {
+  async #end(outcome: ContainerOutcome): Promise<void> {
     this.#phase = 'ending';
     this.#options.driver.sweepContainer(this.#record);
-    releaseInput(this.dir);
+    unblockStdinRelay(this.dir);
     await this.log.finish();
     this.#stopLooking();
     this.#record = { ...this.#record, outcome };
@@ -346,7 +357,7 @@ export class Container {
    * Writes the outcome, and retries after an error such as a full disk. Callers that wait for the
    * exit are notified regardless.
    */
-  #saveOutcome(outcome: Outcome): void {
+  #saveOutcome(outcome: ContainerOutcome): void {
     try {
       recordOutcome(this.dir, outcome);
     } catch (error) {
@@ -365,7 +376,7 @@ export class Container {
 }
 
 /** The outcome of a container that never ran. */
-export function notStarted(message: string, finishedAtMs: number): Outcome {
+export function startErrorOutcome(message: string, finishedAtMs: number): ContainerOutcome {
   return { exitCode: EXIT_CODE_NOT_STARTED, reason: 'StartError', message, finishedAtMs };
 }
 

@@ -1,7 +1,7 @@
 // The system calls for an exec. As with the shim, a process outside the container makes them,
 // relays the streams that Node.js cannot pass directly, and exits with the program's exit code.
 import { writeFileSync } from 'node:fs';
-import { CallList, type Word } from './calls/call-list.ts';
+import { SyscallList, type Word } from './calls/call-list.ts';
 import { AT_FDCWD, OPEN, TERMINAL as TERMINAL_CALLS } from './calls/linux-calls.ts';
 import {
   close,
@@ -36,14 +36,14 @@ const CLIENT_OUTPUT = 102;
 
 /** Writes the list of system calls to `file`. The first call in the list deletes the file. */
 export function writeExecCalls(file: string, options: ExecCallsOptions): void {
-  const list = new CallList({ errors: STDERR });
+  const list = new SyscallList({ errors: STDERR });
   list.call('unlinkat', [AT_FDCWD, list.text(file), 0], { onError: 'continue' });
   if (options.tty) runWithTerminal(list, options);
   else runWithStreams(list, options);
   writeFileSync(file, list.toBuffer(), { mode: 0o600 });
 }
 
-function runWithStreams(list: CallList, { plan, stdin, uid }: ExecCallsOptions): void {
+function runWithStreams(list: SyscallList, { plan, stdin, uid }: ExecCallsOptions): void {
   const input = stdin ? relayInput(list, plan.inputOwner ?? uid) : undefined;
   plan.enter(list);
   const program = runProgram(list, plan, {
@@ -58,7 +58,7 @@ function runWithStreams(list: CallList, { plan, stdin, uid }: ExecCallsOptions):
  * Node.js gives a child a socket, which cannot be opened as /dev/stdin, so input is relayed through
  * a pipe. Nothing waits for the relay, so a program may exit before its input ends.
  */
-function relayInput(list: CallList, uid: number): Word {
+function relayInput(list: SyscallList, uid: number): Word {
   const { reader, writer } = pipe(list);
   list.call('fchown', [reader, uid, -1], { onError: 'continue' });
   fork(list, () => {
@@ -70,7 +70,7 @@ function relayInput(list: CallList, uid: number): Word {
   return reader;
 }
 
-function runWithTerminal(list: CallList, { plan, stdin, uid }: ExecCallsOptions): void {
+function runWithTerminal(list: SyscallList, { plan, stdin, uid }: ExecCallsOptions): void {
   list.call('dup3', [STDIN, CLIENT_INPUT, 0]);
   list.call('dup3', [STDOUT, CLIENT_OUTPUT, 0]);
   plan.enter(list);
@@ -98,7 +98,7 @@ function runWithTerminal(list: CallList, { plan, stdin, uid }: ExecCallsOptions)
  * Waits for the program and for the `output` relay, then exits with the program's exit code. The
  * relay ends with the program, because the end of a session hangs up its terminal.
  */
-function exitWith(list: CallList, program: Word, output?: Word): void {
+function exitWith(list: SyscallList, program: Word, output?: Word): void {
   const status = list.word();
   list.call('wait4', [program, status.word, 0, 0], { onError: 'continue' });
   if (output) list.call('wait4', [output, 0, 0, 0], { onError: 'continue' });
@@ -110,7 +110,7 @@ export function writeResizeCalls(
   file: string,
   { terminal, size }: { terminal: string; size: TerminalSize },
 ): void {
-  const list = new CallList({ errors: STDERR });
+  const list = new SyscallList({ errors: STDERR });
   list.call('unlinkat', [AT_FDCWD, list.text(file), 0], { onError: 'continue' });
   const descriptor = open(list, terminal, OPEN.RDWR | OPEN.NOCTTY);
   const numbers = Buffer.alloc(8);

@@ -11,11 +11,11 @@ import type { ContainerMount } from './runtime.ts';
 /** Resolves a path in the installed package. This works only when running from the bundle. */
 const inPackage = (path: string) => join(fileURLToPath(new URL('..', import.meta.url)), path);
 
-export const ownCommand = () => [process.execPath, inPackage('bin/ordinal.js')];
+export const ordinalArgv = () => [process.execPath, inPackage('bin/ordinal.js')];
 
 /** Mounts for Ordinal's own files, if the container runs Ordinal. */
 export function ownProgramMounts({ command, volumeMounts = [] }: Container): ContainerMount[] {
-  if (command?.[0] !== process.execPath || command[1] !== ownCommand()[1]) return [];
+  if (command?.[0] !== process.execPath || command[1] !== ordinalArgv()[1]) return [];
   const undici = dirname(createRequire(import.meta.url).resolve('undici'));
   const paths = [process.execPath, ...['bin', 'dist', 'package.json'].map(inPackage), undici];
   // Skips paths that are already mounted, because pods of earlier releases have hostPath volumes

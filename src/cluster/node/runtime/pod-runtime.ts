@@ -10,7 +10,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { containerDetails } from './container-details.ts';
-import { Container, LIVENESS_CHECK_MS, notStarted } from './container.ts';
+import { Container, LIVENESS_CHECK_MS, startErrorOutcome } from './container.ts';
 import type { OutputListener } from './container-log.ts';
 import { writeRecord } from './disk-record.ts';
 import { searchPath } from './environment.ts';
@@ -217,7 +217,7 @@ export class PodRuntime implements ContainerRuntime {
     const id = this.#newId();
     const dir = containerDirectory(this.#options.stateDir, id);
     const createdAtMs = this.#options.clock.now();
-    const outcome = notStarted(message, createdAtMs);
+    const outcome = startErrorOutcome(message, createdAtMs);
     const record: ContainerRecord = { id, sandboxId, config, createdAtMs, cgroups: [], outcome };
     mkdirSync(dir, { mode: 0o711 });
     writeRecord(join(dir, 'container.json'), record);

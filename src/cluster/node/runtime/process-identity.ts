@@ -45,7 +45,7 @@ export function isAlive(identity: ProcessIdentity | undefined): boolean {
   return stat?.startTicks === identity.startTicks && stat.state !== 'Z';
 }
 
-export interface HeldProcess {
+export interface ProcessHandle {
   isAlive(): boolean;
   release(): void;
 }
@@ -58,7 +58,7 @@ const size = Buffer.alloc(1);
 const ZERO = 0x30;
 
 /** A handle that checks liveness with one system call. Undefined if the process is not running. */
-export function holdProcess(identity: ProcessIdentity): HeldProcess | undefined {
+export function openProcessHandle(identity: ProcessIdentity): ProcessHandle | undefined {
   let fd: number;
   try {
     fd = openSync(`/proc/${identity.pid}/statm`, 'r');
@@ -86,10 +86,10 @@ export function holdProcess(identity: ProcessIdentity): HeldProcess | undefined 
 export function ownIdentity(): ProcessIdentity {
   const identity = parseIdentity(`${bootId()} ${readTextOrEmpty('/proc/self/stat')}`);
   if (identity) return identity;
-  throw needsLinux();
+  throw needsLinuxError();
 }
 
-export function needsLinux(): OrdinalError {
+export function needsLinuxError(): OrdinalError {
   return new OrdinalError('ORD_NEEDS_LINUX', 'pods and their images need Linux', {
     action: 'start a cluster in a container engine first: ordinal up --detach',
   });

@@ -1,7 +1,7 @@
 // Describes how a program is started in a pod, as system calls. The calls of the parent process,
 // which waits outside the container, come first, followed by the calls of the program's own
 // process.
-import type { Argument, CallList, Word } from './calls/call-list.ts';
+import type { Argument, SyscallList, Word } from './calls/call-list.ts';
 import { CLONE, CLOSE_RANGE_CLOEXEC, F_SETFD, FD_CLOEXEC, OPEN } from './calls/linux-calls.ts';
 import { close, fork, open } from './calls/processes.ts';
 
@@ -16,7 +16,7 @@ export interface Program {
 
 export interface ProcessPlan {
   /** Runs before the fork: joins the namespaces to share. */
-  readonly enter: (list: CallList) => void;
+  readonly enter: (list: SyscallList) => void;
   /** clone(2) flags for new namespaces. */
   readonly newNamespaces: number;
   /**
@@ -26,9 +26,9 @@ export interface ProcessPlan {
   /**
    * Runs in the program's own process, and sets up the file system, cgroups and working directory.
    */
-  readonly setUp: (list: CallList) => void;
+  readonly setUp: (list: SyscallList) => void;
   /** Runs last: sets the user, capabilities and limits. */
-  readonly become: (list: CallList) => void;
+  readonly become: (list: SyscallList) => void;
   readonly program: Program;
   /** The host UID that may open stdin by path. Defaults to the UID in the container. */
   readonly inputOwner?: number;
@@ -50,7 +50,7 @@ const DESCRIPTORS_END = 0xffff_ffff;
  * then parent and child share a descriptor table, so files that the child opens are open in the
  * parent too.
  */
-export function runProgram(list: CallList, plan: ProcessPlan, steps: ProgramSteps): Word {
+export function runProgram(list: SyscallList, plan: ProcessPlan, steps: ProgramSteps): Word {
   const { setUp, become, newNamespaces, pidNamespace, program } = plan;
   const work = () => {
     steps.before?.();
@@ -78,7 +78,7 @@ export function runProgram(list: CallList, plan: ProcessPlan, steps: ProgramStep
  * shares our memory, which is how we learn the PID.
  */
 function forkInto(
-  list: CallList,
+  list: SyscallList,
   { pidNamespace, flags, work }: { pidNamespace: string; flags: number; work: () => void },
 ): Word {
   let program = list.word();
@@ -96,7 +96,7 @@ function forkInto(
 }
 
 /** `path` is a file of /proc/PID/ns, or one that a namespace is mounted on. */
-export function joinNamespace(list: CallList, path: string): void {
+export function joinNamespace(list: SyscallList, path: string): void {
   const namespace = open(list, path, OPEN.RDONLY);
   list.call('setns', [namespace, 0], { failure: `cannot join ${path}` });
   close(list, namespace);

@@ -21,7 +21,7 @@ export interface PodRecord {
 }
 
 /** How a container ended. */
-export interface Outcome {
+export interface ContainerOutcome {
   readonly exitCode: number;
   readonly reason: string;
   readonly message: string | undefined;
@@ -36,7 +36,7 @@ export interface ContainerRecord {
   /** The cgroups that were created for the container, and are deleted with it. */
   readonly cgroups: readonly string[];
   /** Written when its end has been noticed. */
-  readonly outcome: Outcome | undefined;
+  readonly outcome: ContainerOutcome | undefined;
   /** Its processes are stopped with SIGSTOP. */
   readonly frozen?: boolean;
 }
@@ -58,10 +58,10 @@ export function recordStop(dir: string): void {
 export function readContainerRecord(dir: string): ContainerRecord | undefined {
   const container = readRecord<ContainerRecord>(join(dir, 'container.json'));
   if (!container || container.outcome) return container;
-  return { ...container, outcome: readRecord<Outcome>(join(dir, 'outcome.json')) };
+  return { ...container, outcome: readRecord<ContainerOutcome>(join(dir, 'outcome.json')) };
 }
 
-export function recordOutcome(dir: string, outcome: Outcome): void {
+export function recordOutcome(dir: string, outcome: ContainerOutcome): void {
   writeRecord(join(dir, 'outcome.json'), outcome);
 }
 

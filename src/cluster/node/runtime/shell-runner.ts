@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellQuote } from '../../../core/base/pure/shell-words.ts';
-import { READY, type CommandResult, type CommandRunner } from './command-runner.ts';
+import { READY_DESCRIPTOR, type CommandResult, type CommandRunner } from './command-runner.ts';
 
 interface Running {
   readonly resolve: (exitCode: number) => void;
@@ -69,7 +69,7 @@ class Shell {
   /** The program is a child of the shell. A reader in the pipeline reports when it is ready. */
   async start(argv: readonly string[]): Promise<() => void> {
     const id = this.#newId();
-    const program = `${words(argv)} </dev/null ${READY}>&1 >/dev/null 2>&1`;
+    const program = `${words(argv)} </dev/null ${READY_DESCRIPTOR}>&1 >/dev/null 2>&1`;
     await this.#do(id, `${program} | { read -r _; echo "${id} 0"; }`);
     return () => this.#forget(id);
   }

@@ -13,7 +13,7 @@ import { closeSync, constants, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
-import { CallList, type Word } from './calls/call-list.ts';
+import { SyscallList, type Word } from './calls/call-list.ts';
 import { AT_FDCWD, OPEN, S_IFIFO, SIGINT, SIGKILL, SIGQUIT } from './calls/linux-calls.ts';
 import {
   close,
@@ -27,7 +27,7 @@ import {
   openTerminal,
   setStandardStreams,
 } from './calls/processes.ts';
-import { READY, TOOL_PATH, type CommandRunner } from './command-runner.ts';
+import { READY_DESCRIPTOR, TOOL_PATH, type CommandRunner } from './command-runner.ts';
 import { bootId } from './process-identity.ts';
 import { runProgram, type ProcessPlan } from './process-plan.ts';
 
@@ -91,7 +91,7 @@ export async function launchShim(options: LaunchOptions): Promise<() => void> {
 }
 
 /** Cancels a launch that a dead kubelet had prepared. */
-export function forgetLaunch(dir: string): void {
+export function cancelPreparedLaunch(dir: string): void {
   // `start.sh` is the shell script that earlier releases used instead.
   for (const name of ['start', 'start.sh']) rmSync(join(dir, name), { force: true });
 }
@@ -104,7 +104,7 @@ export function setupFailure(dir: string): string | undefined {
 }
 
 /** Unblocks a stdin relay that is still waiting for its first client. Safe for any container. */
-export function releaseInput(dir: string): void {
+export function unblockStdinRelay(dir: string): void {
   try {
     closeSync(openSync(join(dir, 'in'), constants.O_RDWR | constants.O_NONBLOCK));
   } catch {
@@ -113,7 +113,7 @@ export function releaseInput(dir: string): void {
 }
 
 function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
-  const list = new CallList({ errors: ERRORS, errorMark: 'failed' });
+  const list = new SyscallList({ errors: ERRORS, errorMark: 'failed' });
   // Starts a new session and resets these signals, because a shell's background job shares its
   // session and ignores them.
   list.call('setsid', [], { onError: 'continue' });
@@ -139,11 +139,11 @@ function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
       list.call('setsid', [], { onError: 'continue' });
       setStandardStreams(list, [input ?? 0, ...outputs]);
     },
-    own: [EXIT, READY, ERRORS, TERMINAL, MOUNTS_DESCRIPTOR],
+    own: [EXIT, READY_DESCRIPTOR, ERRORS, TERMINAL, MOUNTS_DESCRIPTOR],
   });
   const typing = tty ? relayTerminal(list, stdin) : undefined;
   // Closes the first process's descriptors here too, because the two shared a descriptor table.
-  close(list, 0, 1, 2, READY, TERMINAL, ...outputs, ...(input ? [input] : []));
+  close(list, 0, 1, 2, READY_DESCRIPTOR, TERMINAL, ...outputs, ...(input ? [input] : []));
   const code = waitForEnd(list, first, plan.sweep);
   // The input relay would otherwise wait for clients forever.
   if (typing) list.call('kill', [typing, SIGKILL], { onError: 'continue' });
@@ -153,10 +153,10 @@ function shimList({ dir, plan, stdin, tty, uid }: LaunchOptions): Buffer {
 }
 
 /** Creates FIFO `name` with a relay into `file` and returns its write end. */
-function makeOutput(list: CallList, name: string, file: string): Word {
+function makeOutput(list: SyscallList, name: string, file: string): Word {
   const { reader, writer } = openFifo(list, name);
   fork(list, () => {
-    close(list, writer, EXIT, READY);
+    close(list, writer, EXIT, READY_DESCRIPTOR);
     copyBytes(list, reader, openOutput(list, file));
     list.exit(0);
   });
@@ -164,18 +164,18 @@ function makeOutput(list: CallList, name: string, file: string): Word {
   return writer;
 }
 
-const openOutput = (list: CallList, file: string): Word =>
+const openOutput = (list: SyscallList, file: string): Word =>
   open(list, file, OPEN.WRONLY | OPEN.CREAT | OPEN.APPEND);
 
 /** Returns the descriptor for stdin. A terminal gets its input later. */
-function makeInput(list: CallList, stdin: StdinMode, tty: boolean): Word | undefined {
+function makeInput(list: SyscallList, stdin: StdinMode, tty: boolean): Word | undefined {
   if (stdin === 'none') return undefined;
   makeFifo(list, 'in');
   if (tty) return undefined;
   if (stdin === 'always') return open(list, 'in', OPEN.RDWR);
   const { reader, writer } = openFifo(list, 'once');
   fork(list, () => {
-    close(list, reader, EXIT, READY);
+    close(list, reader, EXIT, READY_DESCRIPTOR);
     copyBytes(list, open(list, 'in', OPEN.RDONLY), writer);
     list.exit(0);
   });
@@ -184,18 +184,18 @@ function makeInput(list: CallList, stdin: StdinMode, tty: boolean): Word | undef
 }
 
 /** Starts the terminal's relays and returns the PID of the input relay, if any. */
-function relayTerminal(list: CallList, stdin: StdinMode): Word | undefined {
+function relayTerminal(list: SyscallList, stdin: StdinMode): Word | undefined {
   makeFifo(list, 'o');
   const marker = open(list, 'o', OPEN.RDONLY | OPEN.NONBLOCK);
   fork(list, () => {
-    close(list, 0, 1, 2, EXIT, READY);
+    close(list, 0, 1, 2, EXIT, READY_DESCRIPTOR);
     copyOutput(list, TERMINAL, openOutput(list, 'out'));
     list.exit(0);
   });
   close(list, marker);
   if (stdin === 'none') return undefined;
   return fork(list, () => {
-    close(list, 0, 1, 2, EXIT, READY);
+    close(list, 0, 1, 2, EXIT, READY_DESCRIPTOR);
     // Opened read-write, the FIFO never reaches EOF when clients disconnect.
     const input = open(list, 'in', stdin === 'always' ? OPEN.RDWR : OPEN.RDONLY);
     copyInput(list, input, TERMINAL);
@@ -204,14 +204,14 @@ function relayTerminal(list: CallList, stdin: StdinMode): Word | undefined {
 }
 
 /** World-writable, because programs open their streams by path (`> /dev/stderr`). */
-function makeFifo(list: CallList, name: string): void {
+function makeFifo(list: SyscallList, name: string): void {
   list.call('umask', [0]);
   const failure = `cannot create ${name}`;
   list.call('mknodat', [AT_FDCWD, list.text(name), S_IFIFO | 0o666, 0], { failure });
   list.call('umask', [0o022]);
 }
 
-function openFifo(list: CallList, name: string): { reader: Word; writer: Word } {
+function openFifo(list: SyscallList, name: string): { reader: Word; writer: Word } {
   makeFifo(list, name);
   // Opens the FIFO read-write first, because opening only one end would block until the other is
   // open.
@@ -222,7 +222,7 @@ function openFifo(list: CallList, name: string): { reader: Word; writer: Word } 
 }
 
 /** Writes this process's identity into `file`, as process-identity.ts reads it. */
-function noteIdentity(list: CallList, file: string): void {
+function noteIdentity(list: SyscallList, file: string): void {
   const [length, text] = [list.word(), list.bytes(Buffer.alloc(STAT_BYTES_MAX))];
   const stat = open(list, '/proc/self/stat', OPEN.RDONLY);
   list.call('read', [stat, text, STAT_BYTES_MAX], { result: length });
@@ -234,7 +234,7 @@ function noteIdentity(list: CallList, file: string): void {
 }
 
 /** Waits for the first process, kills leftovers and returns the exit code. */
-function waitForEnd(list: CallList, first: Word, sweep: string | undefined): Word {
+function waitForEnd(list: SyscallList, first: Word, sweep: string | undefined): Word {
   const status = list.word();
   list.call('wait4', [first, status.word, 0, 0]);
   if (sweep === undefined) return exitCode(list, status);
@@ -257,7 +257,7 @@ const EXIT_TEXTS = Buffer.from(
   ).join(''),
 );
 
-function writeExitCode(list: CallList, code: Word): void {
+function writeExitCode(list: SyscallList, code: Word): void {
   const [text, table] = [list.word(), list.bytes(EXIT_TEXTS)];
   const bits = Math.log2(EXIT_TEXT_BYTES);
   list.compute(text, code, { rotate: 64 - bits, add: table });

@@ -40,7 +40,7 @@ export function testContainer(name: string, more: Partial<Container> = {}): Cont
 }
 
 /** Lets promises and file operations proceed without moving time. */
-export function breathe(): Promise<void> {
+export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -53,7 +53,7 @@ export async function until<T>(what: string, check: () => T | undefined | false)
     const value = check();
     if (value !== undefined && value !== false) return value;
     if (performance.now() > endMs) throw new Error(`timed out waiting for ${what}`);
-    await breathe();
+    await yieldToEventLoop();
   }
 }
 
@@ -125,7 +125,7 @@ export class AgentHarness {
   async advance(ms: number, stepMs = 500): Promise<void> {
     for (let left = ms; left > 0; left -= stepMs) {
       this.clock.advance(Math.min(left, stepMs));
-      for (let turn = 0; turn < 10; turn++) await breathe();
+      for (let turn = 0; turn < 10; turn++) await yieldToEventLoop();
     }
   }
 
@@ -143,6 +143,6 @@ export class AgentHarness {
 }
 
 /** Is the pod's condition of this type True? */
-export function isTrue(pod: Pod, type: string): boolean {
+export function isPodConditionTrue(pod: Pod, type: string): boolean {
   return pod.status?.conditions?.find((condition) => condition.type === type)?.status === 'True';
 }

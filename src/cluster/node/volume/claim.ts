@@ -38,7 +38,8 @@ export interface ClaimSources {
   readonly mounts?: readonly NodeMount[] | undefined;
 }
 
-export const NO_CSI = 'CSI volumes require sandboxed pods (see `ordinal doctor`)';
+export const CSI_NEEDS_SANDBOX_MESSAGE =
+  'CSI volumes require sandboxed pods (see `ordinal doctor`)';
 
 export interface ClaimedDirectory {
   readonly path: string;
@@ -159,7 +160,7 @@ async function provideVolume(
   }
   const ofDriver = persistentVolume(volume, readOnly);
   if (ofDriver !== undefined) {
-    if (csi === undefined) throw new VolumeError(NO_CSI);
+    if (csi === undefined) throw new VolumeError(CSI_NEEDS_SANDBOX_MESSAGE);
     const published = await csi.publish(pod, ofDriver, running);
     await csi.grow(pod, ofDriver, { claim, storage: volume.spec?.capacity?.['storage'] ?? '0' });
     return published;

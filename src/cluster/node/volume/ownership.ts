@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { systemErrorCode } from '../../../core/base/errors.ts';
 import type { VolumeFiles } from './atomic-writer.ts';
 
-export interface Ownership {
+export interface FsGroupSettings {
   readonly fsGroup: number | undefined;
   /** Skip the volume if its root already has the right group and mode. */
   readonly onRootMismatch: boolean;
@@ -25,7 +25,7 @@ const DIRECTORY = 0o110 | 0o2000;
  */
 async function rootMatches(
   path: string,
-  { fsGroup, mayChangeOwner }: Ownership,
+  { fsGroup, mayChangeOwner }: FsGroupSettings,
   mask: number,
 ): Promise<boolean> {
   const stats = await lstat(path);
@@ -36,7 +36,7 @@ async function rootMatches(
 
 async function attempt(
   change: Promise<void>,
-  { mayChangeOwner }: Pick<Ownership, 'mayChangeOwner'>,
+  { mayChangeOwner }: Pick<FsGroupSettings, 'mayChangeOwner'>,
 ): Promise<void> {
   try {
     await change;
@@ -47,10 +47,10 @@ async function attempt(
 }
 
 /** Chowns the files that specify an owner. Groups and modes are unchanged. */
-export async function applyOwners(
+export async function chownFilesWithOwner(
   path: string,
   files: VolumeFiles,
-  ownership: Pick<Ownership, 'mayChangeOwner'>,
+  ownership: Pick<FsGroupSettings, 'mayChangeOwner'>,
 ): Promise<void> {
   for (const [name, { owner }] of files) {
     if (owner === undefined) continue;
@@ -60,7 +60,7 @@ export async function applyOwners(
   }
 }
 
-async function own(path: string, ownership: Ownership): Promise<void> {
+async function own(path: string, ownership: FsGroupSettings): Promise<void> {
   const stats = await lstat(path);
   const group = ownership.fsGroup ?? stats.gid;
   if (stats.gid !== group) await attempt(lchown(path, stats.uid, group), ownership);
@@ -73,7 +73,7 @@ async function own(path: string, ownership: Ownership): Promise<void> {
 }
 
 /** Applies the group to everything below `path`; symbolic links are not followed. */
-export async function applyOwnership(path: string, ownership: Ownership): Promise<void> {
+export async function applyFsGroup(path: string, ownership: FsGroupSettings): Promise<void> {
   const { fsGroup, onRootMismatch, readOnly } = ownership;
   if (fsGroup === undefined) return;
   const mask = readOnly ? READ_ONLY : READ_WRITE;

@@ -11,7 +11,7 @@ import type {
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import { commonRunAsUser } from '../plan/container-user.ts';
 import { fieldValue, resourceValue } from '../plan/field-ref.ts';
-import type { PodFacts } from '../plan/field-ref.ts';
+import type { DownwardApiValues } from '../plan/field-ref.ts';
 import type { VolumeFile } from './atomic-writer.ts';
 import type { ObjectReader } from './object-reader.ts';
 import type { TokenSource } from './token-source.ts';
@@ -19,7 +19,7 @@ import { VolumeError } from './volume-error.ts';
 
 export interface ProjectionContext {
   readonly pod: Pod;
-  readonly facts: PodFacts;
+  readonly facts: DownwardApiValues;
   readonly reader: ObjectReader;
   readonly tokens: TokenSource;
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installSyscallRunner } from '../runtime/caller-file.ts';
-import { CallList } from '../runtime/calls/call-list.ts';
+import { SyscallList } from '../runtime/calls/call-list.ts';
 
 /** EXT4_IOC_SHUTDOWN and XFS_IOC_GOINGDOWN have the same number, and the same flags. */
 const SHUTDOWN = 0x80_04_58_7d;
@@ -26,9 +26,9 @@ echo "$1 is not a mount of $2" >&2
 exit 1`;
 
 /** Writes the program for the call into `directory`, and returns its argv. */
-export function installShutDown(directory: string): string[] {
+export function installFsShutdownProgram(directory: string): string[] {
   const caller = installSyscallRunner(directory);
-  const list = new CallList({ errors: STDERR });
+  const list = new SyscallList({ errors: STDERR });
   const flags = list.bytes(Buffer.from(Uint32Array.of(NO_LOG_FLUSH).buffer));
   list.call('ioctl', [DIRECTORY, SHUTDOWN, flags], { failure: 'cannot shut down the file system' });
   list.exit(0);
@@ -38,7 +38,7 @@ export function installShutDown(directory: string): string[] {
 }
 
 /**
- * The command that shuts down the file system. `program` comes from `installShutDown`. It locks the
+ * The command that shuts down the file system. `program` comes from `installFsShutdownProgram`. It locks the
  * disk image, and so waits for any snapshot in progress.
  */
 export function shutDownCommand(

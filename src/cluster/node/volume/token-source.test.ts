@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Pod } from '../../../core/api/generated/types.ts';
 import { pods } from '../../../core/api/resources.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { AgentHarness, isTrue, testPod } from '../testing/agent-harness.ts';
+import { AgentHarness, isPodConditionTrue, testPod } from '../testing/agent-harness.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { createTokenSource } from './token-source.ts';
 
@@ -28,7 +28,7 @@ test('the kubelet checks that a pod still exists only if it got no token for it'
   await api.create(testPod('web-0', { volumes: [{ name: 'api', projected: { sources } }] }));
   await api.create(testPod('web-1'));
   for (const name of ['web-0', 'web-1']) {
-    await harness.untilPod(name, 'ready', (one) => isTrue(one, 'Ready'));
+    await harness.untilPod(name, 'ready', (one) => isPodConditionTrue(one, 'Ready'));
   }
   const asked = harness.api.requests.filter(
     ({ method, path }) => method === 'GET' && path.includes('/pods/'),

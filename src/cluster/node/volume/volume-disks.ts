@@ -14,7 +14,7 @@ import {
   type DiskTools,
 } from './disk-format.ts';
 import { attachDevice, detachDevices, growDevices } from './loop-devices.ts';
-import { installShutDown, shutDownCommand } from './shut-down.ts';
+import { installFsShutdownProgram, shutDownCommand } from './shut-down.ts';
 import { KeyedQueue } from './turns.ts';
 import type { EmptyVolume } from './volume-directory.ts';
 
@@ -215,7 +215,7 @@ class Disks implements VolumeDisks {
     return this.#turns.take(path, async () => {
       // An xfs that is shut down already does not count as mounted here.
       if (!(await this.#isWritableDisk(path)) || !(await this.#isMounted(path))) return;
-      this.#shutDown ??= installShutDown(this.#options.programDirectory);
+      this.#shutDown ??= installFsShutdownProgram(this.#options.programDirectory);
       await this.#run('shut down', shutDownCommand(this.#shutDown, { path, file: diskFile(path) }));
     });
   }

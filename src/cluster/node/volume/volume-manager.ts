@@ -10,18 +10,18 @@ import type { Clock } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Random } from '../../../core/base/random.ts';
 import { inlineVolume, type CsiVolume } from '../plan/csi-volume.ts';
-import type { PodFacts } from '../plan/field-ref.ts';
+import type { DownwardApiValues } from '../plan/field-ref.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import type { VolumeFiles } from './atomic-writer.ts';
-import { claimedDirectory, NO_CSI } from './claim.ts';
+import { claimedDirectory, CSI_NEEDS_SANDBOX_MESSAGE } from './claim.ts';
 import type { CloudDisks } from './cloud-disks.ts';
 import type { CsiVolumes } from '../csi/csi-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
 import { mountedPath, type NodeMount } from './node-mounts.ts';
 import { resolveHostPath } from './node-paths.ts';
 import type { ObjectReader } from './object-reader.ts';
-import { applyOwners, applyOwnership } from './ownership.ts';
-import type { Ownership } from './ownership.ts';
+import { chownFilesWithOwner, applyFsGroup } from './ownership.ts';
+import type { FsGroupSettings } from './ownership.ts';
 import { configMapFiles, downwardFiles, projectedFiles, secretFiles } from './projection.ts';
 import type { ProjectionContext } from './projection.ts';
 import type { TokenSource } from './token-source.ts';
@@ -51,7 +51,7 @@ export interface VolumeManager {
    * objects, such as ConfigMaps, and does not change file ownership. Throws VolumeError naming the
    * first volume that fails.
    */
-  mount(pod: Pod, facts: PodFacts, options: { running: boolean }): Promise<MountedVolumes>;
+  mount(pod: Pod, facts: DownwardApiValues, options: { running: boolean }): Promise<MountedVolumes>;
   /** Removes the pod's own volumes and keeps the data of PVCs and host paths. Idempotent. */
   unmount(podUid: string): Promise<void>;
 }
@@ -90,7 +90,7 @@ interface Context extends ProjectionContext {
   readonly written: Map<string, string>;
   readonly directory: string;
   readonly running: boolean;
-  readonly ownership: (readOnly: boolean) => Ownership;
+  readonly ownership: (readOnly: boolean) => FsGroupSettings;
 }
 
 export function createVolumeManager(options: VolumeManagerOptions): VolumeManager {
@@ -147,7 +147,12 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
 function ownershipOf(pod: Pod, { mayChangeOwner }: VolumeManagerOptions) {
   const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
   const onRootMismatch = fsGroupChangePolicy === 'OnRootMismatch';
-  return (readOnly: boolean): Ownership => ({ fsGroup, onRootMismatch, readOnly, mayChangeOwner });
+  return (readOnly: boolean): FsGroupSettings => ({
+    fsGroup,
+    onRootMismatch,
+    readOnly,
+    mayChangeOwner,
+  });
 }
 
 async function mountVolume(context: Context, volume: Volume): Promise<MountedVolume> {
@@ -195,8 +200,8 @@ async function mountFiles(context: Context, files: VolumeFiles): Promise<Mounted
     files,
     version,
     async prepare(path) {
-      await applyOwners(path, files, options);
-      await applyOwnership(path, { ...ownership(true), onRootMismatch: false });
+      await chownFilesWithOwner(path, files, options);
+      await applyFsGroup(path, { ...ownership(true), onRootMismatch: false });
     },
   });
   written.set(directory, digest);
@@ -247,15 +252,15 @@ async function mountEmptyDir(
     const limit = sizeLimit === undefined ? 0 : quantityToNumber(parseQuantity(sizeLimit));
     await mountTmpfs(directory, limit > 0 ? limit : undefined);
   }
-  await applyOwnership(directory, ownership(false));
+  await applyFsGroup(directory, ownership(false));
   return mounted;
 }
 
 async function mountInline(context: Context, volume: CsiVolume): Promise<MountedVolume> {
   const { csi } = context.options;
-  if (csi === undefined) throw new VolumeError(NO_CSI);
+  if (csi === undefined) throw new VolumeError(CSI_NEEDS_SANDBOX_MESSAGE);
   const { path, ownable } = await csi.publish(context.pod, volume, context.running);
-  if (ownable) await applyOwnership(path, context.ownership(false));
+  if (ownable) await applyFsGroup(path, context.ownership(false));
   return { hostPath: path, readOnly: volume.readOnly };
 }
 
@@ -275,7 +280,6 @@ async function mountClaim(
     readOnly,
     running: context.running,
   });
-  if (ownable && !readOnly && !context.running)
-    await applyOwnership(path, context.ownership(false));
+  if (ownable && !readOnly && !context.running) await applyFsGroup(path, context.ownership(false));
   return { hostPath: path, readOnly: readOnly || isReadOnly, ...details };
 }

@@ -3,20 +3,20 @@ import { expect, test } from 'vitest';
 import { silentLogger } from '../../../core/base/logger.ts';
 import type { Store } from '../store.ts';
 import type { OpenStore } from './store-under-test.ts';
-import { recordingSink, text } from './recording-sink.ts';
+import { recordingSink, textEncoder } from './recording-sink.ts';
 
 export function watchTests(open: OpenStore): void {
   test('a watch gets the history after its revision, then what follows, per commit', async () => {
     const { store } = await open();
-    await store.put('/a/1', text('1'));
-    await store.put('/a/2', text('2'));
-    await store.put('/b/1', text('3'));
+    await store.put('/a/1', textEncoder('1'));
+    await store.put('/a/2', textEncoder('2'));
+    await store.put('/b/1', textEncoder('3'));
     const sink = recordingSink();
     store.watch('/a/', 1, sink);
     expect(sink.groups).toEqual([['put /a/2@2 2']]);
-    const writes = [store.put('/a/1', text('4')), store.delete('/a/1', text('5'))];
-    await Promise.all([...writes, store.put('/c', text('6'))]);
-    await store.put('/a/1', text('7'));
+    const writes = [store.put('/a/1', textEncoder('4')), store.delete('/a/1', textEncoder('5'))];
+    await Promise.all([...writes, store.put('/c', textEncoder('6'))]);
+    await store.put('/a/1', textEncoder('7'));
     expect(sink.groups.slice(1)).toEqual([
       ['put /a/1@4 4 was @1 1', 'delete /a/1@5 5 was @4 4'],
       ['put /a/1@7 7'],
@@ -32,7 +32,7 @@ export function watchTests(open: OpenStore): void {
       },
       end: () => {},
     });
-    const writing = store.put('/a', text('1')).then(() => seen.push('writer'));
+    const writing = store.put('/a', textEncoder('1')).then(() => seen.push('writer'));
     expect(seen).toEqual([]);
     await writing;
     expect(seen).toEqual(['1', 'writer']);
@@ -42,7 +42,7 @@ export function watchTests(open: OpenStore): void {
     const { store } = await open();
     const sinks = Array.from({ length: 1000 }, recordingSink);
     for (const [number, sink] of sinks.entries()) store.watch(`/ns-${number}/`, 0, sink);
-    await Promise.all(sinks.map((_, number) => store.put(`/ns-${number}/pod`, text('1'))));
+    await Promise.all(sinks.map((_, number) => store.put(`/ns-${number}/pod`, textEncoder('1'))));
     for (const [number, sink] of sinks.entries()) {
       expect(sink.groups).toEqual([[`put /ns-${number}/pod@${number + 1} 1`]]);
     }
@@ -70,8 +70,8 @@ export function sinkTests(open: OpenStore): void {
       },
     });
     const otherWatch = store.watch('/', 0, other);
-    await store.put('/a', text('1'));
-    await store.put('/a', text('2'));
+    await store.put('/a', textEncoder('1'));
+    await store.put('/a', textEncoder('2'));
     expect(sink.groups.length).toBe(1);
     expect(other.groups.length).toBe(0);
     expect([...sink.ends, ...other.ends]).toEqual([]);
@@ -87,8 +87,8 @@ export function sinkTests(open: OpenStore): void {
       },
       end: () => {},
     });
-    await store.put('/a', text('1'));
-    await store.put('/a', text('2'));
+    await store.put('/a', textEncoder('1'));
+    await store.put('/a', textEncoder('2'));
     expect(late.groups).toEqual([['put /a@1 1'], ['put /a@2 2 was @1 1']]);
   });
 
@@ -97,11 +97,11 @@ export function sinkTests(open: OpenStore): void {
     const sink = recordingSink();
     let copied: Promise<unknown> | undefined;
     store.watch('/from', 0, {
-      events: () => void (copied = store.put('/to', text('copy'))),
+      events: () => void (copied = store.put('/to', textEncoder('copy'))),
       end: () => {},
     });
     store.watch('/to', 0, sink);
-    await store.put('/from', text('1'));
+    await store.put('/from', textEncoder('1'));
     await copied;
     expect(sink.groups).toEqual([['put /to@2 copy']]);
   });
@@ -118,8 +118,8 @@ export function sinkTests(open: OpenStore): void {
     store.watch('/', 0, { ...bad, events: fail });
     store.watch('/', 0, { events: fail, end: fail });
     store.watch('/', 0, good);
-    await store.put('/a', text('1'));
-    await store.put('/a', text('2'));
+    await store.put('/a', textEncoder('1'));
+    await store.put('/a', textEncoder('2'));
     expect(bad.ends).toEqual([failure]);
     expect(good.groups.length).toBe(2);
     expect(errors.length).toBe(3);
@@ -133,9 +133,9 @@ export function compactionTests(open: OpenStore): void {
 
   test('compact() forgets older revisions and keeps the rest', async () => {
     const { store, reopen } = await open();
-    for (const value of ['1', '2', '3']) await store.put('/a', text(value));
-    await store.delete('/a', text('x'));
-    await store.put('/b', text('5'));
+    for (const value of ['1', '2', '3']) await store.put('/a', textEncoder(value));
+    await store.delete('/a', textEncoder('x'));
+    await store.put('/b', textEncoder('5'));
     await store.compact(3);
     const expectCompacted = (state: Store) => {
       expect(state.compactedRevision).toBe(3);
@@ -153,18 +153,18 @@ export function compactionTests(open: OpenStore): void {
 
   test('compact() up to the newest revision leaves no history', async () => {
     const { store, reopen } = await open();
-    await store.put('/a', text('1'));
-    await store.delete('/a', text('2'));
+    await store.put('/a', textEncoder('1'));
+    await store.delete('/a', textEncoder('2'));
     await store.compact(2);
     expect(store.list('/', { revision: 2 }).entries).toEqual([]);
     const after = (await reopen?.()) ?? store;
     expect(after.revision).toBe(2);
-    expect((await after.put('/a', text('3'))).revision).toBe(3);
+    expect((await after.put('/a', textEncoder('3'))).revision).toBe(3);
   });
 
   test('compact() again does nothing; beyond the newest revision it rejects', async () => {
     const { store } = await open();
-    await store.put('/a', text('1'));
+    await store.put('/a', textEncoder('1'));
     await store.compact(1);
     await store.compact(0);
     await store.compact(1);
@@ -177,11 +177,11 @@ export function compactionTests(open: OpenStore): void {
     const sink = recordingSink();
     store.watch('/', 0, sink);
     const keys = Array.from({ length: 10 }, (_, number) => `/k${number % 4}`);
-    await Promise.all(keys.map((key) => store.put(key, text('1'))));
+    await Promise.all(keys.map((key) => store.put(key, textEncoder('1'))));
     expect(sink.groups.flat().length).toBe(10);
     expect(store.compactedRevision).toBe(7);
     store.check();
-    await store.delete('/k0', text('x'));
+    await store.delete('/k0', textEncoder('x'));
     expect(store.compactedRevision).toBe(8);
     expect(store.list('/', { revision: 8 }).entries.length).toBe(4);
     expect(() => store.list('/', { revision: 7 })).toThrow(tooOld);
@@ -192,8 +192,8 @@ export function compactionTests(open: OpenStore): void {
 
   test('a history limit of 0 keeps the newest state only', async () => {
     const { store } = await open({ historyLimit: 0 });
-    await Promise.all([store.put('/a', text('1')), store.put('/a', text('2'))]);
-    await Promise.all([store.delete('/a', text('3')), store.put('/b', text('4'))]);
+    await Promise.all([store.put('/a', textEncoder('1')), store.put('/a', textEncoder('2'))]);
+    await Promise.all([store.delete('/a', textEncoder('3')), store.put('/b', textEncoder('4'))]);
     expect(store.compactedRevision).toBe(4);
     expect(entryTexts(store, '/')).toEqual(['/b=4']);
   });

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Store } from '../store.ts';
 import type { OpenStore } from './store-under-test.ts';
-import { text } from './recording-sink.ts';
+import { textEncoder } from './recording-sink.ts';
 
 export function writeTests(open: OpenStore): void {
   test('put() resolves with the entry, which get() then returns', async () => {
@@ -10,7 +10,7 @@ export function writeTests(open: OpenStore): void {
     expect(store.revision).toBe(0);
     const made = await store.put('/a', (revision) => Buffer.from(`at ${revision}`));
     expect(made).toEqual({ key: '/a', value: Buffer.from('at 1'), revision: 1, createRevision: 1 });
-    const changed = await store.put('/a', text('b'));
+    const changed = await store.put('/a', textEncoder('b'));
     expect(changed).toMatchObject({ revision: 2, createRevision: 1 });
     expect(store.get('/a')).toEqual(changed);
     expect(store.revision).toBe(2);
@@ -19,14 +19,14 @@ export function writeTests(open: OpenStore): void {
 
   test('reads see a write only once it is published; getLatest() sees it at once', async () => {
     const { store } = await open();
-    const writing = store.put('/a', text('1'));
+    const writing = store.put('/a', textEncoder('1'));
     expect(store.get('/a')).toBeUndefined();
     expect(store.list('/').entries).toEqual([]);
     expect(store.revision).toBe(0);
     expect(store.getLatest('/a')?.value.toString()).toBe('1');
     await writing;
     expect(store.get('/a')).toBe(store.getLatest('/a'));
-    const deleting = store.delete('/a', text('gone'));
+    const deleting = store.delete('/a', textEncoder('gone'));
     expect(store.get('/a')).toBeDefined();
     expect(store.getLatest('/a')).toBeUndefined();
     await deleting;
@@ -40,12 +40,12 @@ export function writeTests(open: OpenStore): void {
     });
     await expect(failed).rejects.toThrow('no bytes');
     expect(store.getLatest('/a')).toBeUndefined();
-    expect((await store.put('/b', text('1'))).revision).toBe(1);
+    expect((await store.put('/b', textEncoder('1'))).revision).toBe(1);
   });
 
   test('delete() resolves with the tombstone; of an absent key it rejects', async () => {
     const { store } = await open();
-    await store.put('/a', text('1'));
+    await store.put('/a', textEncoder('1'));
     const tombstone = await store.delete('/a', (revision) => Buffer.from(`gone at ${revision}`));
     expect(tombstone).toEqual({
       key: '/a',
@@ -54,8 +54,8 @@ export function writeTests(open: OpenStore): void {
       createRevision: 1,
     });
     const notFound = { name: 'KeyNotFoundError' };
-    await expect(store.delete('/a', text('x'))).rejects.toMatchObject(notFound);
-    const conditional = store.delete('/a', text('x'), { ifRevision: 1 });
+    await expect(store.delete('/a', textEncoder('x'))).rejects.toMatchObject(notFound);
+    const conditional = store.delete('/a', textEncoder('x'), { ifRevision: 1 });
     await expect(conditional).rejects.toMatchObject(notFound);
     expect(store.revision).toBe(2);
   });
@@ -64,34 +64,34 @@ export function writeTests(open: OpenStore): void {
 export function conditionTests(open: OpenStore): void {
   test('ifRevision compares with the newest state, pending writes included', async () => {
     const { store } = await open();
-    const first = store.put('/a', text('1'), { ifRevision: 0 });
-    await expect(store.put('/a', text('2'), { ifRevision: 0 })).rejects.toMatchObject({
+    const first = store.put('/a', textEncoder('1'), { ifRevision: 0 });
+    await expect(store.put('/a', textEncoder('2'), { ifRevision: 0 })).rejects.toMatchObject({
       name: 'RevisionMismatchError',
       latest: { revision: 1 },
     });
-    const second = store.put('/a', text('2'), { ifRevision: 1 });
-    await expect(store.delete('/a', text('x'), { ifRevision: 1 })).rejects.toMatchObject({
+    const second = store.put('/a', textEncoder('2'), { ifRevision: 1 });
+    await expect(store.delete('/a', textEncoder('x'), { ifRevision: 1 })).rejects.toMatchObject({
       name: 'RevisionMismatchError',
       latest: { revision: 2 },
     });
-    const gone = store.delete('/a', text('x'), { ifRevision: 2 });
-    const again = store.put('/a', text('3'), { ifRevision: 0 });
+    const gone = store.delete('/a', textEncoder('x'), { ifRevision: 2 });
+    const again = store.put('/a', textEncoder('3'), { ifRevision: 0 });
     await Promise.all([first, second, gone, again]);
     expect(store.get('/a')).toMatchObject({ revision: 4, createRevision: 4 });
-    await expect(store.put('/b', text('1'), { ifRevision: 4 })).rejects.toMatchObject({
+    await expect(store.put('/b', textEncoder('1'), { ifRevision: 4 })).rejects.toMatchObject({
       latest: undefined,
     });
   });
 
   test('concurrent writers that compare and swap lose no increment', async () => {
     const { store } = await open();
-    await store.put('/n', text('0'));
+    await store.put('/n', textEncoder('0'));
     const increment = async () => {
       for (;;) {
         const entry = store.getLatest('/n')!;
         const value = String(Number(entry.value) + 1);
         try {
-          return await store.put('/n', text(value), { ifRevision: entry.revision });
+          return await store.put('/n', textEncoder(value), { ifRevision: entry.revision });
         } catch {
           await Promise.resolve();
         }
@@ -106,17 +106,17 @@ export function limitTests(open: OpenStore): void {
   test('keys that are empty, too long or not Unicode are refused', async () => {
     const { store } = await open();
     const refused = { code: 'ORD_STORE_KEY' };
-    await expect(store.put('', text('1'))).rejects.toMatchObject(refused);
-    await expect(store.put('ä'.repeat(513), text('1'))).rejects.toMatchObject(refused);
-    await expect(store.put('/\ud800', text('1'))).rejects.toMatchObject(refused);
-    await store.put('ä'.repeat(512), text('1'));
+    await expect(store.put('', textEncoder('1'))).rejects.toMatchObject(refused);
+    await expect(store.put('ä'.repeat(513), textEncoder('1'))).rejects.toMatchObject(refused);
+    await expect(store.put('/\ud800', textEncoder('1'))).rejects.toMatchObject(refused);
+    await store.put('ä'.repeat(512), textEncoder('1'));
     expect(store.count('ä')).toBe(1);
   });
 
   test('values may be empty and large', async () => {
     const { store, reopen } = await open();
     const large = Buffer.alloc(3_000_000, 'x');
-    await Promise.all([store.put('/empty', text('')), store.put('/large', () => large)]);
+    await Promise.all([store.put('/empty', textEncoder('')), store.put('/large', () => large)]);
     const after = (await reopen?.()) ?? store;
     expect(after.get('/empty')?.value.length).toBe(0);
     expect(after.get('/large')?.value.equals(large)).toBe(true);
@@ -125,7 +125,7 @@ export function limitTests(open: OpenStore): void {
 
 export function listTests(open: OpenStore): void {
   const seed = async (store: Store, ...keys: string[]) => {
-    await Promise.all(keys.map((key) => store.put(key, text(key.slice(-1)))));
+    await Promise.all(keys.map((key) => store.put(key, textEncoder(key.slice(-1)))));
   };
 
   test('list() returns the keys under a prefix, in order', async () => {
@@ -158,10 +158,10 @@ export function listTests(open: OpenStore): void {
   test('list({ revision }) shows the state as it was', async () => {
     const { store, reopen } = await open();
     await seed(store, '/a', '/b', '/c');
-    await store.put('/b', text('B'));
-    await store.delete('/a', text('x'));
-    await store.put('/aa', text('new'));
-    await store.put('/a', text('A'));
+    await store.put('/b', textEncoder('B'));
+    await store.delete('/a', textEncoder('x'));
+    await store.put('/aa', textEncoder('new'));
+    await store.put('/a', textEncoder('A'));
     const expectOld = (state: Store) => {
       expect(entryTexts(state, '/', { revision: 3 })).toEqual(['/a=a', '/b=b', '/c=c']);
       expect(entryTexts(state, '/', { revision: 4 })).toEqual(['/a=a', '/b=B', '/c=c']);

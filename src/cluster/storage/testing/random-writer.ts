@@ -203,7 +203,7 @@ class Run {
 }
 
 /** Returns the failure, if any. */
-export async function runSeed(seed: number): Promise<string | undefined> {
+export async function simulateWithSeed(seed: number): Promise<string | undefined> {
   try {
     await new Run(seed).finish();
     return undefined;

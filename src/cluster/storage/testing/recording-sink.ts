@@ -26,6 +26,6 @@ export function eventText({ type, entry, previous }: StoreEvent): string {
 }
 
 /** An encoder that returns the bytes of `value`, whatever the revision. */
-export function text(value: string): () => Buffer {
+export function textEncoder(value: string): () => Buffer {
   return () => Buffer.from(value);
 }

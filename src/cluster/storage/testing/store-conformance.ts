@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { compactionTests, sinkTests, watchTests } from './conformance-history.ts';
 import { conditionTests, limitTests, listTests, writeTests } from './conformance-reads-writes.ts';
 import { conformsToModel } from './store-model.ts';
-import { recordingSink, text } from './recording-sink.ts';
+import { recordingSink, textEncoder } from './recording-sink.ts';
 import type { OpenStore, StoreFactory, StoreUnderTest } from './store-under-test.ts';
 
 /** Declares the suite for one kind of store. Every test ends with `check()`. */
@@ -48,12 +48,12 @@ function lifeCycleTests(open: OpenStore): void {
     const { store } = await open();
     const sink = recordingSink();
     store.watch('/', 0, sink);
-    const writing = store.put('/a', text('1'));
+    const writing = store.put('/a', textEncoder('1'));
     await Promise.all([store.stop(), store.stop()]);
     await writing;
     expect(sink).toMatchObject({ groups: [['put /a@1 1']], ends: [undefined] });
     expect(store.get('/a')).toBeDefined();
-    await expect(store.put('/a', text('2'))).rejects.toMatchObject(stopped);
+    await expect(store.put('/a', textEncoder('2'))).rejects.toMatchObject(stopped);
     await expect(store.compact(1)).rejects.toMatchObject(stopped);
     expect(() => store.watch('/', 1, sink)).toThrow(expect.objectContaining(stopped));
   });
@@ -61,6 +61,6 @@ function lifeCycleTests(open: OpenStore): void {
   test('writes before start() are refused', async () => {
     const { store } = await open();
     await store.stop();
-    await expect(store.delete('/a', text('1'))).rejects.toMatchObject(stopped);
+    await expect(store.delete('/a', textEncoder('1'))).rejects.toMatchObject(stopped);
   });
 }

@@ -3,7 +3,11 @@ import type { Pod } from '../../../core/api/generated/types.ts';
 import { namespacedName } from '../../../core/api/meta/object.ts';
 import type { Breakage } from '../../../core/api/ordinal/breakage.ts';
 import { pods } from '../../../core/api/resources.ts';
-import { breakTargets, FaultRefused, type Target } from '../../../cluster/faults/inject-faults.ts';
+import {
+  injectFaults,
+  FaultRefused,
+  type FaultTarget,
+} from '../../../cluster/faults/inject-faults.ts';
 import type { Injection } from '../plan/schedules/schedule.ts';
 import type { Member, PodGroup } from '../plan/subject.ts';
 import { Skipped, type Run } from '../run/run.ts';
@@ -38,15 +42,15 @@ export interface ActiveFault {
 /** Returns when the fault has taken effect, and throws if it has not. */
 export type Fault = (run: Run, aim: ResolvedTarget) => Promise<ActiveFault | undefined>;
 
-export const podTarget = (pod: Pod): Target => ({ resource: pods, ...namespacedName(pod) });
+export const podTarget = (pod: Pod): FaultTarget => ({ resource: pods, ...namespacedName(pod) });
 
 /** Skips the run if the cluster cannot inject the fault. */
 export async function breakAll(
   run: Run,
-  targets: readonly Target[],
+  targets: readonly FaultTarget[],
   breakage: Breakage,
 ): Promise<void> {
-  await breakTargets(run.client, targets, [breakage]).catch(async (error: unknown) => {
+  await injectFaults(run.client, targets, [breakage]).catch(async (error: unknown) => {
     if (!(error instanceof FaultRefused && error.obstacle === 'unsupported')) throw error;
     // Strips the advice, which is meant for users of `ordinal break`.
     const cause = error.message.replace(/; use --.*/, '');

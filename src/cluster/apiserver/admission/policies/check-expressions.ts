@@ -20,7 +20,7 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import type { CelType } from '../../../../core/api/cel/language/types.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
-import { thenOrNow } from '../when-done.ts';
+import { thenMaybeAsync } from '../when-done.ts';
 
 /** An expression with its field path and compile options. */
 interface Placed extends ExpressionEnvironment {
@@ -49,7 +49,7 @@ export function checkExpressions(request: AdmissionRequest): void | Promise<void
   if (!isExemptFromAdmission(request) || operation === 'delete') return undefined;
   const placed = expressionsOf(object);
   if (placed.length === 0) return undefined;
-  return thenOrNow(whenExpressionsLoad(), () => {
+  return thenMaybeAsync(whenExpressionsLoad(), () => {
     const causes = causesOf(placed, object);
     if (causes.length > 0) throw invalid(target.resource, object.metadata.name ?? '', causes);
   });

@@ -22,7 +22,7 @@ import {
 import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { replaceRequestObject } from '../replace-object.ts';
-import { thenOrNow } from '../when-done.ts';
+import { thenMaybeAsync } from '../when-done.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
 
@@ -45,7 +45,7 @@ export function mutateByPolicies(
     ({ policy }) => !again || policy.spec?.reinvocationPolicy === 'IfNeeded',
   );
   if (meetings.length === 0) return false;
-  return thenOrNow(whenExpressionsLoad(), () => mutateAll(request, meetings));
+  return thenMaybeAsync(whenExpressionsLoad(), () => mutateAll(request, meetings));
 }
 
 async function mutateAll(

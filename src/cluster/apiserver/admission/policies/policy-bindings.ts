@@ -17,7 +17,7 @@ import type { ExpressionScope } from '../expressions.ts';
 import { conditionsHold } from '../match-conditions.ts';
 import { convertMatched, matchRequest } from '../match-request.ts';
 import type { MatchedRequest } from '../match-request.ts';
-import { thenOrNow } from '../when-done.ts';
+import { thenMaybeAsync } from '../when-done.ts';
 import {
   convertParams,
   paramsOf,
@@ -118,8 +118,8 @@ export function scopeOfPolicyMatch(
   { policy, matched, params }: PolicyMatch<Policy, PolicyBinding>,
 ): ExpressionScope | Promise<ExpressionScope> {
   const { paramKind, variables = [] } = policy.spec ?? {};
-  const scope = thenOrNow(convertMatched(request, matched), (converted) =>
-    thenOrNow(params && paramKind && convertParams(request, paramKind, params), (shown) =>
+  const scope = thenMaybeAsync(convertMatched(request, matched), (converted) =>
+    thenMaybeAsync(params && paramKind && convertParams(request, paramKind, params), (shown) =>
       withPolicyVariables(expressionScopeOf(request, converted), shown, variables),
     ),
   );

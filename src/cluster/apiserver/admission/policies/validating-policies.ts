@@ -18,7 +18,7 @@ import {
 } from '../expressions.ts';
 import type { ExpressionScope } from '../expressions.ts';
 import { isExemptFromAdmission, matchRequest } from '../match-request.ts';
-import { allOrNow, thenOrNow } from '../when-done.ts';
+import { allMaybeAsync, thenMaybeAsync } from '../when-done.ts';
 import { policyMatchesOf, meetsPolicyConditions, scopeOfPolicyMatch } from './policy-bindings.ts';
 import type { PolicyMatch } from './policy-bindings.ts';
 
@@ -49,9 +49,11 @@ export function validateByPolicies(request: AdmissionRequest): void | Promise<vo
   if (isExemptFromAdmission(request)) return undefined;
   const meetings = [...builtInMeetings(request), ...policyMatchesOf(request, kinds)];
   if (meetings.length === 0) return undefined;
-  return thenOrNow(whenExpressionsLoad(), () => {
+  return thenMaybeAsync(whenExpressionsLoad(), () => {
     const found = meetings.map((meeting) => violationsOf(request, meeting));
-    return thenOrNow(allOrNow(found), (violations) => decide(request, meetings, violations));
+    return thenMaybeAsync(allMaybeAsync(found), (violations) =>
+      decide(request, meetings, violations),
+    );
   });
 }
 

@@ -4,7 +4,7 @@ import { badRequest, internalError, StatusError } from '../../../../core/api/met
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
 import type { Invocation } from './invocation.ts';
-import { readAnswer, reviewOf, reviewVersionOf } from './review.ts';
+import { parseWebhookResponse, reviewOf, reviewVersionOf } from './review.ts';
 import type { WebhookResponse } from './review.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
@@ -70,7 +70,7 @@ async function answerOrFailure(
     return new Error(`failed to call webhook: ${errorMessage(error)}`);
   }
   try {
-    return readAnswer(reply, { apiVersion, uid, mutating });
+    return parseWebhookResponse(reply, { apiVersion, uid, mutating });
   } catch (error) {
     return new Error(`received invalid webhook response: ${errorMessage(error)}`);
   }

@@ -9,7 +9,7 @@ import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
 import { replaceRequestObject } from '../replace-object.ts';
-import { thenOrNow } from '../when-done.ts';
+import { thenMaybeAsync } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
 import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
 import type { ConfiguredHook, Invocation } from './invocation.ts';
@@ -35,7 +35,7 @@ export function mutateByWebhooks(
   const hooks = hooksOf(request.context.store, 'mutating');
   if (!hooks.some((hook) => matchHook(hook, request))) return undefined;
   const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
-  return thenOrNow(loading, () => runRounds(request, hooks, again));
+  return thenMaybeAsync(loading, () => runRounds(request, hooks, again));
 }
 
 async function runRounds(

@@ -116,7 +116,7 @@ function optionsOf({ operation, target, dryRun }: AdmissionRequest): JsonObject 
 }
 
 /** Parses a webhook's response. Throws Error if it is invalid. */
-export function readAnswer(
+export function parseWebhookResponse(
   review: unknown,
   { apiVersion, uid, mutating }: ReviewHeader & { mutating: boolean },
 ): WebhookResponse {

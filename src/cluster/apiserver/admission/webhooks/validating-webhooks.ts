@@ -2,7 +2,7 @@
 import type { AdmissionRequest } from '../admission-request.ts';
 import { whenExpressionsLoad } from '../expressions.ts';
 import { isExemptFromAdmission } from '../match-request.ts';
-import { thenOrNow } from '../when-done.ts';
+import { thenMaybeAsync } from '../when-done.ts';
 import { askWebhook } from './ask-webhook.ts';
 import { haveMatchConditions, hooksOf, invocationOf, matchHook } from './invocation.ts';
 import type { ConfiguredHook } from './invocation.ts';
@@ -15,7 +15,7 @@ export function validateByWebhooks(request: AdmissionRequest): void | Promise<vo
   );
   if (hooks.length === 0) return undefined;
   const loading = haveMatchConditions(hooks) ? whenExpressionsLoad() : undefined;
-  return thenOrNow(loading, () => validateBy(request, hooks));
+  return thenMaybeAsync(loading, () => validateBy(request, hooks));
 }
 
 async function validateBy(

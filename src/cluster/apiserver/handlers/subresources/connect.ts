@@ -2,7 +2,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { badRequest } from '../../../../core/api/meta/status-error.ts';
 import type { PortForwardResponse, ProcessResponse } from '../../api-request.ts';
-import { isTrue } from '../../request-info.ts';
+import { isQueryParameterTrue } from '../../request-info.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { chooseContainer, nodeOf, podOf } from './pod-container.ts';
 
@@ -45,7 +45,7 @@ function processTarget(context: HandlerContext, target: ResourceRequest, what: s
   refuseCompleted(pod, what);
   const container = chooseContainer(pod, query.get('container') ?? '');
   const node = nodeOf(context, pod);
-  const wants = (stream: string) => isTrue(query.get(stream));
+  const wants = (stream: string) => isQueryParameterTrue(query.get(stream));
   const tty = wants('tty');
   const request = {
     stdin: wants('stdin'),

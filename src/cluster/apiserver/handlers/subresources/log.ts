@@ -6,7 +6,7 @@ import type { StatusCause } from '../../../../core/api/meta/status-error.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import type { ApiResponse } from '../../api-request.ts';
 import type { LogOptions } from '../../../../core/base/node-connection.ts';
-import { isTrue } from '../../request-info.ts';
+import { isQueryParameterTrue } from '../../request-info.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { chooseContainer, nodeOf, podOf } from './pod-container.ts';
 
@@ -59,9 +59,9 @@ export function parseLogOptions(
   const sinceMs =
     sinceSeconds === undefined ? parseSince(sinceTime) : nowMs - sinceSeconds * SECOND_MS;
   return {
-    follow: isTrue(query.get('follow')),
-    previous: isTrue(query.get('previous')),
-    timestamps: isTrue(query.get('timestamps')),
+    follow: isQueryParameterTrue(query.get('follow')),
+    previous: isQueryParameterTrue(query.get('previous')),
+    timestamps: isQueryParameterTrue(query.get('timestamps')),
     sinceMs,
     tailLines,
     limitBytes,

@@ -9,7 +9,7 @@ import { nodes, pods } from '../../../../core/api/resources.ts';
 import type { ApiResponse } from '../../api-request.ts';
 import { KUBELET_PORT, type NodeConnection } from '../../../../core/base/node-connection.ts';
 import {
-  agentMetrics,
+  kubeletMetrics,
   cadvisorMetrics,
   probeMetrics,
   resourceMetrics,
@@ -46,7 +46,10 @@ const ANSWERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
     '/stats/summary',
     async (question) => json(await nodeSummary({ ...question, pods: podsOf(question) })),
   ],
-  ['/metrics', async ({ agent, node }) => figures(agentMetrics(await agent.usage(), nameOf(node)))],
+  [
+    '/metrics',
+    async ({ agent, node }) => figures(kubeletMetrics(await agent.usage(), nameOf(node))),
+  ],
   ['/metrics/resource', async ({ agent }) => figures(resourceMetrics(await agent.usage()))],
   ['/metrics/cadvisor', async (question) => figures(await containerMetrics(question))],
   ['/metrics/probes', ({ agent }) => figures(probeMetrics(agent.probes()))],

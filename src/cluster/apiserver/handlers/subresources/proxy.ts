@@ -10,7 +10,7 @@ import { pods, services } from '../../../../core/api/resources.ts';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import { tls } from '../../../../core/base/late-builtins.ts';
 import type { ApiRequest, ApiResponse, StreamResponse } from '../../api-request.ts';
-import { headersFor, proxiedHeaders } from '../../wire/forwarded-headers.ts';
+import { proxyRequestHeaders, proxiedHeaders } from '../../wire/forwarded-headers.ts';
 import { requireObject } from '../../registry/object-store.ts';
 import { slicesOf } from '../../service-endpoint.ts';
 import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
@@ -110,7 +110,11 @@ async function forward(
     const reply = await exchange(connection, request);
     const { 'content-type': contentType = '', ...headers } = proxiedHeaders(reply.headers);
     if (headers.location !== undefined) {
-      headers.location = behindProxy(headers.location, prefix, headersFor(request)['host']);
+      headers.location = behindProxy(
+        headers.location,
+        prefix,
+        proxyRequestHeaders(request)['host'],
+      );
     }
     const code = reply.statusCode ?? 502;
     const answer = { kind: 'stream', code, contentType, headers, stream: reply } as const;
@@ -155,7 +159,7 @@ function exchange(connection: Duplex, request: ApiRequest): Promise<IncomingMess
   const options = {
     method,
     path: `${path || '/'}${text === '' ? '' : `?${text}`}`,
-    headers: headersFor(request),
+    headers: proxyRequestHeaders(request),
     signal: request.signal(),
     createConnection: () => connection,
   };

@@ -7,7 +7,10 @@ import type {
   Service,
 } from '../../../../core/api/generated/types.ts';
 
-export type Verdict = Pick<APIServiceCondition, 'type' | 'status' | 'reason' | 'message'>;
+export type AvailabilityCondition = Pick<
+  APIServiceCondition,
+  'type' | 'status' | 'reason' | 'message'
+>;
 
 export interface ServiceBackends {
   /** The Service that the API service names. */
@@ -16,7 +19,7 @@ export interface ServiceBackends {
   readonly slices: readonly EndpointSlice[];
 }
 
-const unavailable = (reason: string, message: string): Verdict => ({
+const unavailable = (reason: string, message: string): AvailabilityCondition => ({
   type: 'Available',
   status: 'False',
   reason,
@@ -27,7 +30,7 @@ const unavailable = (reason: string, message: string): Verdict => ({
 export function unreachableCondition(
   { spec }: APIService,
   { service, slices }: ServiceBackends,
-): Verdict | undefined {
+): AvailabilityCondition | undefined {
   const { namespace = '', name = '', port = 443 } = spec?.service ?? {};
   const where = `service/${name} in ${JSON.stringify(namespace)}`;
   if (!service) return unavailable('ServiceNotFound', `${where} is not present`);
@@ -44,7 +47,7 @@ export function unreachableCondition(
 }
 
 /** The condition after a discovery probe, which failed if `failure` is set. */
-export function conditionAfterProbe(failure: string | undefined): Verdict {
+export function conditionAfterProbe(failure: string | undefined): AvailabilityCondition {
   if (failure !== undefined) return unavailable('FailedDiscoveryCheck', failure);
   return { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' };
 }

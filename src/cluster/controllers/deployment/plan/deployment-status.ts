@@ -9,7 +9,13 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 import { withCondition, type Conditions } from './deployment-conditions.ts';
 import { maxUnavailable, replicasOf } from './fenceposts.ts';
-import { allSets, availableOf, sizeOf, total, type DeploymentReplicaSets } from './replica-sets.ts';
+import {
+  allSets,
+  availableOf,
+  sizeOf,
+  sumOverReplicaSets,
+  type DeploymentReplicaSets,
+} from './replica-sets.ts';
 
 /** The value of progressDeadlineSeconds that disables the deadline. */
 const NO_DEADLINE = 2 ** 31 - 1;
@@ -23,10 +29,10 @@ export interface DeploymentStatusInput {
 }
 
 /** The replica counts and the Available condition. */
-export function countedStatus(question: DeploymentStatusInput): DeploymentStatus {
+export function statusWithReplicaCounts(question: DeploymentStatusInput): DeploymentStatus {
   const { deployment, sets, nowMs } = question;
   const all = allSets(sets);
-  const available = total(all, availableOf);
+  const available = sumOverReplicaSets(all, availableOf);
   const serves = available >= replicasOf(deployment) - maxUnavailable(deployment);
   const { collisionCount } = deployment.status ?? {};
   const conditions = withCondition(
@@ -41,12 +47,12 @@ export function countedStatus(question: DeploymentStatusInput): DeploymentStatus
   );
   return {
     observedGeneration: deployment.metadata.generation,
-    replicas: total(all, actualSize),
+    replicas: sumOverReplicaSets(all, actualSize),
     updatedReplicas: sets.newSet ? actualSize(sets.newSet) : 0,
-    readyReplicas: total(all, ({ status }) => status?.readyReplicas ?? 0),
+    readyReplicas: sumOverReplicaSets(all, ({ status }) => status?.readyReplicas ?? 0),
     availableReplicas: available,
-    unavailableReplicas: Math.max(total(all, sizeOf) - available, 0),
-    terminatingReplicas: total(all, ({ status }) => status?.terminatingReplicas ?? 0),
+    unavailableReplicas: Math.max(sumOverReplicaSets(all, sizeOf) - available, 0),
+    terminatingReplicas: sumOverReplicaSets(all, ({ status }) => status?.terminatingReplicas ?? 0),
     ...(collisionCount === undefined ? {} : { collisionCount }),
     conditions: [...conditions],
   };
@@ -58,7 +64,7 @@ function actualSize({ status }: ReplicaSet): number {
 
 /** Adds the Progressing and ReplicaFailure conditions, for `kubectl rollout status`. */
 export function rolloutStatus(question: DeploymentStatusInput): DeploymentStatus {
-  const status = countedStatus(question);
+  const status = statusWithReplicaCounts(question);
   const progress = progressOf(question, status);
   return { ...status, conditions: [...withFailure(question.sets, progress, question.nowMs)] };
 }

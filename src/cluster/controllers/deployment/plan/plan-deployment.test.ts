@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { seededRandom, type Random } from '../../../../core/base/random.ts';
-import { World } from './world.fixture.ts';
+import { DeploymentSimulation } from './world.fixture.ts';
 
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
   strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge, maxUnavailable } },
 });
 
 test('a new deployment has one replica set, of its size, with revision 1', () => {
-  const world = new World();
+  const world = new DeploymentSimulation();
   expect(world.roll()).toEqual([{ one: 3 }]);
   expect(world.progress()).toBe('NewReplicaSetAvailable');
   expect(world.sets[0]?.metadata.annotations).toMatchObject({
@@ -19,7 +19,7 @@ test('a new deployment has one replica set, of its size, with revision 1', () =>
 });
 
 test('a rolling update exceeds the desired replicas by at most maxSurge', () => {
-  const world = new World(rolling(1, 0));
+  const world = new DeploymentSimulation(rolling(1, 0));
   world.roll();
   world.useImage('two');
   expect(world.roll()).toEqual([
@@ -33,7 +33,7 @@ test('a rolling update exceeds the desired replicas by at most maxSurge', () => 
 });
 
 test('a rolling update without surge makes at most maxUnavailable pods unavailable', () => {
-  const world = new World(rolling(0, 1));
+  const world = new DeploymentSimulation(rolling(0, 1));
   world.roll();
   world.useImage('two');
   world.step();
@@ -45,7 +45,7 @@ test('a rolling update without surge makes at most maxUnavailable pods unavailab
 });
 
 test('an update removes unready old pods first', () => {
-  const world = new World(rolling(1, 1));
+  const world = new DeploymentSimulation(rolling(1, 1));
   world.roll();
   world.settle({ ready: 1 });
   world.useImage('two');
@@ -54,7 +54,7 @@ test('an update removes unready old pods first', () => {
 });
 
 test('Recreate ends the old pods before the first new one starts', () => {
-  const world = new World({ strategy: { type: 'Recreate' } });
+  const world = new DeploymentSimulation({ strategy: { type: 'Recreate' } });
   world.roll();
   world.useImage('two');
   world.step();
@@ -67,7 +67,7 @@ test('Recreate ends the old pods before the first new one starts', () => {
 });
 
 test('scaling in the middle of an update keeps the proportions', () => {
-  const world = new World({ replicas: 10, ...rolling(3, 2) });
+  const world = new DeploymentSimulation({ replicas: 10, ...rolling(3, 2) });
   world.roll();
   world.useImage('two');
   world.step();
@@ -80,7 +80,7 @@ test('scaling in the middle of an update keeps the proportions', () => {
 });
 
 test('scaling during an update ignores the proportions if too few ready pods would remain', () => {
-  const world = new World({ replicas: 6, ...rolling('25%', '20%') });
+  const world = new DeploymentSimulation({ replicas: 6, ...rolling('25%', '20%') });
   world.roll();
   world.useImage('two');
   world.step();
@@ -94,7 +94,7 @@ test('scaling during an update ignores the proportions if too few ready pods wou
 });
 
 test('a paused Deployment scales but does not roll out, and the pause does not count for its deadline', () => {
-  const world = new World();
+  const world = new DeploymentSimulation();
   world.roll();
   world.change({ paused: true });
   world.useImage('two');
@@ -108,7 +108,7 @@ test('a paused Deployment scales but does not roll out, and the pause does not c
 });
 
 test('going back to an earlier template uses its replica set, as the newest revision', () => {
-  const world = new World();
+  const world = new DeploymentSimulation();
   world.roll();
   const first = world.sets.map(nameOf);
   world.useImage('two');
@@ -124,7 +124,7 @@ test('going back to an earlier template uses its replica set, as the newest revi
 });
 
 test('a rollout without progress is checked again at its deadline, and gets ProgressDeadlineExceeded', () => {
-  const world = new World({ progressDeadlineSeconds: 10 });
+  const world = new DeploymentSimulation({ progressDeadlineSeconds: 10 });
   world.step();
   const { recheckMs = 0 } = world.step();
   expect(recheckMs).toBe(10_001);
@@ -137,7 +137,7 @@ test('a rollout without progress is checked again at its deadline, and gets Prog
 });
 
 test('a revision above Number.MAX_SAFE_INTEGER is incremented exactly', () => {
-  const world = new World();
+  const world = new DeploymentSimulation();
   world.roll();
   const annotations = { 'deployment.kubernetes.io/revision': '3546343826724305832' };
   world.sets = world.sets.map((set) => ({ ...set, metadata: { ...set.metadata, annotations } }));
@@ -149,7 +149,7 @@ test('a revision above Number.MAX_SAFE_INTEGER is incremented exactly', () => {
 });
 
 test('the oldest ReplicaSets beyond revisionHistoryLimit are deleted', () => {
-  const world = new World({ revisionHistoryLimit: 1 });
+  const world = new DeploymentSimulation({ revisionHistoryLimit: 1 });
   for (const image of ['one', 'two', 'three']) {
     world.useImage(image);
     world.roll();
@@ -158,7 +158,7 @@ test('the oldest ReplicaSets beyond revisionHistoryLimit are deleted', () => {
 });
 
 test("a ReplicaSet's failure to create pods is reported", () => {
-  const world = new World();
+  const world = new DeploymentSimulation();
   world.step();
   const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' };
   world.sets = world.sets.map((set) => ({
@@ -173,7 +173,7 @@ test("a ReplicaSet's failure to create pods is reported", () => {
 
 /** Simulates a ReplicaSet controller that syncs at random times. New pods never become ready. */
 class Pods {
-  readonly #world = new World({
+  readonly #world = new DeploymentSimulation({
     replicas: 10,
     strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } },
   });
@@ -189,7 +189,7 @@ class Pods {
   }
 
   /** The Deployment is synced whenever one of its ReplicaSets changes. */
-  run(change: (world: World) => void, { works }: { works: boolean }): void {
+  run(change: (world: DeploymentSimulation) => void, { works }: { works: boolean }): void {
     change(this.#world);
     for (let turn = 0; turn < 200; turn++) {
       if (this.#random.integer(2) === 0) this.#world.step();

@@ -19,7 +19,7 @@ import {
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { withCondition, type Conditions } from './deployment-conditions.ts';
 import {
-  countedStatus,
+  statusWithReplicaCounts,
   deadlineInMs,
   hasDeadline,
   isComplete,
@@ -30,15 +30,15 @@ import { isRolling } from './fenceposts.ts';
 import {
   allSets,
   byCreation,
-  findSets,
+  findNewAndOldReplicaSets,
   HASH_LABEL,
   revisionOf,
   sizeOf,
-  total,
+  sumOverReplicaSets,
 } from './replica-sets.ts';
 import type { DeploymentReplicaSets } from './replica-sets.ts';
 import { nextSize, rollingUpdateStep } from './roll-out.ts';
-import { isScaled, resize, scaleSets } from './scale-sets.ts';
+import { isScalingEvent, resize, scaleSets } from './scale-sets.ts';
 import { asNewestRevision, withReplicaAnnotations } from './set-annotations.ts';
 
 export interface DeploymentInput {
@@ -61,14 +61,14 @@ export interface DeploymentPlan {
 
 export function planDeployment(question: DeploymentInput): DeploymentPlan {
   const { deployment, replicaSets, nowMs } = question;
-  const sets = asRevision(deployment, findSets(deployment, replicaSets));
+  const sets = asRevision(deployment, findNewAndOldReplicaSets(deployment, replicaSets));
   const conditions = notedConditions(deployment, sets, nowMs);
   const known = { deployment, conditions, nowMs };
-  if (isTerminating(deployment)) return settled(sets, countedStatus({ ...known, sets }));
-  if (deployment.spec?.paused || isScaled(deployment, sets)) {
+  if (isTerminating(deployment)) return settled(sets, statusWithReplicaCounts({ ...known, sets }));
+  if (deployment.spec?.paused || isScalingEvent(deployment, sets)) {
     const remove = deployment.spec?.paused ? outdated(deployment, sets) : [];
     const scaled = scaleSets(deployment, sets);
-    return { ...settled(scaled, countedStatus({ ...known, sets: scaled })), remove };
+    return { ...settled(scaled, statusWithReplicaCounts({ ...known, sets: scaled })), remove };
   }
   return rollOut(question, { ...known, sets });
 }
@@ -109,7 +109,7 @@ function recreate({ podsOf }: DeploymentInput, found: DeploymentStatusInput): St
   const oldSets = sets.oldSets.map((set) => resize(set, 0, deployment));
   const isShrinking = oldSets.some((set, index) => set !== sets.oldSets[index]);
   const pods = sets.oldSets.flatMap(podsOf);
-  const isBusy = total(sets.oldSets, ({ status }) => status?.replicas ?? 0) > 0;
+  const isBusy = sumOverReplicaSets(sets.oldSets, ({ status }) => status?.replicas ?? 0) > 0;
   if (isShrinking || isBusy || pods.some((pod) => !isTerminal(pod))) {
     return { ...found, sets: { ...sets, oldSets }, isLast: false };
   }

@@ -43,7 +43,10 @@ export function activeSets(sets: readonly ReplicaSet[]): ReplicaSet[] {
   return sets.filter((set) => sizeOf(set) > 0);
 }
 
-export function total(sets: readonly ReplicaSet[], count: (set: ReplicaSet) => number): number {
+export function sumOverReplicaSets(
+  sets: readonly ReplicaSet[],
+  count: (set: ReplicaSet) => number,
+): number {
   return sets.reduce((sum, set) => sum + count(set), 0);
 }
 
@@ -60,7 +63,7 @@ export function byCreation(left: ReplicaSet, right: ReplicaSet): number {
 }
 
 /** If several ReplicaSets have the current template, the oldest counts as the new one. */
-export function findSets(
+export function findNewAndOldReplicaSets(
   deployment: Deployment,
   sets: readonly ReplicaSet[],
 ): DeploymentReplicaSets {

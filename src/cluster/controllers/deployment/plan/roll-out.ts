@@ -8,7 +8,7 @@ import {
   byCreation,
   sizeOf,
   certainlyAvailableOf,
-  total,
+  sumOverReplicaSets,
 } from './replica-sets.ts';
 import type { DeploymentReplicaSets } from './replica-sets.ts';
 import { resize } from './scale-sets.ts';
@@ -20,7 +20,7 @@ export function nextSize(deployment: Deployment, sets: FullSets): number {
   const replicas = replicasOf(deployment);
   if (!isRolling(deployment)) return replicas;
   const size = sizeOf(sets.newSet);
-  const room = replicas + maxSurge(deployment) - total(allSets(sets), sizeOf);
+  const room = replicas + maxSurge(deployment) - sumOverReplicaSets(allSets(sets), sizeOf);
   return room <= 0 ? size : size + Math.min(room, replicas - size);
 }
 
@@ -42,7 +42,7 @@ function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[
   const minAvailable = replicasOf(deployment) - maxUnavailable(deployment);
   // Unavailable new pods must not replace available old ones.
   const unavailable = sizeOf(newSet) - certainlyAvailableOf(newSet);
-  const spare = total(allSets(sets), sizeOf) - minAvailable - unavailable;
+  const spare = sumOverReplicaSets(allSets(sets), sizeOf) - minAvailable - unavailable;
   if (activeSets(oldSets).length === 0 || spare <= 0) return oldSets;
   const healthy = shrink(oldSets, {
     deployment,
@@ -50,7 +50,7 @@ function shrinkOld(deployment: Deployment, sets: FullSets): readonly ReplicaSet[
     // Remove unavailable pods first, because they would only block the update.
     most: (set) => sizeOf(set) - certainlyAvailableOf(set),
   });
-  const available = total([...oldSets, newSet], certainlyAvailableOf);
+  const available = sumOverReplicaSets([...oldSets, newSet], certainlyAvailableOf);
   return shrink(healthy, { deployment, by: available - minAvailable, most: sizeOf });
 }
 

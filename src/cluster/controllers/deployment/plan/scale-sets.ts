@@ -10,7 +10,7 @@ import {
   byCreation,
   sizeOf,
   certainlyAvailableOf,
-  total,
+  sumOverReplicaSets,
   type DeploymentReplicaSets,
 } from './replica-sets.ts';
 import {
@@ -32,7 +32,7 @@ function resized(set: ReplicaSet, size: number, deployment: Deployment): Replica
 }
 
 /** True if the Deployment's replicas differ from those that its ReplicaSets were sized for. */
-export function isScaled(deployment: Deployment, sets: DeploymentReplicaSets): boolean {
+export function isScalingEvent(deployment: Deployment, sets: DeploymentReplicaSets): boolean {
   return activeSets(allSets(sets)).some((set) => {
     const desired = sizeAnnotation(set, DESIRED_REPLICAS);
     return desired !== undefined && desired !== replicasOf(deployment);
@@ -80,7 +80,7 @@ function scaleInProportion(
   const replicas = replicasOf(deployment);
   const allowed = replicas > 0 ? replicas + maxSurge(deployment) : 0;
   const active = activeSets(allSets(sets));
-  const toAdd = allowed - total(active, sizeOf);
+  const toAdd = allowed - sumOverReplicaSets(active, sizeOf);
   const ordered = active.toSorted(
     (left, right) =>
       sizeOf(right) - sizeOf(left) ||
@@ -110,7 +110,7 @@ function scaleInProportion(
 function spareAvailable(deployment: Deployment, sizes: Map<ReplicaSet, number>): void {
   const all = [...sizes].map(([set, size]) => ({ set, size, serving: certainlyAvailableOf(set) }));
   const sum = (count: (one: (typeof all)[number]) => number) =>
-    all.reduce((total, one) => total + Math.max(count(one), 0), 0);
+    all.reduce((sumOverReplicaSets, one) => sumOverReplicaSets + Math.max(count(one), 0), 0);
   const needed = replicasOf(deployment) - maxUnavailable(deployment);
   const missing = needed - sum(({ size, serving }) => Math.min(size, serving));
   const spared = Math.min(

@@ -14,7 +14,7 @@ const templateOf = (image: string) => ({
   spec: { containers: [{ name: 'c', image }] },
 });
 
-export class World {
+export class DeploymentSimulation {
   nowMs = START_MS;
   deployment: Deployment;
   sets: readonly ReplicaSet[] = [];

@@ -8,7 +8,7 @@ import type { OwnerReference } from '../../../../core/api/generated/types.ts';
  */
 export type OwnerState = 'living' | 'absent' | 'waiting' | 'unknown';
 
-export type Decision =
+export type CollectionDecision =
   | { readonly type: 'keep' }
   /** Remove the references with these uids. */
   | { readonly type: 'release'; readonly uids: readonly string[] }
@@ -35,7 +35,7 @@ export function decideCollection({
   hasDependents,
   hasWaitingDependent,
   finalizers,
-}: Collectable): Decision {
+}: Collectable): CollectionDecision {
   const count = (state: OwnerState) => owners.filter((owner) => owner.state === state).length;
   if (owners.length === 0 || count('unknown') > 0) return { type: 'keep' };
   if (count('living') > 0) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HorizontalPodAutoscaler, Pod } from '../../../../core/api/generated/types.ts';
 import { combineMetrics } from './combine-metrics.ts';
-import { replicasForUsage, type Sample } from './pod-usage.ts';
+import { replicasForUsage, type UsageSample } from './pod-usage.ts';
 import { limitReplicas, type ScalingHistory } from './scaling-limits.ts';
 
 const NOW_MS = Date.parse('2026-01-01T12:00:00Z');
@@ -26,7 +26,7 @@ function podOf(name: string, { phase = 'Running', startedSeconds = 3600 } = {}):
 /** The replica count for these usages in millicores, with a target of 50 percent. */
 function sizeFor(millis: readonly (number | undefined)[], more: readonly Pod[] = []) {
   const pods = millis.map((_one, index) => podOf(String(index)));
-  const samples = new Map<string, Sample>();
+  const samples = new Map<string, UsageSample>();
   for (const [index, value] of millis.entries()) {
     if (value !== undefined) {
       samples.set(String(index), { millis: value, atMs: NOW_MS, windowMs: 10_000 });

@@ -19,7 +19,7 @@ const STARTING_MS = 300_000;
 const FIRST_READY_MS = 30_000;
 
 /** A pod's measured usage. */
-export interface Sample {
+export interface UsageSample {
   readonly millis: number;
   readonly atMs: number;
   /** The window over which the sample is averaged. */
@@ -32,7 +32,7 @@ export interface UsageInput {
   readonly container?: string | undefined;
   readonly target: MetricTarget;
   readonly pods: readonly Pod[];
-  readonly samples: ReadonlyMap<string, Sample>;
+  readonly samples: ReadonlyMap<string, UsageSample>;
   readonly replicas: number;
   /**
    * How far the usage may differ from the target without causing any scaling, as a fraction of the
@@ -105,7 +105,7 @@ function groupPods(question: UsageInput): Groups {
   return { measured, unready, missing };
 }
 
-function isStarting({ status }: Pod, { atMs, windowMs }: Sample, nowMs: number): boolean {
+function isStarting({ status }: Pod, { atMs, windowMs }: UsageSample, nowMs: number): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   const startMs = parseTime(status?.startTime);
   if (!ready || startMs === undefined) return true;

@@ -7,22 +7,26 @@ import { hasFailed } from './job-pod.ts';
 import type { JobView } from './job-view.ts';
 import { judgeFailure, metSuccessRule } from './policies.ts';
 
-export interface Outcome {
+export interface JobOutcome {
   readonly succeeds: boolean;
   readonly reason: string;
   readonly message: string;
 }
 
-const fails = (reason: string, message: string): Outcome => ({ succeeds: false, reason, message });
+const fails = (reason: string, message: string): JobOutcome => ({
+  succeeds: false,
+  reason,
+  message,
+});
 
-export const COMPLETED: Outcome = {
+export const COMPLETED: JobOutcome = {
   succeeds: true,
   reason: 'CompletionsReached',
   message: 'Reached expected number of succeeded pods',
 };
 
 /** Undefined while the job is running. */
-export function outcomeOf(view: JobView): Outcome | undefined {
+export function outcomeOf(view: JobView): JobOutcome | undefined {
   return (
     decidedBefore(view) ??
     failedByPolicy(view) ??
@@ -32,7 +36,7 @@ export function outcomeOf(view: JobView): Outcome | undefined {
   );
 }
 
-function decidedBefore({ job }: JobView): Outcome | undefined {
+function decidedBefore({ job }: JobView): JobOutcome | undefined {
   const conditions = job.status?.conditions;
   for (const type of ['SuccessCriteriaMet', 'FailureTarget']) {
     if (!isConditionTrue(conditions, type)) continue;
@@ -42,7 +46,7 @@ function decidedBefore({ job }: JobView): Outcome | undefined {
   return undefined;
 }
 
-function failedByPolicy({ spec, pods }: JobView): Outcome | undefined {
+function failedByPolicy({ spec, pods }: JobView): JobOutcome | undefined {
   for (const pod of pods) {
     const message = hasFailed(pod, spec) ? judgeFailure(spec, pod).failsJob : undefined;
     if (message !== undefined) return fails('PodFailurePolicy', message);
@@ -50,7 +54,7 @@ function failedByPolicy({ spec, pods }: JobView): Outcome | undefined {
   return undefined;
 }
 
-function failedByLimit(view: JobView): Outcome | undefined {
+function failedByLimit(view: JobView): JobOutcome | undefined {
   const { spec, failed, pods } = view;
   const { backoffLimit = 6 } = spec;
   const restarts = spec.template.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
@@ -77,7 +81,7 @@ export function deadlineInMs({ job, spec, nowMs }: JobView): number | undefined 
   return (startMs ?? nowMs) + spec.activeDeadlineSeconds * 1000 - nowMs;
 }
 
-function failedByIndexes({ spec, indexes }: JobView): Outcome | undefined {
+function failedByIndexes({ spec, indexes }: JobView): JobOutcome | undefined {
   const failed = countOf(indexes?.failed ?? []);
   if (!indexes || failed === 0) return undefined;
   if (failed > (spec.maxFailedIndexes ?? Infinity)) {
@@ -88,7 +92,7 @@ function failedByIndexes({ spec, indexes }: JobView): Outcome | undefined {
   return isOver ? fails('FailedIndexes', 'Job has failed indexes') : undefined;
 }
 
-function succeededByPolicy({ spec, indexes }: JobView): Outcome | undefined {
+function succeededByPolicy({ spec, indexes }: JobView): JobOutcome | undefined {
   const message = indexes && metSuccessRule(spec, indexes.succeeded);
   return message === undefined ? undefined : { succeeds: true, reason: 'SuccessPolicy', message };
 }

@@ -5,17 +5,18 @@ import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { parseTime } from '../../../../core/base/pure/time.ts';
 
 /** The finalizer that keeps a pod until its Job has counted it. */
-export const TRACKING = 'batch.kubernetes.io/job-tracking';
-export const INDEX = 'batch.kubernetes.io/job-completion-index';
-export const FAILURES = 'batch.kubernetes.io/job-index-failure-count';
-export const IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
+export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking';
+export const COMPLETION_INDEX_KEY = 'batch.kubernetes.io/job-completion-index';
+export const FAILURE_COUNT_ANNOTATION = 'batch.kubernetes.io/job-index-failure-count';
+export const IGNORED_FAILURE_COUNT_ANNOTATION =
+  'batch.kubernetes.io/job-index-ignored-failure-count';
 
 export function isTracked({ metadata }: Pod): boolean {
-  return metadata.finalizers?.includes(TRACKING) === true;
+  return metadata.finalizers?.includes(TRACKING_FINALIZER) === true;
 }
 
 export function indexOf(pod: Pod): number | undefined {
-  return numberOf(pod, INDEX);
+  return numberOf(pod, COMPLETION_INDEX_KEY);
 }
 
 function numberOf({ metadata }: Pod, annotation: string): number | undefined {
@@ -28,7 +29,10 @@ function numberOf({ metadata }: Pod, annotation: string): number | undefined {
  * and those that were ignored.
  */
 export function earlierFailures(pod: Pod): { counted: number; ignored: number } {
-  const [counted = 0, ignored = 0] = [numberOf(pod, FAILURES), numberOf(pod, IGNORED_FAILURES)];
+  const [counted = 0, ignored = 0] = [
+    numberOf(pod, FAILURE_COUNT_ANNOTATION),
+    numberOf(pod, IGNORED_FAILURE_COUNT_ANNOTATION),
+  ];
   return { counted, ignored };
 }
 

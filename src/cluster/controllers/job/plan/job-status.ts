@@ -7,7 +7,7 @@ import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isStillTerminating, isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { countOf, formatIndexSet, hasIndex, parseIndexSet } from './index-set.ts';
 import { hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';
-import { COMPLETED, type Outcome } from './job-outcome.ts';
+import { COMPLETED, type JobOutcome } from './job-outcome.ts';
 import { isOfJob, type JobView } from './job-view.ts';
 import { judgeFailure } from './policies.ts';
 
@@ -26,7 +26,7 @@ export interface JobAccounting {
   readonly status: JobStatus;
   /** Pods that are recorded in the status, so that their finalizer can be removed. */
   readonly release: readonly Pod[];
-  readonly outcome: Outcome | undefined;
+  readonly outcome: JobOutcome | undefined;
   /** True if more pods have ended than one status update can record. */
   readonly isFull: boolean;
 }
@@ -37,11 +37,11 @@ export interface JobAccounting {
  */
 export function accountForPods(
   view: JobView,
-  { outcome: before, done }: { outcome: Outcome | undefined; done: AppliedPodChanges },
+  { outcome: before, done }: { outcome: JobOutcome | undefined; done: AppliedPodChanges },
 ): JobAccounting {
   const { job, nowMs } = view;
   const outcome = before ?? (isComplete(view, done) ? COMPLETED : undefined);
-  const present = countedStatus(job.status ?? {}, view.pods);
+  const present = statusWithPodsCounted(job.status ?? {}, view.pods);
   const { ended, release, isFull } = endedPods(view, present, outcome);
   const times = outcome || isTerminating(job) ? startedStatus(view) : suspendedStatus(view);
   const conditions = times.conditions ?? [];
@@ -88,7 +88,7 @@ interface Ended {
 }
 
 /** The uncounted UIDs, and the pods whose finalizer can then be removed. */
-function endedPods(view: JobView, status: JobStatus, outcome: Outcome | undefined) {
+function endedPods(view: JobView, status: JobStatus, outcome: JobOutcome | undefined) {
   const { spec, indexes } = view;
   const before = parseIndexSet(view.job.status?.completedIndexes, indexes?.completions ?? 0);
   const ended = {
@@ -128,7 +128,7 @@ function withoutEmpty({ succeeded, failed }: Ended) {
  * True if the pod's tracking finalizer may be removed. The last failed pod of an index keeps it
  * until the pod is replaced, because that pod stores the index's failure count.
  */
-function mayGo(pod: Pod, view: JobView, outcome: Outcome | undefined): boolean {
+function mayGo(pod: Pod, view: JobView, outcome: JobOutcome | undefined): boolean {
   if (isTerminating(view.job) || outcome || hasSucceeded(pod)) return true;
   if (!hasFailed(pod, view.spec)) return false;
   const index = indexOf(pod);
@@ -136,7 +136,7 @@ function mayGo(pod: Pod, view: JobView, outcome: Outcome | undefined): boolean {
 }
 
 /** Moves UIDs into the counts once their pods are deleted or have lost the finalizer. */
-export function countedStatus(status: JobStatus, pods: readonly Pod[]): JobStatus {
+export function statusWithPodsCounted(status: JobStatus, pods: readonly Pod[]): JobStatus {
   const tracked = new Set(pods.filter(isTracked).map(uidOf));
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const left = {
@@ -170,7 +170,11 @@ export function endedStatus(
 }
 
 /** Adds the interim condition SuccessCriteriaMet or FailureTarget. */
-function withTarget(conditions: JobCondition[], outcome: Outcome, nowMs: number): JobCondition[] {
+function withTarget(
+  conditions: JobCondition[],
+  outcome: JobOutcome,
+  nowMs: number,
+): JobCondition[] {
   const type = outcome.succeeds ? 'SuccessCriteriaMet' : 'FailureTarget';
   if (isConditionTrue(conditions, type)) return conditions;
   return state(conditions, { ...outcome, type, status: 'True' }, nowMs);

@@ -2,7 +2,13 @@
 import type { Container, Job, Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { podFromTemplate } from '../../../../core/workload/plan/pod-template.ts';
-import { earlierFailures, FAILURES, IGNORED_FAILURES, INDEX, TRACKING } from './job-pod.ts';
+import {
+  earlierFailures,
+  FAILURE_COUNT_ANNOTATION,
+  IGNORED_FAILURE_COUNT_ANNOTATION,
+  COMPLETION_INDEX_KEY,
+  TRACKING_FINALIZER,
+} from './job-pod.ts';
 import { judgeFailure } from './policies.ts';
 
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
@@ -17,12 +23,12 @@ export interface PodIndex {
 
 export function newPod(job: Job, indexed?: PodIndex): Pod {
   const pod = podFromTemplate(job.spec?.template, job);
-  const others = (pod.metadata.finalizers ?? []).filter((one) => one !== TRACKING);
-  const metadata = { ...pod.metadata, finalizers: [...others, TRACKING] };
+  const others = (pod.metadata.finalizers ?? []).filter((one) => one !== TRACKING_FINALIZER);
+  const metadata = { ...pod.metadata, finalizers: [...others, TRACKING_FINALIZER] };
   if (!indexed) return { ...pod, metadata };
   const { index } = indexed;
   const end = `-${index}-`;
-  const number = { [INDEX]: String(index) };
+  const number = { [COMPLETION_INDEX_KEY]: String(index) };
   return {
     ...pod,
     metadata: {
@@ -45,19 +51,19 @@ export function newPod(job: Job, indexed?: PodIndex): Pod {
 function withIndex<C extends Container>(container: C): C {
   const { env = [] } = container;
   if (env.some(({ name }) => name === INDEX_VARIABLE)) return container;
-  const fieldRef = { fieldPath: `metadata.labels['${INDEX}']` };
+  const fieldRef = { fieldPath: `metadata.labels['${COMPLETION_INDEX_KEY}']` };
   return { ...container, env: [...env, { name: INDEX_VARIABLE, valueFrom: { fieldRef } }] };
 }
 
 /** The failure count annotations, for a Job with `backoffLimitPerIndex`. */
 function failuresOf({ spec }: Job, { previous }: PodIndex): Record<string, string> {
   if (spec?.backoffLimitPerIndex === undefined) return {};
-  if (!previous) return { [FAILURES]: '0' };
+  if (!previous) return { [FAILURE_COUNT_ANNOTATION]: '0' };
   const { counted, ignored } = earlierFailures(previous);
   const { counts } = judgeFailure(spec, previous);
   const ignoredNow = ignored + (counts ? 0 : 1);
   return {
-    [FAILURES]: String(counted + (counts ? 1 : 0)),
-    ...(ignoredNow > 0 ? { [IGNORED_FAILURES]: String(ignoredNow) } : {}),
+    [FAILURE_COUNT_ANNOTATION]: String(counted + (counts ? 1 : 0)),
+    ...(ignoredNow > 0 ? { [IGNORED_FAILURE_COUNT_ANNOTATION]: String(ignoredNow) } : {}),
   };
 }

@@ -3,7 +3,7 @@ import type { Job, JobSpec, JobStatus, Pod } from '../../../../core/api/generate
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { formatIndexSet, firstMissing, indexSetOf, parseIndexSet, unionOf } from './index-set.ts';
 import { outcomeOf } from './job-outcome.ts';
-import { accountForPods, countedStatus, endedStatus } from './job-status.ts';
+import { accountForPods, statusWithPodsCounted, endedStatus } from './job-status.ts';
 import { viewJob } from './job-view.ts';
 import { planPods } from './plan-pods.ts';
 import { addFinishedPods, NO_FAILURES } from './pod-backoff.ts';
@@ -173,7 +173,7 @@ test('a finished pod is counted once: by its uid, then as a number after its fin
   });
   const held = endedStatus(accounts.status, accounts, NOW_MS);
   expect(held.conditions?.map(({ type }) => type)).toEqual(['SuccessCriteriaMet']);
-  const counted = countedStatus(accounts.status, []);
+  const counted = statusWithPodsCounted(accounts.status, []);
   expect(counted).toMatchObject({ succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
   const ended = endedStatus(counted, accounts, NOW_MS);
   expect(ended.conditions?.at(-1)).toMatchObject({ type: 'Complete', status: 'True' });

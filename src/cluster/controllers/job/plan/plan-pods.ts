@@ -7,7 +7,11 @@ import { firstMissing, indexSetOf, unionOf } from './index-set.ts';
 import { indexOf, replacesOnlyEndedPods } from './job-pod.ts';
 import type { IndexView, JobView } from './job-view.ts';
 import { newPod } from './new-pod.ts';
-import { remainingAfterMs, remainingMs, type Failures } from './pod-backoff.ts';
+import {
+  remainingIndexBackoffMs,
+  remainingBackoffMs,
+  type ConsecutiveFailures,
+} from './pod-backoff.ts';
 
 /** The most pods that one sync creates or deletes. */
 const BURST_MAX = 500;
@@ -25,7 +29,7 @@ const NOTHING: PodPlan = { create: [], remove: [], waitMs: undefined };
  * Plans the pods to create and delete for a Job that has not succeeded or failed yet. `failures`
  * are the Job's pod failures since its last successful pod.
  */
-export function planPods(view: JobView, failures: Failures): PodPlan {
+export function planPods(view: JobView, failures: ConsecutiveFailures): PodPlan {
   const { job, spec, active, nowMs } = view;
   if (isTerminating(job)) return NOTHING;
   if (spec.suspend) return { ...NOTHING, remove: active };
@@ -35,7 +39,7 @@ export function planPods(view: JobView, failures: Failures): PodPlan {
   const going = replacesOnlyEndedPods(spec) ? view.pods.filter(isStillTerminating).length : 0;
   const missing = Math.min(wanted - going - active.length, BURST_MAX);
   if (missing <= 0) return NOTHING;
-  const waitMs = spec.backoffLimitPerIndex === undefined ? remainingMs(failures, nowMs) : 0;
+  const waitMs = spec.backoffLimitPerIndex === undefined ? remainingBackoffMs(failures, nowMs) : 0;
   if (waitMs > 0) return { ...NOTHING, waitMs };
   if (view.indexes) return planIndexes(view, view.indexes, missing);
   const pod = newPod(job);
@@ -80,7 +84,7 @@ function planIndexes(view: JobView, indexes: IndexView, count: number): PodPlan 
   const taken = unionOf(succeeded, failed, indexSetOf(busy.flatMap((pod) => indexOf(pod) ?? [])));
   const wanted = firstMissing(taken, { count, completions }).map((index) => {
     const previous = lastFailed.get(index);
-    return { index, previous, waitMs: remainingAfterMs(previous, nowMs) };
+    return { index, previous, waitMs: remainingIndexBackoffMs(previous, nowMs) };
   });
   const due = wanted.filter(({ waitMs }) => waitMs === 0);
   const create = due.map(({ index, previous }) => newPod(job, { index, previous }));

@@ -9,18 +9,18 @@ import { earlierFailures, endedMs } from './job-pod.ts';
 const BACKOFF = { initialMs: 10_000, maxMs: 600_000 };
 
 /** Failures since the last success. */
-export interface Failures {
+export interface ConsecutiveFailures {
   readonly count: number;
   readonly lastMs: number;
 }
 
-export const NO_FAILURES: Failures = { count: 0, lastMs: 0 };
+export const NO_FAILURES: ConsecutiveFailures = { count: 0, lastMs: 0 };
 
 /** Updates the failure record with newly finished pods. */
 export function addFinishedPods(
-  before: Failures,
+  before: ConsecutiveFailures,
   { succeeded, failed }: { succeeded: readonly Pod[]; failed: readonly Pod[] },
-): Failures {
+): ConsecutiveFailures {
   const lastSuccessMs = Math.max(-Infinity, ...succeeded.map(endedMs));
   const own = failed.filter((pod) => !isEndedByNode(pod));
   const later = own.map(endedMs).filter((ms) => ms > lastSuccessMs);
@@ -30,14 +30,14 @@ export function addFinishedPods(
 }
 
 /** Milliseconds until the next pod may start; 0: now. */
-export function remainingMs({ count, lastMs }: Failures, nowMs: number): number {
+export function remainingBackoffMs({ count, lastMs }: ConsecutiveFailures, nowMs: number): number {
   if (count === 0 || isFutureTime(lastMs, nowMs)) return 0;
   return Math.max(lastMs + backoffMs(count - 1, BACKOFF) - nowMs, 0);
 }
 
 /** The remaining back-off of one index, from its last failed pod. */
-export function remainingAfterMs(pod: Pod | undefined, nowMs: number): number {
+export function remainingIndexBackoffMs(pod: Pod | undefined, nowMs: number): number {
   if (!pod || isEndedByNode(pod)) return 0;
   const { counted, ignored } = earlierFailures(pod);
-  return remainingMs({ count: counted + ignored + 1, lastMs: endedMs(pod) }, nowMs);
+  return remainingBackoffMs({ count: counted + ignored + 1, lastMs: endedMs(pod) }, nowMs);
 }

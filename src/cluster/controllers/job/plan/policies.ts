@@ -9,7 +9,7 @@ import { isEndedByNode } from '../../../../core/api/core/node/node-shutdown.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
 import { commonCount, countOf, parseIndexSet, type IndexSet } from './index-set.ts';
 
-export interface Verdict {
+export interface PodFailureVerdict {
   /** True if the failure counts towards the backoff limits. */
   readonly counts: boolean;
   readonly action: string | undefined;
@@ -21,7 +21,7 @@ export interface Verdict {
  * Applies the first matching rule. Without one, a failure counts unless a node shutdown caused it,
  * which is routine on a laptop.
  */
-export function judgeFailure(spec: JobSpec, pod: Pod): Verdict {
+export function judgeFailure(spec: JobSpec, pod: Pod): PodFailureVerdict {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
     const match = matchOf(rule, pod);
     if (match === undefined) continue;

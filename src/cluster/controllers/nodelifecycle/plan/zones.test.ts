@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Node } from '../../../../core/api/generated/types.ts';
-import { isExcluded, planDisruption, zoneOf, zoneState } from './zones.ts';
+import { isExcludedFromDisruption, planDisruption, zoneOf, zoneState } from './zones.ts';
 import type { ZoneNodes, ZoneState } from './zones.ts';
 
 const nodes = (ready: number, lost: number): ZoneNodes => [
@@ -98,7 +98,9 @@ describe('zones by labels', () => {
   });
 
   it('a node with the label exclude-disruption does not count in its zone', () => {
-    expect(isExcluded(labelled({ 'node.kubernetes.io/exclude-disruption': '' }))).toBe(true);
-    expect(isExcluded(labelled({}))).toBe(false);
+    expect(
+      isExcludedFromDisruption(labelled({ 'node.kubernetes.io/exclude-disruption': '' })),
+    ).toBe(true);
+    expect(isExcludedFromDisruption(labelled({}))).toBe(false);
   });
 });

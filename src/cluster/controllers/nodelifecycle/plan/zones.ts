@@ -19,7 +19,7 @@ const LOST_NODES_MIN = 2;
 const EXCLUDED = 'node.kubernetes.io/exclude-disruption';
 
 /** True when the node does not count in its zone. */
-export function isExcluded({ metadata }: Node): boolean {
+export function isExcludedFromDisruption({ metadata }: Node): boolean {
   return metadata.labels?.[EXCLUDED] !== undefined;
 }
 

@@ -17,7 +17,7 @@ const IN_PROGRESS = 'ControllerResizeInProgress';
 const INFEASIBLE = 'ControllerResizeInfeasible';
 
 /** Marks the PVC as Resizing; undefined if its status already describes this expansion. */
-export function resizing(claim: Claim, now: string): Claim | undefined {
+export function withResizing(claim: Claim, now: string): Claim | undefined {
   const { status } = claim;
   const storage = requestedStorage(claim);
   if (has(status, FILE_SYSTEM_PENDING)) return undefined;
@@ -33,7 +33,7 @@ export function resizing(claim: Claim, now: string): Claim | undefined {
 }
 
 /** Marks the PVC as FileSystemResizePending; undefined if it already is. */
-export function resizePending(claim: Claim, now: string): Claim | undefined {
+export function withFileSystemResizePending(claim: Claim, now: string): Claim | undefined {
   if (has(claim.status, FILE_SYSTEM_PENDING)) return undefined;
   const message =
     'Waiting for user to (re-)start a pod to finish file system resize of volume on node.';
@@ -42,7 +42,7 @@ export function resizePending(claim: Claim, now: string): Claim | undefined {
 }
 
 /** Records a resize error; undefined if the PVC already has it. */
-export function resizeFailed(
+export function withResizeError(
   claim: Claim,
   { message, isFeasible, now }: { message: string; isFeasible: boolean; now: string },
 ): Claim | undefined {
@@ -53,13 +53,13 @@ export function resizeFailed(
 }
 
 /** The PVC with its new capacity, and without resize conditions. */
-export function resized(claim: Claim, storage: string): Claim {
+export function withResizeCompleted(claim: Claim, storage: string): Claim {
   const status = settled(claim.status);
   return { ...claim, status: { ...status, capacity: { ...status.capacity, storage } } };
 }
 
 /** Clears the error of an expansion that was withdrawn; undefined if there is none. */
-export function resizeWithdrawn(claim: Claim): Claim | undefined {
+export function withoutResizeError(claim: Claim): Claim | undefined {
   if (!has(claim.status, RESIZE_ERROR)) return undefined;
   const { allocatedResources, ...status } = settled(claim.status);
   const { storage: _, ...others } = allocatedResources ?? {};

@@ -72,9 +72,9 @@ export function requestedStorage({ spec }: PersistentVolumeClaim): string {
 export function grownSize(claim: PersistentVolumeClaim): string | undefined {
   const wanted = requestedStorage(claim);
   const present = claim.status?.capacity?.['storage'] ?? '0';
-  return isLess(present, wanted) ? wanted : undefined;
+  return isQuantityLess(present, wanted) ? wanted : undefined;
 }
 
-export function isLess(left: string, right: string): boolean {
+export function isQuantityLess(left: string, right: string): boolean {
   return compareQuantities(parseQuantity(left), parseQuantity(right)) < 0;
 }

@@ -13,11 +13,11 @@ export type VolumeStep =
   /** The PVC's sync completes the binding. */
   | { readonly do: 'sync-claim' }
   /** The claim is gone: phase Released, then the reclaim policy. */
-  | { readonly do: 'release'; readonly reclaim: Reclaim }
+  | { readonly do: 'release'; readonly reclaim: ReclaimAction }
   /** The PVC is bound to another volume, so undo this volume's binding. */
   | { readonly do: 'unbind'; readonly volume: PersistentVolume };
 
-export type Reclaim =
+export type ReclaimAction =
   | { readonly do: 'keep' }
   | { readonly do: 'delete' }
   | { readonly do: 'fail'; readonly reason: string; readonly message: string };
@@ -62,7 +62,7 @@ function unbound(volume: PersistentVolume): PersistentVolume {
  * SS-869: decides how to reclaim a released volume. As with upstream's test plugin, a hostPath
  * volume is deleted only if it is below /tmp.
  */
-function reclaimOf(volume: PersistentVolume): Reclaim {
+function reclaimOf(volume: PersistentVolume): ReclaimAction {
   const name = nameOf(volume);
   const { persistentVolumeReclaimPolicy: policy, hostPath } = volume.spec ?? {};
   if (policy === 'Recycle') {

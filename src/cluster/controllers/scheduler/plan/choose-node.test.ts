@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import type { Node, Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { chooseNode } from './choose-node.ts';
 import { buildCluster, buildNode, buildPod } from './cluster.fixture.ts';
-import { podFacts } from './pod-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 
 /** The node's name, or the message. */
 function place(pod: Pod, nodes: readonly (Node | [Node, readonly Pod[]])[]): string {
-  const decision = chooseNode(podFacts(pod), buildCluster(nodes));
+  const decision = chooseNode(schedulerPodInfo(pod), buildCluster(nodes));
   return decision.node ? decision.node.name : decision.message;
 }
 

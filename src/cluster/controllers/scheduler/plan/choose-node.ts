@@ -3,14 +3,14 @@ import {
   matchesPodAffinityToNode,
   preferredNodeWeight,
 } from '../../../../core/api/core/node/node-affinity.ts';
-import { hasPortConflict, missingResources, type NodeFacts } from './node-facts.ts';
+import { hasPortConflict, missingResources, type SchedulerNodeInfo } from './node-facts.ts';
 import {
   podAffinityCheck,
   preferredPodWeight,
   type AffinityView,
   type NodeCheck,
 } from './pod-affinity.ts';
-import type { PodFacts } from './pod-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 import {
   planVolumes,
   resolveVolumes,
@@ -27,22 +27,24 @@ export interface ClusterView extends AffinityView {
 }
 
 export interface UnfitNode {
-  readonly node: NodeFacts;
+  readonly node: SchedulerNodeInfo;
   /** Upstream's messages. */
   readonly reasons: readonly string[];
 }
 
-export interface Refusal {
+export interface SchedulingFailure {
   readonly node: undefined;
   readonly message: string;
   /** Each node with its reasons; empty if the failure does not depend on the node. */
   readonly unfit: readonly UnfitNode[];
 }
 
-export type Decision = { readonly node: NodeFacts; readonly volumes: VolumePlan } | Refusal;
+export type SchedulingDecision =
+  | { readonly node: SchedulerNodeInfo; readonly volumes: VolumePlan }
+  | SchedulingFailure;
 
 /** Filters, then scores all nodes; pure. */
-export function chooseNode(facts: PodFacts, cluster: ClusterView): Decision {
+export function chooseNode(facts: SchedulerPodInfo, cluster: ClusterView): SchedulingDecision {
   const { nodes } = cluster;
   if (nodes.length === 0) return refusal('no nodes available to schedule pods');
   const volumes = resolveVolumes(facts, cluster.volumes);
@@ -52,7 +54,7 @@ export function chooseNode(facts: PodFacts, cluster: ClusterView): Decision {
   const affinity = podAffinityCheck(facts, cluster);
   const spread = topologySpreadCheck(facts, nodes);
   const limits = volumeLimitCheck(facts, cluster.volumes);
-  const fitting: { node: NodeFacts; volumes: VolumePlan }[] = [];
+  const fitting: { node: SchedulerNodeInfo; volumes: VolumePlan }[] = [];
   const unfit: UnfitNode[] = [];
   for (const node of nodes) {
     const found = fit(facts, node, { volumes, cluster, checks: [limits, spread, affinity] });
@@ -63,7 +65,7 @@ export function chooseNode(facts: PodFacts, cluster: ClusterView): Decision {
   return best(facts, candidates, cluster) ?? refusal(unavailable(unfit), unfit);
 }
 
-function refusal(message: string, unfit: readonly UnfitNode[] = []): Refusal {
+function refusal(message: string, unfit: readonly UnfitNode[] = []): SchedulingFailure {
   return { node: undefined, message, unfit };
 }
 
@@ -84,7 +86,11 @@ interface FitContext {
 }
 
 /** The volume plan, or the reasons of the first check that fails, in upstream's order. */
-function fit(facts: PodFacts, node: NodeFacts, context: FitContext): VolumePlan | string[] {
+function fit(
+  facts: SchedulerPodInfo,
+  node: SchedulerNodeInfo,
+  context: FitContext,
+): VolumePlan | string[] {
   const { pod } = facts;
   const object = unfitObject(facts, node);
   if (object !== undefined) return [object];
@@ -114,7 +120,7 @@ const UNSCHEDULABLE = {
  * Rejects a node that is being deleted, is cordoned or has an untolerated taint. Readiness is
  * checked only through taints, which some pods tolerate.
  */
-function unfitObject({ pod }: PodFacts, { node }: NodeFacts): string | undefined {
+function unfitObject({ pod }: SchedulerPodInfo, { node }: SchedulerNodeInfo): string | undefined {
   if (node.metadata.deletionTimestamp !== undefined) return 'node(s) were being deleted';
   const closed = { ...node, spec: { taints: [UNSCHEDULABLE] } };
   if (node.spec?.unschedulable === true && forbiddingTaint(pod, closed)) {
@@ -123,11 +129,11 @@ function unfitObject({ pod }: PodFacts, { node }: NodeFacts): string | undefined
   return forbiddingTaint(pod, node) ? 'node(s) had untolerated taint(s)' : undefined;
 }
 
-type Candidate = { readonly node: NodeFacts; readonly volumes: VolumePlan };
+type Candidate = { readonly node: SchedulerNodeInfo; readonly volumes: VolumePlan };
 
 /** The candidate with the highest score. Ties are broken by name. */
 function best(
-  facts: PodFacts,
+  facts: SchedulerPodInfo,
   candidates: readonly Candidate[],
   cluster: ClusterView,
 ): Candidate | undefined {
@@ -149,7 +155,7 @@ function best(
 }
 
 /** Free share of cpu and memory after placing the pod, 0 to 100. */
-function leastAllocated({ requests }: PodFacts, node: NodeFacts): number {
+function leastAllocated({ requests }: SchedulerPodInfo, node: SchedulerNodeInfo): number {
   const shares = ['cpu', 'memory', 'pods'].map((name) => {
     const total = node.allocatable.get(name) ?? 0;
     const used =
@@ -162,6 +168,6 @@ function leastAllocated({ requests }: PodFacts, node: NodeFacts): number {
 }
 
 /** Pods of the same controller on the node. */
-function siblings({ controllerUid }: PodFacts, { controlled }: NodeFacts): number {
+function siblings({ controllerUid }: SchedulerPodInfo, { controlled }: SchedulerNodeInfo): number {
   return controllerUid === '' ? 0 : (controlled.get(controllerUid) ?? 0);
 }

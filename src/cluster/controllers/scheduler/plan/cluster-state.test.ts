@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { ClusterState } from './cluster-state.ts';
 import { buildNode, buildPod } from './cluster.fixture.ts';
-import { podFacts } from './pod-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 
 let state: ClusterState;
 
@@ -31,7 +31,7 @@ describe('the requested resources of a node', () => {
   });
 
   it('include an assumed pod once, before the informer shows its binding', () => {
-    state.assume(podFacts(pod), 'a');
+    state.assume(schedulerPodInfo(pod), 'a');
     state.setPod(pod);
     expect(requested()).toBe(1);
     state.setPod(on(pod, 'a'));
@@ -41,10 +41,10 @@ describe('the requested resources of a node', () => {
   });
 
   it('exclude an assumed pod whose binding failed, or that was replaced under its name', () => {
-    state.assume(podFacts(pod), 'a');
+    state.assume(schedulerPodInfo(pod), 'a');
     state.forget('shop/p');
     expect(requested()).toBe(0);
-    state.assume(podFacts(pod), 'a');
+    state.assume(schedulerPodInfo(pod), 'a');
     state.confirm('shop/p');
     expect(state.isConfirmed('shop/p')).toBe(true);
     const successor = { ...pod, metadata: { ...pod.metadata, uid: 'other' } };

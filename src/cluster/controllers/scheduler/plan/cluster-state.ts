@@ -10,13 +10,13 @@ import {
   uidOf,
 } from '../../../../core/api/meta/object.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
-import { nodeObjectFacts, type NodeFacts } from './node-facts.ts';
-import { podFacts, type PodFacts } from './pod-facts.ts';
+import { nodeInfoWithoutPods, type SchedulerNodeInfo } from './node-facts.ts';
+import { schedulerPodInfo, type SchedulerPodInfo } from './pod-facts.ts';
 
 interface NodeEntry {
   /** Absent if pods refer to the node, but its object is not known. */
-  base: ReturnType<typeof nodeObjectFacts> | undefined;
-  readonly pods: Map<string, PodFacts>;
+  base: ReturnType<typeof nodeInfoWithoutPods> | undefined;
+  readonly pods: Map<string, SchedulerPodInfo>;
   requested: Map<string, number>;
   readonly controlled: Map<string, number>;
 }
@@ -29,10 +29,10 @@ export class ClusterState {
   /** For each PVC, the keys of the scheduled pods that use it. */
   readonly #claimUsers = new Map<string, Set<string>>();
   readonly #avoiding = new Set<string>();
-  #snapshot: NodeFacts[] | undefined;
+  #snapshot: SchedulerNodeInfo[] | undefined;
 
   setNode(node: Node): void {
-    this.#entry(nameOf(node)).base = nodeObjectFacts(node);
+    this.#entry(nameOf(node)).base = nodeInfoWithoutPods(node);
     this.#snapshot = undefined;
   }
 
@@ -51,7 +51,7 @@ export class ClusterState {
     const ended = isTerminal(pod);
     if (node === '' && !ended && this.#assumed.get(key)?.uid === uidOf(pod)) return;
     this.deletePod(key);
-    if (node !== '' && !ended) this.#place(podFacts(pod), node);
+    if (node !== '' && !ended) this.#place(schedulerPodInfo(pod), node);
   }
 
   deletePod(key: string): void {
@@ -80,7 +80,7 @@ export class ClusterState {
   }
 
   /** Counts the pod on the node until the informer reports it, or forget() is called. */
-  assume(facts: PodFacts, node: string): void {
+  assume(facts: SchedulerPodInfo, node: string): void {
     this.deletePod(facts.key);
     this.#place(facts, node);
     this.#assumed.set(facts.key, { uid: uidOf(facts.pod), confirmed: false });
@@ -110,7 +110,7 @@ export class ClusterState {
   }
 
   /** All nodes there are, in the order of their appearance. */
-  nodes(): readonly NodeFacts[] {
+  nodes(): readonly SchedulerNodeInfo[] {
     this.#snapshot ??= [...this.#nodes.values()].flatMap(({ base, ...held }) =>
       base ? [{ ...base, ...held }] : [],
     );
@@ -118,7 +118,7 @@ export class ClusterState {
   }
 
   /** Placed pods with required anti-affinity. */
-  avoiding(): { facts: PodFacts; node: NodeFacts }[] {
+  avoiding(): { facts: SchedulerPodInfo; node: SchedulerNodeInfo }[] {
     if (this.#avoiding.size === 0) return [];
     const byName = new Map(this.nodes().map((node) => [node.name, node]));
     return [...this.#avoiding].flatMap((key) => {
@@ -139,7 +139,7 @@ export class ClusterState {
     return entry;
   }
 
-  #place(facts: PodFacts, node: string): void {
+  #place(facts: SchedulerPodInfo, node: string): void {
     const entry = this.#entry(node);
     entry.pods.set(facts.key, facts);
     const { controllerUid: uid } = facts;
@@ -156,7 +156,7 @@ export class ClusterState {
   }
 }
 
-function claimsOf({ pod, claims }: PodFacts): string[] {
+function claimsOf({ pod, claims }: SchedulerPodInfo): string[] {
   return claims.map((name) => `${namespaceOf(pod)}/${name}`);
 }
 
@@ -164,7 +164,7 @@ function claimsOf({ pod, claims }: PodFacts): string[] {
 export const SCHEDULER_NAME = 'default-scheduler';
 
 /** True for a pod that this scheduler has to place. */
-export function isWaiting(pod: Pod): boolean {
+export function needsScheduling(pod: Pod): boolean {
   const { nodeName = '', schedulerName = SCHEDULER_NAME, schedulingGates = [] } = pod.spec ?? {};
   return (
     nodeName === '' &&

@@ -2,8 +2,13 @@
 import type { Node, Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import type { ClusterView } from './choose-node.ts';
-import { countByController, nodeObjectFacts, sumOfRequests, type NodeFacts } from './node-facts.ts';
-import { podFacts } from './pod-facts.ts';
+import {
+  countByController,
+  nodeInfoWithoutPods,
+  sumOfRequests,
+  type SchedulerNodeInfo,
+} from './node-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 import type { VolumeView } from './pod-volumes.ts';
 
 interface NodeSettings {
@@ -84,10 +89,10 @@ export function buildCluster(
   };
 }
 
-function withPods(node: Node, pods: readonly Pod[]): NodeFacts {
-  const facts = pods.map((pod) => podFacts(pod));
+function withPods(node: Node, pods: readonly Pod[]): SchedulerNodeInfo {
+  const facts = pods.map((pod) => schedulerPodInfo(pod));
   return {
-    ...nodeObjectFacts(node),
+    ...nodeInfoWithoutPods(node),
     pods: new Map(facts.map((pod) => [nameOf(pod.pod), pod])),
     requested: sumOfRequests(facts),
     controlled: countByController(facts),

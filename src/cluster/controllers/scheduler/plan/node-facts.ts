@@ -2,14 +2,14 @@
 import type { Node } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { parseQuantityToNumber } from '../../../../core/api/meta/quantity.ts';
-import type { HostPort, PodFacts } from './pod-facts.ts';
+import type { HostPort, SchedulerPodInfo } from './pod-facts.ts';
 
-export interface NodeFacts {
+export interface SchedulerNodeInfo {
   readonly node: Node;
   readonly name: string;
   readonly allocatable: ReadonlyMap<string, number>;
   /** Pods on it that have not ended, by key. */
-  readonly pods: ReadonlyMap<string, PodFacts>;
+  readonly pods: ReadonlyMap<string, SchedulerPodInfo>;
   /** Sum of the requests of those pods. */
   readonly requested: ReadonlyMap<string, number>;
   /** The number of those pods for each controller, keyed by the controller's UID. */
@@ -17,7 +17,9 @@ export interface NodeFacts {
 }
 
 /** The facts that come from the Node object alone, without its pods. */
-export function nodeObjectFacts(node: Node): Pick<NodeFacts, 'node' | 'name' | 'allocatable'> {
+export function nodeInfoWithoutPods(
+  node: Node,
+): Pick<SchedulerNodeInfo, 'node' | 'name' | 'allocatable'> {
   const allocatable = Object.entries(node.status?.allocatable ?? {});
   return {
     node,
@@ -29,7 +31,7 @@ export function nodeObjectFacts(node: Node): Pick<NodeFacts, 'node' | 'name' | '
 }
 
 /** Amounts that the pods ask for together. */
-export function sumOfRequests(pods: Iterable<PodFacts>): ReadonlyMap<string, number> {
+export function sumOfRequests(pods: Iterable<SchedulerPodInfo>): ReadonlyMap<string, number> {
   const sum = new Map<string, number>();
   for (const { requests } of pods) {
     for (const [name, amount] of requests) sum.set(name, (sum.get(name) ?? 0) + amount);
@@ -37,7 +39,7 @@ export function sumOfRequests(pods: Iterable<PodFacts>): ReadonlyMap<string, num
   return sum;
 }
 
-export function countByController(pods: Iterable<PodFacts>): ReadonlyMap<string, number> {
+export function countByController(pods: Iterable<SchedulerPodInfo>): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { controllerUid: uid } of pods) counts.set(uid, (counts.get(uid) ?? 0) + 1);
   return counts;
@@ -47,7 +49,10 @@ export function countByController(pods: Iterable<PodFacts>): ReadonlyMap<string,
  * The reasons why the pod's requests do not fit, in upstream's wording, such as `Too many pods` or
  * `Insufficient cpu`.
  */
-export function missingResources({ requests }: PodFacts, node: NodeFacts): string[] {
+export function missingResources(
+  { requests }: SchedulerPodInfo,
+  node: SchedulerNodeInfo,
+): string[] {
   const reasons: string[] = [];
   if (node.pods.size + 1 > (node.allocatable.get('pods') ?? 0)) reasons.push('Too many pods');
   for (const [name, amount] of requests) {
@@ -60,7 +65,7 @@ export function missingResources({ requests }: PodFacts, node: NodeFacts): strin
 }
 
 /** True when a host port that the pod wants is taken on the node. */
-export function hasPortConflict({ hostPorts }: PodFacts, node: NodeFacts): boolean {
+export function hasPortConflict({ hostPorts }: SchedulerPodInfo, node: SchedulerNodeInfo): boolean {
   if (hostPorts.length === 0) return false;
   const taken = [...node.pods.values()].flatMap((other) => other.hostPorts);
   return hostPorts.some((wanted) => taken.some((other) => portsClash(wanted, other)));

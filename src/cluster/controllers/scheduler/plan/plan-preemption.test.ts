@@ -3,7 +3,7 @@ import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { buildCluster, buildNode, buildPod } from './cluster.fixture.ts';
 import { planPreemption } from './plan-preemption.ts';
-import { podFacts } from './pod-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 
 /** A pod on a node; those called `db…` are protected by a disruption budget. */
 function placed(name: string, priority: number, cpu: string): Pod {
@@ -23,7 +23,7 @@ function plan(pod: Pod, ...nodes: readonly Pod[][]): string | undefined {
     nodes.map((pods, index) => [buildNode('abc'.charAt(index)), pods] as [never, Pod[]]),
   );
   const isProtected = (other: Pod) => nameOf(other).startsWith('db');
-  const found = planPreemption(podFacts(pod), cluster, isProtected);
+  const found = planPreemption(schedulerPodInfo(pod), cluster, isProtected);
   return found && `${found.node}: ${found.victims.map(nameOf).join(' ')}`.trim();
 }
 

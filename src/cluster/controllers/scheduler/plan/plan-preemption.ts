@@ -3,8 +3,8 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import { chooseNode, type ClusterView } from './choose-node.ts';
-import { countByController, sumOfRequests, type NodeFacts } from './node-facts.ts';
-import type { PodFacts } from './pod-facts.ts';
+import { countByController, sumOfRequests, type SchedulerNodeInfo } from './node-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 
 export interface Preemption {
   readonly node: string;
@@ -22,7 +22,7 @@ const priorityOf = ({ spec }: Pod) => spec?.priority ?? 0;
  * tests whether a PDB forbids disrupting a pod.
  */
 export function planPreemption(
-  facts: PodFacts,
+  facts: SchedulerPodInfo,
   cluster: ClusterView,
   isProtected: (pod: Pod) => boolean,
 ): Preemption | undefined {
@@ -48,8 +48,8 @@ export function planPreemption(
 /**
  * Returns a function that tests whether the pod would fit on `node` without the pods in `leaving`.
  */
-function fitsWithout(facts: PodFacts, cluster: ClusterView) {
-  return (node: NodeFacts, leaving: readonly PodFacts[]): boolean => {
+function fitsWithout(facts: SchedulerPodInfo, cluster: ClusterView) {
+  return (node: SchedulerNodeInfo, leaving: readonly SchedulerPodInfo[]): boolean => {
     const gone = new Set(leaving);
     const pods = new Map([...node.pods].filter(([, other]) => !gone.has(other)));
     const freed = {
@@ -69,9 +69,9 @@ function fitsWithout(facts: PodFacts, cluster: ClusterView) {
  * Returns the remaining pods, which are the victims.
  */
 function spare(
-  lower: readonly PodFacts[],
+  lower: readonly SchedulerPodInfo[],
   guarded: ReadonlySet<Pod>,
-  fits: (leaving: readonly PodFacts[]) => boolean,
+  fits: (leaving: readonly SchedulerPodInfo[]) => boolean,
 ): Pod[] {
   const order = lower.toSorted(
     (a, b) =>

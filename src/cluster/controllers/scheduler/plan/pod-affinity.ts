@@ -1,25 +1,28 @@
 // Required pod affinity and anti-affinity, precomputed for a pod and then checked for each node.
 import type { AffinityTerm, NamespaceLabels } from './affinity-term.ts';
 import { termMatches } from './affinity-term.ts';
-import type { NodeFacts } from './node-facts.ts';
-import type { PodFacts } from './pod-facts.ts';
+import type { SchedulerNodeInfo } from './node-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 
 export interface AffinityView {
-  readonly nodes: readonly NodeFacts[];
+  readonly nodes: readonly SchedulerNodeInfo[];
   /** Placed pods that have required anti-affinity, with their nodes. */
-  readonly avoiding: readonly { readonly facts: PodFacts; readonly node: NodeFacts }[];
+  readonly avoiding: readonly {
+    readonly facts: SchedulerPodInfo;
+    readonly node: SchedulerNodeInfo;
+  }[];
   readonly namespaceLabels: NamespaceLabels;
 }
 
 /** Gives the reason why a node is unfit, or undefined. */
-export type NodeCheck = (node: NodeFacts) => string | undefined;
+export type NodeCheck = (node: SchedulerNodeInfo) => string | undefined;
 
 export const AFFINITY_MISMATCH = "node(s) didn't match pod affinity rules";
 export const ANTI_AFFINITY_MISMATCH = "node(s) didn't match pod anti-affinity rules";
 export const EXISTING_ANTI_AFFINITY = "node(s) didn't satisfy existing pods anti-affinity rules";
 
 /** Label key and value of a topology domain. */
-function domainOf(term: AffinityTerm, node: NodeFacts): string | undefined {
+function domainOf(term: AffinityTerm, node: SchedulerNodeInfo): string | undefined {
   const value = node.node.metadata.labels?.[term.topologyKey];
   return value === undefined ? undefined : `${term.topologyKey}=${value}`;
 }
@@ -40,7 +43,7 @@ function domainsWith(term: AffinityTerm, view: AffinityView): ReadonlySet<string
 }
 
 /** Checks the pod's own affinity terms and those of existing pods. */
-export function podAffinityCheck(facts: PodFacts, view: AffinityView): NodeCheck {
+export function podAffinityCheck(facts: SchedulerPodInfo, view: AffinityView): NodeCheck {
   const wanted = facts.affinity.map((term) => ({ term, domains: domainsWith(term, view) }));
   const avoided = facts.antiAffinity.map((term) => ({ term, domains: domainsWith(term, view) }));
   const closed = new Set<string>();
@@ -74,9 +77,9 @@ export function podAffinityCheck(facts: PodFacts, view: AffinityView): NodeCheck
 
 /** Sum of the weights of the preferred terms that a node fulfils. */
 export function preferredPodWeight(
-  facts: PodFacts,
+  facts: SchedulerPodInfo,
   view: AffinityView,
-): (node: NodeFacts) => number {
+): (node: SchedulerNodeInfo) => number {
   const preferred = facts.preferred.map(({ term, weight }) => ({
     term,
     weight,

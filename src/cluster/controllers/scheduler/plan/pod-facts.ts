@@ -23,7 +23,7 @@ export interface WeightedTerm {
   readonly term: AffinityTerm;
 }
 
-export interface PodFacts {
+export interface SchedulerPodInfo {
   readonly pod: Pod;
   readonly key: string;
   /** Amounts by resource, in its base unit (cores, bytes). */
@@ -37,7 +37,7 @@ export interface PodFacts {
   readonly preferred: readonly WeightedTerm[];
 }
 
-export function podFacts(pod: Pod): PodFacts {
+export function schedulerPodInfo(pod: Pod): SchedulerPodInfo {
   const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
   const terms = (list: readonly PodAffinityTerm[] | undefined) =>
     (list ?? []).map((term) => affinityTerm(term, pod));

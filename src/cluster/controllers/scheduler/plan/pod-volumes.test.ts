@@ -7,7 +7,7 @@ import type {
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { chooseNode } from './choose-node.ts';
 import { buildCluster, buildNode, buildPod } from './cluster.fixture.ts';
-import { podFacts } from './pod-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 import type { VolumeView } from './pod-volumes.ts';
 
 const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-0' } }];
@@ -59,7 +59,7 @@ function decide(claim: PersistentVolumeClaim | undefined, view: Partial<VolumeVi
     storageClass: () => localClass('ordinal.dev/local'),
     ...view,
   });
-  return chooseNode(podFacts(pod), cluster);
+  return chooseNode(schedulerPodInfo(pod), cluster);
 }
 
 function message(claim: PersistentVolumeClaim | undefined, view: Partial<VolumeView> = {}): string {
@@ -151,7 +151,7 @@ describe('volumes choose nodes', () => {
 it("a pod is not scheduled with another owner's PVC as its generic ephemeral volume", () => {
   const spec = { volumes: [{ name: 'web-0', ephemeral: { volumeClaimTemplate: { spec: {} } } }] };
   const cluster = buildCluster(nodes, { claim: () => bound, volume: () => buildVolume('pv', 'a') });
-  const decision = chooseNode(podFacts(buildPod('data', { spec })), cluster);
+  const decision = chooseNode(schedulerPodInfo(buildPod('data', { spec })), cluster);
   expect(decision).toMatchObject({
     message: expect.stringContaining('pod is not owner') as string,
   });

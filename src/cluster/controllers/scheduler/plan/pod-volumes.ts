@@ -15,7 +15,7 @@ import {
   waitsForConsumer,
 } from '../../../../core/api/storage/match-volume.ts';
 import { matchesNodeSelector } from '../../../../core/api/core/node/node-affinity.ts';
-import type { PodFacts } from './pod-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 
 /** Where the claim's volume shall be made (SS-864). */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -48,7 +48,7 @@ export interface VolumePlan {
 }
 
 /** The pod's volumes, or the reason why it cannot be placed anywhere (SS-873, SS-875). */
-export function resolveVolumes(facts: PodFacts, view: VolumeView): PodVolumes | string {
+export function resolveVolumes(facts: SchedulerPodInfo, view: VolumeView): PodVolumes | string {
   const bound: PersistentVolume[] = [];
   const waiting: PersistentVolumeClaim[] = [];
   for (const name of facts.claims) {
@@ -91,7 +91,8 @@ function resolveClaim(
   return waitsForConsumer(view.storageClass(classOf(claim))) ? claim : undefined;
 }
 
-export const UNREACHABLE = "node(s) didn't match PersistentVolume's node affinity";
+export const VOLUME_NODE_AFFINITY_MISMATCH =
+  "node(s) didn't match PersistentVolume's node affinity";
 const NOTHING_TO_BIND = "node(s) didn't find available persistent volumes to bind";
 
 /** The volume plan for the node, or the reason why it does not fit. */
@@ -101,7 +102,7 @@ export function planVolumes(
   view: VolumeView,
 ): VolumePlan | string {
   const reaches = (volume: PersistentVolume) => isReachable(volume, node);
-  if (!bound.every(reaches)) return UNREACHABLE;
+  if (!bound.every(reaches)) return VOLUME_NODE_AFFINITY_MISMATCH;
   const reserve: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
   const provision: PersistentVolumeClaim[] = [];
   for (const claim of waiting.toSorted(bySize)) {

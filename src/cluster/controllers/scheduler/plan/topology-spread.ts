@@ -3,16 +3,19 @@ import type { TopologySpreadConstraint } from '../../../../core/api/generated/ty
 import { matches, selectorFromObject, type Selector } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
-import type { NodeFacts } from './node-facts.ts';
+import type { SchedulerNodeInfo } from './node-facts.ts';
 import type { NodeCheck } from './pod-affinity.ts';
-import type { PodFacts } from './pod-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 
 const MISMATCH = "node(s) didn't match pod topology spread constraints";
 const MISSING_LABEL = `${MISMATCH} (missing required label)`;
 
 /** The check of all constraints of the pod. */
-export function topologySpreadCheck(facts: PodFacts, nodes: readonly NodeFacts[]): NodeCheck {
+export function topologySpreadCheck(
+  facts: SchedulerPodInfo,
+  nodes: readonly SchedulerNodeInfo[],
+): NodeCheck {
   const constraints = (facts.pod.spec?.topologySpreadConstraints ?? []).filter(
     ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
   );
@@ -31,8 +34,8 @@ export function topologySpreadCheck(facts: PodFacts, nodes: readonly NodeFacts[]
 
 function constraintCheck(
   constraint: TopologySpreadConstraint,
-  facts: PodFacts,
-  { nodes, keys }: { nodes: readonly NodeFacts[]; keys: readonly string[] },
+  facts: SchedulerPodInfo,
+  { nodes, keys }: { nodes: readonly SchedulerNodeInfo[]; keys: readonly string[] },
 ): NodeCheck {
   const selector = selectorOf(constraint, facts);
   const counts = new Map<string, number>();
@@ -63,8 +66,8 @@ function constraintCheck(
 /** True when pods on the node are counted. */
 function isCounted(
   constraint: TopologySpreadConstraint,
-  facts: PodFacts,
-  node: NodeFacts,
+  facts: SchedulerPodInfo,
+  node: SchedulerNodeInfo,
 ): boolean {
   const { nodeAffinityPolicy = 'Honor', nodeTaintsPolicy = 'Ignore' } = constraint;
   if (nodeAffinityPolicy === 'Honor' && !matchesPodAffinityToNode(facts.pod, node.node)) {
@@ -73,7 +76,7 @@ function isCounted(
   return nodeTaintsPolicy !== 'Honor' || forbiddingTaint(facts.pod, node.node) === undefined;
 }
 
-function selectorOf(constraint: TopologySpreadConstraint, { pod }: PodFacts): Selector {
+function selectorOf(constraint: TopologySpreadConstraint, { pod }: SchedulerPodInfo): Selector {
   const selector = selectorFromObject(constraint.labelSelector);
   const labels = pod.metadata.labels ?? {};
   const added = (constraint.matchLabelKeys ?? []).flatMap((key) => {

@@ -5,7 +5,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { chooseNode } from './choose-node.ts';
 import { buildCluster, buildNode, buildPod } from './cluster.fixture.ts';
-import { podFacts } from './pod-facts.ts';
+import { schedulerPodInfo } from './pod-facts.ts';
 
 const DRIVER = 'disk.example.com';
 
@@ -42,7 +42,7 @@ const cluster = (limit: number) =>
 
 test("a node takes no more volumes than its CSI driver's limit, and a shared volume counts once", () => {
   const choose = (limit: number, ...claims: string[]) =>
-    chooseNode(podFacts(user('new', ...claims)), cluster(limit));
+    chooseNode(schedulerPodInfo(user('new', ...claims)), cluster(limit));
   expect(choose(3, 'b').node?.name).toBe('full');
   expect(choose(2, 'shared-2').node?.name).toBe('full');
   expect(choose(2, 'b')).toMatchObject({
@@ -67,7 +67,7 @@ test('a pod is scheduled to a node with its CSI driver, if any node has that dri
       storageClass: () => late,
       drivers: (node) => new Map(node === nodeOfDriver ? [[DRIVER, Infinity]] : []),
     });
-    return chooseNode(podFacts(pod), view).node?.name;
+    return chooseNode(schedulerPodInfo(pod), view).node?.name;
   };
   expect(choose('b')).toBe('b');
   expect(choose('none')).toBe('a');

@@ -2,9 +2,9 @@
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import { uniqueVolumeName } from '../../../../core/api/storage/csi-volume.ts';
 import { classOf } from '../../../../core/api/storage/match-volume.ts';
-import type { NodeFacts } from './node-facts.ts';
+import type { SchedulerNodeInfo } from './node-facts.ts';
 import type { NodeCheck } from './pod-affinity.ts';
-import type { PodFacts } from './pod-facts.ts';
+import type { SchedulerPodInfo } from './pod-facts.ts';
 import type { VolumeView } from './pod-volumes.ts';
 
 const TOO_MANY = 'node(s) exceed max volume count';
@@ -16,7 +16,7 @@ const TOO_MANY = 'node(s) exceed max volume count';
 type Volumes = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Rejects nodes on which the pod would exceed a CSI driver's volume limit. */
-export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
+export function volumeLimitCheck(facts: SchedulerPodInfo, view: VolumeView): NodeCheck {
   const wanted = volumesOf([facts], view);
   if (wanted.size === 0) return () => undefined;
   return ({ name, pods }) => {
@@ -38,9 +38,9 @@ export function volumeLimitCheck(facts: PodFacts, view: VolumeView): NodeCheck {
  * new volume would wait forever. A driver that no candidate has is ignored, because it may still be
  * installed.
  */
-export function nodesWithDrivers<C extends { readonly node: NodeFacts }>(
+export function nodesWithDrivers<C extends { readonly node: SchedulerNodeInfo }>(
   candidates: readonly C[],
-  facts: PodFacts,
+  facts: SchedulerPodInfo,
   view: VolumeView,
 ): readonly C[] {
   if (candidates.length < 2) return candidates;
@@ -53,7 +53,7 @@ export function nodesWithDrivers<C extends { readonly node: NodeFacts }>(
   return left;
 }
 
-function volumesOf(pods: readonly PodFacts[], view: VolumeView): Volumes {
+function volumesOf(pods: readonly SchedulerPodInfo[], view: VolumeView): Volumes {
   const found = new Map<string, Set<string>>();
   const add = (driver: string, name: string) =>
     found.set(driver, (found.get(driver) ?? new Set()).add(name));

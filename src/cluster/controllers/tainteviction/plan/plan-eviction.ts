@@ -19,7 +19,7 @@ export type EvictionPlan =
   | { readonly do: 'evict'; readonly tolerated: boolean };
 
 /** Selects the taints with the effect NoExecute. */
-export function noExecute(taints: readonly Taint[] | undefined): Taint[] {
+export function noExecuteTaints(taints: readonly Taint[] | undefined): Taint[] {
   return (taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 }
 

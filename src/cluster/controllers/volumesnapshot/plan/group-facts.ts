@@ -60,14 +60,14 @@ export function groupContentFor(
   };
 }
 
-export interface Member {
+export interface GroupSnapshotMember {
   readonly group: VolumeGroupSnapshot;
   readonly content: VolumeGroupSnapshotContent;
   readonly info: VolumeSnapshotInfo;
 }
 
 /** Name of the snapshot of one volume. */
-const memberName = ({ info }: Pick<Member, 'info'>) => info.snapshotHandle ?? '';
+const memberName = ({ info }: Pick<GroupSnapshotMember, 'info'>) => info.snapshotHandle ?? '';
 
 export const memberContentName = (handle: string) => handle.replace(MEMBER, 'snapcontent-');
 
@@ -76,7 +76,7 @@ export const memberContentName = (handle: string) => handle.replace(MEMBER, 'sna
  * written before the content is bound to its snapshot.
  */
 export function memberContent(
-  { group, content, info }: Member,
+  { group, content, info }: GroupSnapshotMember,
   volume: PersistentVolume | undefined,
 ): VolumeSnapshotContent {
   const { volumeGroupSnapshotHandle = '' } = content.status ?? {};
@@ -105,7 +105,7 @@ export function memberContent(
 export function memberContentStatus({
   content,
   info: { volumeHandle: _volume, ...known },
-}: Member): NonNullable<VolumeSnapshotContent['status']> {
+}: GroupSnapshotMember): NonNullable<VolumeSnapshotContent['status']> {
   const { volumeGroupSnapshotHandle } = content.status ?? {};
   return { ...known, ...(volumeGroupSnapshotHandle ? { volumeGroupSnapshotHandle } : {}) };
 }
@@ -114,7 +114,10 @@ export function memberContentStatus({
  * Builds the VolumeSnapshot for one volume of a group. `claimName` is empty if the volume no longer
  * exists.
  */
-export function memberSnapshot({ group, info }: Member, claimName: string): VolumeSnapshot {
+export function memberSnapshot(
+  { group, info }: GroupSnapshotMember,
+  claimName: string,
+): VolumeSnapshot {
   const { apiVersion, kind } = group;
   return {
     apiVersion: 'snapshot.storage.k8s.io/v1',

@@ -35,7 +35,7 @@ export const MEMBER_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-i
 export const isReady = ({ status }: { status?: { readyToUse?: boolean } }) =>
   status?.readyToUse === true;
 
-export const isMember = ({ metadata }: VolumeSnapshot) =>
+export const isGroupSnapshotMember = ({ metadata }: VolumeSnapshot) =>
   metadata.finalizers?.includes(MEMBER_FINALIZER) === true;
 
 /** Name of the content that is made for a snapshot. */

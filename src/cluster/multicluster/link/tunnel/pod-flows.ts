@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
-import { readMessages, withLength } from '../../../net/dns/tcp-messages.ts';
+import { readMessages, withLengthPrefix } from '../../../net/dns/tcp-messages.ts';
 import { errorWithCode } from '../../../net/transport/flow.ts';
 
 /**
@@ -54,7 +54,7 @@ export async function connectDatagrams(host: string, port: number): Promise<Dupl
   socket.on('error', () => {}); // nobody is at the port yet
   socket.on('message', (data) => {
     const hasRoom = stream.readableLength < WAITING_BYTES_MAX;
-    if (hasRoom && !stream.writableEnded) stream.push(withLength(data));
+    if (hasRoom && !stream.writableEnded) stream.push(withLengthPrefix(data));
   });
   return stream;
 }

@@ -8,7 +8,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import type { TunnelOptions } from '../carrier.ts';
 
 /** Whether this side sends or serves requests on a connection. */
-export type Role = 'asks' | 'answers';
+export type ConnectionRole = 'asks' | 'answers';
 
 /** Opens sockets in the host's network. Both functions throw Node.js socket errors. */
 export interface MachineSockets {
@@ -35,7 +35,7 @@ function credentials({ ca, certificate: cert, key }: Settings) {
 export async function tlsHandshake(
   socket: Duplex,
   settings: Settings,
-  role: Role,
+  role: ConnectionRole,
 ): Promise<TLSSocket> {
   socket.on('error', () => {});
   try {
@@ -55,7 +55,7 @@ export async function tlsHandshake(
 export function acceptPeer(
   port: Server,
   settings: Settings,
-  onPeer: (socket: TLSSocket, role: Role) => void,
+  onPeer: (socket: TLSSocket, role: ConnectionRole) => void,
 ): void {
   const server = createServer({
     ...credentials(settings),

@@ -17,10 +17,15 @@ import {
   type Flow,
 } from '../../../net/transport/flow.ts';
 import { connectDatagrams, connectStream } from './pod-flows.ts';
-import { acceptPeer, tlsHandshake, type MachineSockets, type Role } from './tunnel-connections.ts';
+import {
+  acceptPeer,
+  tlsHandshake,
+  type MachineSockets,
+  type ConnectionRole,
+} from './tunnel-connections.ts';
 import { connectSession, openStream, serveSession } from '../../../net/transport/multiplexer.ts';
 
-export interface TunnelTools extends MachineSockets {
+export interface TunnelDependencies extends MachineSockets {
   readonly clock: Clock;
   readonly carriesPods: boolean;
 }
@@ -40,7 +45,7 @@ const post = (path: string) => ({ ':method': 'POST', ':path': path });
 
 export class LinkTunnel implements Tunnel {
   readonly #options: TunnelOptions;
-  readonly #tools: TunnelTools;
+  readonly #tools: TunnelDependencies;
   readonly #sockets = new Set<TLSSocket>();
   /** The streams that receive our announcements. */
   readonly #readers = new Set<Duplex>();
@@ -58,7 +63,7 @@ export class LinkTunnel implements Tunnel {
   #announcing: Timer | undefined;
   #isClosed = false;
 
-  constructor(options: TunnelOptions, tools: TunnelTools) {
+  constructor(options: TunnelOptions, tools: TunnelDependencies) {
     this.#options = options;
     this.#tools = tools;
     const { settings, last } = options;
@@ -167,7 +172,7 @@ export class LinkTunnel implements Tunnel {
     }
   }
 
-  async #dial(role: Role): Promise<void> {
+  async #dial(role: ConnectionRole): Promise<void> {
     const { settings } = this.#options;
     const [host, port] = [settings.dial?.host, this.#peerPort];
     if (host === undefined || port === undefined || this.#isClosed) return;
@@ -182,7 +187,7 @@ export class LinkTunnel implements Tunnel {
    * Uses a new connection for a role. If both sides have dialled, the newer connection replaces the
    * older one.
    */
-  #take(socket: TLSSocket, role: Role): void {
+  #take(socket: TLSSocket, role: ConnectionRole): void {
     if (this.#isClosed || socket.destroyed) return void socket.destroy();
     socket.setNoDelay(true);
     this.#sockets.add(socket);

@@ -4,20 +4,20 @@ import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { ExportedService } from '../../../../core/api/multicluster/exported-service.ts';
 import type { ImportedPort } from '../../../../core/api/multicluster/service-resources.ts';
 
-export interface Source {
+export interface ClusterExport {
   readonly cluster: string;
   readonly service: ExportedService;
   /** True for an export of another cluster. */
   readonly isLinked?: boolean;
 }
 
-export interface Conflict {
+export interface ExportConflict {
   readonly reason: string;
   readonly message: string;
 }
 
 export interface MergedExport extends Pick<ExportedService, 'spec' | 'labels' | 'annotations'> {
-  readonly conflicts: readonly Conflict[];
+  readonly conflicts: readonly ExportConflict[];
 }
 
 const PROPERTIES: readonly [reason: string, what: string, (one: ExportedService) => unknown][] = [
@@ -34,8 +34,8 @@ const PROPERTIES: readonly [reason: string, what: string, (one: ExportedService)
 ];
 
 /** Undefined if no cluster exports the Service. */
-export function mergeExports(sources: readonly Source[]): MergedExport | undefined {
-  const rank = ({ service, cluster }: Source) => `${service.since} ${cluster}`;
+export function mergeExports(sources: readonly ClusterExport[]): MergedExport | undefined {
+  const rank = ({ service, cluster }: ClusterExport) => `${service.since} ${cluster}`;
   const ordered = sources.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1));
   const [oldest] = ordered;
   if (!oldest) return undefined;

@@ -4,9 +4,9 @@ import { setCondition } from '../../../../core/api/meta/conditions.ts';
 import { nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { ExportedService } from '../../../../core/api/multicluster/exported-service.ts';
 import type { ServiceExport } from '../../../../core/api/multicluster/service-resources.ts';
-import type { Conflict } from './merge-exports.ts';
+import type { ExportConflict } from './merge-exports.ts';
 
-export interface Refusal {
+export interface InvalidExportReason {
   readonly reason: 'NoService' | 'InvalidServiceType';
   readonly message: string;
 }
@@ -19,7 +19,7 @@ export function planExport(
   wish: ServiceExport,
   service: Service | undefined,
   slices: readonly EndpointSlice[],
-): ExportedService | Refusal {
+): ExportedService | InvalidExportReason {
   if (!service) return { reason: 'NoService', message: 'there is no Service of this name' };
   const { type, clusterIP, ports = [], sessionAffinity = 'None' } = service.spec ?? {};
   if (type === 'ExternalName') {
@@ -64,7 +64,7 @@ export function planExport(
 /** Returns the existing list of conditions if nothing changes. `now` is an RFC 3339 time. */
 export function exportConditions(
   { metadata, status }: ServiceExport,
-  outcome: Refusal | readonly Conflict[],
+  outcome: InvalidExportReason | readonly ExportConflict[],
   now: string,
 ): readonly Condition[] {
   const observedGeneration = metadata.generation ?? 1;
@@ -88,7 +88,7 @@ const NO_CONFLICT: ConditionFields = [
   'no other export differs from it',
 ];
 
-function saidOf(outcome: Refusal | readonly Conflict[]): ConditionFields[] {
+function saidOf(outcome: InvalidExportReason | readonly ExportConflict[]): ConditionFields[] {
   if ('reason' in outcome) {
     const { reason, message } = outcome;
     return [['Valid', false, reason, message], ['Ready', false, 'Failed', message], NO_CONFLICT];

@@ -12,7 +12,7 @@ import {
   SOURCE_CLUSTER_LABEL,
   type ServiceImport,
 } from '../../../../core/api/multicluster/service-resources.ts';
-import type { MergedExport, Source } from './merge-exports.ts';
+import type { MergedExport, ClusterExport } from './merge-exports.ts';
 
 export const MANAGER = 'serviceimport-controller.ordinal.dev';
 /** Objects without this label are left alone. */
@@ -29,12 +29,12 @@ export const derivedName = (name: string): string => `derived-${hashOf(name)}`;
  * The peers' exports of one Service. A peer that has not announced anything since this server
  * started stays in the import without endpoints, so that the ClusterSetIP survives a restart.
  */
-export function sourcesOfPeers(
+export function exportsOfPeers(
   key: string,
   peers: readonly ClusterSetPeer[],
   current: ServiceImport | undefined,
-): Source[] {
-  return peers.flatMap(({ id: cluster, exports }): Source[] => {
+): ClusterExport[] {
+  return peers.flatMap(({ id: cluster, exports }): ClusterExport[] => {
     const service = exports?.get(key);
     if (service) return [{ cluster, service, isLinked: true }];
     const wasThere = current?.status?.clusters?.some((one) => one.cluster === cluster);
@@ -68,7 +68,7 @@ export function planImport(
 /** The derived Service and the EndpointSlices of a stored ServiceImport. */
 export function planDependents(
   owner: ServiceImport,
-  sources: readonly Source[],
+  sources: readonly ClusterExport[],
 ): { readonly derived: Service | undefined; readonly slices: readonly EndpointSlice[] } {
   const name = nameOf(owner);
   const metadataOf = (own: string, labels: Record<string, string>) => ({

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { EndpointSlice, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import type { ExportedService } from '../../../../core/api/multicluster/exported-service.ts';
 import type { ServiceExport } from '../../../../core/api/multicluster/service-resources.ts';
-import { mergeExports, type MergedExport, type Source } from './merge-exports.ts';
+import { mergeExports, type MergedExport, type ClusterExport } from './merge-exports.ts';
 import { exportConditions, planExport } from './plan-export.ts';
-import { derivedName, planDependents, planImport, sourcesOfPeers } from './plan-import.ts';
+import { derivedName, planDependents, planImport, exportsOfPeers } from './plan-import.ts';
 
 const place = { namespace: 'shop', name: 'nginx' };
 const NOW = '2026-03-01T00:00:00Z';
@@ -32,11 +32,11 @@ const slice: EndpointSlice = {
     { addresses: ['192.0.2.1'] },
   ],
 };
-const sourceOf = (cluster: string, day: number, spec: Service['spec'] = {}): Source => ({
+const sourceOf = (cluster: string, day: number, spec: Service['spec'] = {}): ClusterExport => ({
   cluster,
   service: planExport(wishOf(day), serviceOf(spec), [slice]) as ExportedService,
 });
-const merged = (...sources: Source[]) => mergeExports(sources) as MergedExport;
+const merged = (...sources: ClusterExport[]) => mergeExports(sources) as MergedExport;
 const said = (outcome: Parameters<typeof exportConditions>[1]) =>
   exportConditions(wishOf(1), outcome, NOW).map((one) => `${one.type} ${one.status} ${one.reason}`);
 
@@ -110,8 +110,8 @@ test('a ServiceImport is kept after a restart until its cluster announces that t
   const stored = planImport(place, merged(sourceOf('b', 1)), undefined);
   const current = { ...stored, status: { clusters: [{ cluster: 'b' }] } };
   const unheard = ['b', 'c'].map((id) => ({ id, exports: undefined }));
-  const kept = sourcesOfPeers('shop/nginx', unheard, current);
+  const kept = exportsOfPeers('shop/nginx', unheard, current);
   expect(kept).toMatchObject([{ cluster: 'b', service: { slices: [] } }]);
   expect(planImport(place, merged(...kept), undefined)).toEqual(stored);
-  expect(sourcesOfPeers('shop/nginx', [{ id: 'b', exports: new Map() }], current)).toEqual([]);
+  expect(exportsOfPeers('shop/nginx', [{ id: 'b', exports: new Map() }], current)).toEqual([]);
 });

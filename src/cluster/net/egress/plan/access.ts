@@ -2,17 +2,17 @@
 // access options and the host's addresses.
 import { isIpv4Loopback, inNetwork, isDottedIpv4 } from '../../../../core/api/meta/ip-address.ts';
 
-export type Access = 'all' | 'none';
+export type EgressAccessLevel = 'all' | 'none';
 
 /** The access options, which may change while connections are open. */
 export interface AccessPolicy {
   /** `--host-access`: access to the host itself, at any of its addresses. */
-  readonly host: Access;
+  readonly host: EgressAccessLevel;
   /**
    * `--link-local-access`: access to link-local addresses, where cloud metadata services expose a
    * machine's credentials.
    */
-  readonly linkLocal: Access;
+  readonly linkLocal: EgressAccessLevel;
   /** `--registry-access none`: a port of the machine that is closed even if the others are open. */
   readonly closedPort?: number | undefined;
 }
@@ -41,7 +41,7 @@ export type AccessDecision =
   /** `closed`: an option forbids the destination. `nowhere`: the address is not routable. */
   | { readonly kind: 'refuse'; readonly because: 'closed' | 'nowhere' };
 
-export type Decision =
+export type EgressDecision =
   | AccessDecision
   /** Forward to an endpoint of a Service. */
   | { readonly kind: 'lead'; readonly target: Destination }

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { readPacket, udpHeader, type PacketEndpoints, type Packet } from '../packet.ts';
 
-export const ENDS: PacketEndpoints = {
+export const TEST_ENDPOINTS: PacketEndpoints = {
   source: '10.244.0.7',
   sourcePort: 40_000,
   destination: '198.51.100.7',
@@ -10,12 +10,12 @@ export const ENDS: PacketEndpoints = {
 };
 
 export function datagram(data: Buffer, ends: Partial<PacketEndpoints> = {}): Buffer {
-  return Buffer.concat([udpHeader({ ...ENDS, ...ends }, data.length), data]);
+  return Buffer.concat([udpHeader({ ...TEST_ENDPOINTS, ...ends }, data.length), data]);
 }
 
 /** A TCP SYN without its checksum. */
-export function firstPacket(ends: Partial<PacketEndpoints> = {}): Buffer {
-  const all = { ...ENDS, ...ends };
+export function synPacket(ends: Partial<PacketEndpoints> = {}): Buffer {
+  const all = { ...TEST_ENDPOINTS, ...ends };
   const packet = Buffer.concat([udpHeader(all, 12), Buffer.alloc(12)]);
   packet[9] = 6;
   packet.writeUInt32BE(0xffff_ffff, 24); // sequence number
@@ -26,7 +26,7 @@ export function firstPacket(ends: Partial<PacketEndpoints> = {}): Buffer {
 }
 
 /** Parses `bytes`, and fails the test if they are not a packet. */
-export function read(bytes: Buffer): Packet {
+export function expectPacket(bytes: Buffer): Packet {
   const packet = readPacket(bytes);
   expect(packet).toBeDefined();
   return packet as Packet;
@@ -36,7 +36,7 @@ export function read(bytes: Buffer): Packet {
  * Whether the checksum is valid: all 16-bit words, including the checksum, add up to all ones (RFC
  * 1071).
  */
-export function isSummed(...parts: readonly Buffer[]): boolean {
+export function hasValidChecksum(...parts: readonly Buffer[]): boolean {
   let sum = 0;
   for (const part of parts) {
     for (let at = 0; at < part.length; at += 2) {
@@ -48,9 +48,9 @@ export function isSummed(...parts: readonly Buffer[]): boolean {
 }
 
 /** Whether the TCP checksum, which also covers the addresses, protocol and length, is valid. */
-export function isTcpSummed(packet: Buffer): boolean {
+export function hasValidTcpChecksum(packet: Buffer): boolean {
   const length = Buffer.alloc(4);
   length.writeUInt16BE(6, 0);
   length.writeUInt16BE(packet.length - 20, 2);
-  return isSummed(packet.subarray(12, 20), length, packet.subarray(20));
+  return hasValidChecksum(packet.subarray(12, 20), length, packet.subarray(20));
 }

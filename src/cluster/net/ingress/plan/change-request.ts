@@ -1,7 +1,13 @@
 // Applies a rule's filters to a request: header changes, path rewrites and redirects.
 import type { HeaderModifier, UrlChange } from '../../../../core/api/gateway/gateway-resources.ts';
-import { servesHost, withoutLastSlash, type RequestFacts } from './match-request.ts';
-import { DEFAULT_PORT, type Changes, type Rule, type Scheme, type PortRoutes } from './routes.ts';
+import { servesHost, withoutLastSlash, type RequestAttributes } from './match-request.ts';
+import {
+  DEFAULT_PORT,
+  type RouteFilters,
+  type ProxyRule,
+  type Scheme,
+  type PortRoutes,
+} from './routes.ts';
 
 /** Keyed by lower-case header name. */
 export type Headers = Map<string, string | string[]>;
@@ -18,7 +24,11 @@ export function modifyHeaders(headers: Headers, modifiers: readonly HeaderModifi
   }
 }
 
-export function changedPath(change: UrlChange | undefined, { match }: Rule, path: string): string {
+export function changedPath(
+  change: UrlChange | undefined,
+  { match }: ProxyRule,
+  path: string,
+): string {
   const { replaceFullPath, replacePrefixMatch } = change?.path ?? {};
   if (replacePrefixMatch === undefined && replaceFullPath === undefined) return path;
   const rest = path.slice(withoutLastSlash(match.path).length);
@@ -38,8 +48,12 @@ export interface RequestListener {
 
 /** The address that the client is sent to. */
 export function redirectLocation(
-  redirect: NonNullable<Changes['redirect']>,
-  { rule, request, entrance }: { rule: Rule; request: RequestFacts; entrance: RequestListener },
+  redirect: NonNullable<RouteFilters['redirect']>,
+  {
+    rule,
+    request,
+    entrance,
+  }: { rule: ProxyRule; request: RequestAttributes; entrance: RequestListener },
 ): string {
   const scheme = (redirect.scheme ?? entrance.scheme) as Scheme;
   const host = redirect.hostname ?? request.host;

@@ -4,21 +4,21 @@ import type { EndpointSlice, Service } from '../../../../core/api/generated/type
 import { keyOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import type { KeyPair, UnusableSecret } from '../../../../core/api/networking/tls-secret.ts';
 
-export interface Name {
+export interface NamespacedName {
   readonly namespace: string;
   readonly name: string;
 }
 
-export interface Facts {
-  service(name: Name): Service | undefined;
-  slices(service: Name): readonly EndpointSlice[];
-  keyPair(secret: Name): KeyPair | UnusableSecret;
+export interface RoutingLookups {
+  service(name: NamespacedName): Service | undefined;
+  slices(service: NamespacedName): readonly EndpointSlice[];
+  keyPair(secret: NamespacedName): KeyPair | UnusableSecret;
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
   grants(namespace: string): readonly ReferenceGrant[];
 }
 
 /** What is wrong with an object, for its status or an event. */
-export interface Problem {
+export interface RoutingProblem {
   readonly reason: string;
   readonly message: string;
 }

@@ -1,6 +1,6 @@
 // Finds the endpoints of a Service port. Requests go straight to the pods.
 import { servingBackends, backendsOf } from '../../../../core/api/discovery/slices-of-service.ts';
-import type { Facts, Name, Problem } from './facts.ts';
+import type { RoutingLookups, NamespacedName, RoutingProblem } from './facts.ts';
 import type { Upstream } from './routes.ts';
 
 /** Keyed by the values of `appProtocol` and of ingress-nginx's annotation. */
@@ -14,13 +14,16 @@ const PROTOCOLS = new Map<string, Upstream['protocol']>([
   ['kubernetes.io/wss', 'https'],
 ]);
 
-export interface ServicePortName extends Name {
+export interface ServicePortName extends NamespacedName {
   readonly port: number | string;
   /** Overrides the Service's `appProtocol`. */
   readonly protocol?: string | undefined;
 }
 
-export function findUpstream(wanted: ServicePortName, facts: Facts): Upstream | Problem {
+export function findUpstream(
+  wanted: ServicePortName,
+  facts: RoutingLookups,
+): Upstream | RoutingProblem {
   const key = `${wanted.namespace}/${wanted.name}`;
   const missing = (message: string) => ({ reason: 'BackendNotFound', message });
   const service = facts.service(wanted);

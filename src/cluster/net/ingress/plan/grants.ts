@@ -1,7 +1,7 @@
 // Checks cross-namespace references against ReferenceGrants.
 import { GATEWAY_GROUP } from '../../../../core/api/gateway/gateway-resources.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Facts, Name, Problem } from './facts.ts';
+import type { RoutingLookups, NamespacedName, RoutingProblem } from './facts.ts';
 
 /**
  * Returns the problem if `from` may not refer to `to`, an object of the core group. Undefined if
@@ -9,9 +9,9 @@ import type { Facts, Name, Problem } from './facts.ts';
  */
 export function whyNotPermitted(
   from: KubernetesObject,
-  to: Name & { readonly kind: string },
-  facts: Facts,
-): Problem | undefined {
+  to: NamespacedName & { readonly kind: string },
+  facts: RoutingLookups,
+): RoutingProblem | undefined {
   const namespace = namespaceOf(from);
   if (namespace === to.namespace) return undefined;
   const isGranted = facts

@@ -7,18 +7,22 @@ import type {
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import type { EndpointSlice, Service } from '../../../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
-import type { Facts } from './facts.ts';
+import type { RoutingLookups } from './facts.ts';
 import { findRule } from './match-request.ts';
 import type { PortRoutes } from './routes.ts';
 
 /** `key` is `name` in `shop`, or `namespace/name`. */
-export function made<T extends KubernetesObject>(kind: string, key: string, parts: object): T {
+export function testObject<T extends KubernetesObject>(
+  kind: string,
+  key: string,
+  parts: object,
+): T {
   const [name, namespace = 'shop'] = key.split('/').toReversed();
   return { kind, metadata: { name, namespace, uid: key, generation: 1 }, ...parts } as T;
 }
 
 export const gatewayWith = (...listeners: Partial<Listener>[]): Gateway =>
-  made('Gateway', 'front', {
+  testObject('Gateway', 'front', {
     spec: {
       listeners: listeners.map((one, index) => ({
         name: `l${index}`,
@@ -30,25 +34,25 @@ export const gatewayWith = (...listeners: Partial<Listener>[]): Gateway =>
   });
 
 export const routeWith = (spec: Route['spec'], key = 'web', kind = 'HTTPRoute'): Route =>
-  made(kind, key, {
+  testObject(kind, key, {
     spec: {
       parentRefs: [{ namespace: 'shop', name: 'front' }],
-      rules: [{ backendRefs: to('web') }],
+      rules: [{ backendRefs: backendRefsTo('web') }],
       ...spec,
     },
   });
 
-export const to = (name: string) => [{ name, port: 80 }];
+export const backendRefsTo = (name: string) => [{ name, port: 80 }];
 
 /** Every Service and Secret is there, but those called `missing`. */
-export function factsWith(grants: readonly ReferenceGrant['spec'][] = []): Facts {
+export function routingLookupsWith(grants: readonly ReferenceGrant['spec'][] = []): RoutingLookups {
   return {
     service: ({ name }) =>
       name === 'missing'
         ? undefined
-        : made<Service>('Service', name, { spec: { ports: [{ name: 'http', port: 80 }] } }),
+        : testObject<Service>('Service', name, { spec: { ports: [{ name: 'http', port: 80 }] } }),
     slices: () => [
-      made<EndpointSlice>('EndpointSlice', 'web', {
+      testObject<EndpointSlice>('EndpointSlice', 'web', {
         addressType: 'IPv4',
         ports: [{ name: 'http', port: 8000 }],
         endpoints: [
@@ -62,12 +66,13 @@ export function factsWith(grants: readonly ReferenceGrant['spec'][] = []): Facts
         ? { reason: 'SecretNotFound', message: 'there is no Secret missing' }
         : { certificate: name, key: name },
     namespaceLabels: (name) => ({ name }),
-    grants: () => grants.map((spec) => made<ReferenceGrant>('ReferenceGrant', 'grant', { spec })),
+    grants: () =>
+      grants.map((spec) => testObject<ReferenceGrant>('ReferenceGrant', 'grant', { spec })),
   };
 }
 
 /** The name of the Service that gets `METHOD host/path`, or the status that says why none does. */
-export function whoGets(
+export function routedServiceOrStatus(
   site: PortRoutes,
   line: string,
   headers: Record<string, string> = {},

@@ -2,9 +2,9 @@
 // Ingresses.
 import { compilePattern } from '../../../../core/api/meta/pattern.ts';
 import { bySpecificHost, coversHost } from './hostnames.ts';
-import type { Backend, Match, Rule, PortRoutes, ValueCheck } from './routes.ts';
+import type { Backend, ProxyMatch, ProxyRule, PortRoutes, ProxyValueMatch } from './routes.ts';
 
-export interface RequestFacts {
+export interface RequestAttributes {
   readonly method: string;
   /** In lower case, without the port. */
   readonly host: string;
@@ -15,7 +15,7 @@ export interface RequestFacts {
 }
 
 /** Among rules of equal precedence, the earlier site's rule wins. */
-export function mergeSites(sites: readonly PortRoutes[]): PortRoutes {
+export function mergePortRoutes(sites: readonly PortRoutes[]): PortRoutes {
   return {
     rules: sites.flatMap(({ rules }) => rules).toSorted(byPrecedence),
     certificates: sites
@@ -24,28 +24,31 @@ export function mergeSites(sites: readonly PortRoutes[]): PortRoutes {
   };
 }
 
-function byPrecedence(one: Rule, other: Rule): number {
+function byPrecedence(one: ProxyRule, other: ProxyRule): number {
   const [ours, theirs] = [meritsOf(one), meritsOf(other)];
   const differences = ours.map((merit, index) => (theirs[index] ?? 0) - merit);
   return bySpecificHost(one.hostname, other.hostname) || (differences.find(Boolean) ?? 0);
 }
 
-function meritsOf({ match, isFallback }: Rule): number[] {
+function meritsOf({ match, isFallback }: ProxyRule): number[] {
   const { pathType, path, method, headers = [], query = [] } = match;
   const kinds = [!isFallback, pathType === 'exact', pathType === 'pattern'].map(Number);
   return [...kinds, path.length, Number(method !== undefined), headers.length, query.length];
 }
 
-export function findRule({ rules }: PortRoutes, request: RequestFacts): Rule | undefined {
+export function findRule({ rules }: PortRoutes, request: RequestAttributes): ProxyRule | undefined {
   return rules.find((rule) => servesHost(rule, request.host) && matches(rule.match, request));
 }
 
-export function servesHost({ hostname, isOneLabel, unless = [] }: Rule, host: string): boolean {
+export function servesHost(
+  { hostname, isOneLabel, unless = [] }: ProxyRule,
+  host: string,
+): boolean {
   if (!coversHost(hostname, host) || unless.some((other) => coversHost(other, host))) return false;
   return !isOneLabel || hostname === '' || hostname.split('.').length === host.split('.').length;
 }
 
-function matches(match: Match, { method, path, search, headers }: RequestFacts): boolean {
+function matches(match: ProxyMatch, { method, path, search, headers }: RequestAttributes): boolean {
   const header = (name: string) =>
     Object.hasOwn(headers, name) ? [headers[name] ?? []].flat().join(', ') : null;
   return (
@@ -56,14 +59,14 @@ function matches(match: Match, { method, path, search, headers }: RequestFacts):
   );
 }
 
-function fitsPath({ pathType, path: wanted }: Match, path: string): boolean {
+function fitsPath({ pathType, path: wanted }: ProxyMatch, path: string): boolean {
   if (pathType === 'exact') return path === wanted;
   if (pathType === 'pattern') return isWholeMatch(wanted, path);
   if (pathType === 'start') return path.startsWith(wanted);
   return `${path}/`.startsWith(`${withoutLastSlash(wanted)}/`);
 }
 
-const fits = ({ value, isPattern }: ValueCheck, given: string | null) =>
+const fits = ({ value, isPattern }: ProxyValueMatch, given: string | null) =>
   given !== null && (isPattern ? isWholeMatch(value, given) : value === given);
 
 /** Throws PatternError. */

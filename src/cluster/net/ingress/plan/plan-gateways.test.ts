@@ -10,18 +10,24 @@ import {
 import { provideRegexEngine } from '../../../../core/api/meta/pattern.ts';
 import { present } from '../../../../core/base/pure/assert.ts';
 import { changedPath, redirectLocation } from './change-request.ts';
-import { factsWith, gatewayWith, routeWith, to, whoGets } from './http.fixture.ts';
+import {
+  routingLookupsWith,
+  gatewayWith,
+  routeWith,
+  backendRefsTo,
+  routedServiceOrStatus,
+} from './http.fixture.ts';
 import { chooseBackend } from './match-request.ts';
 import { gatewayPorts, sharedPortRoutes } from './plan-ports.ts';
 import { planGateways } from './plan-gateways.ts';
 import { gatewayStatus, parentStatuses } from './plan-status.ts';
-import { NO_CHANGES } from './routes.ts';
+import { NO_FILTERS } from './routes.ts';
 
 provideRegexEngine(re2);
 
 const opened = { ports: { http: 8080, https: 8443 }, whyClosed: () => undefined, now: 'now' };
 
-function plan(gateway: Gateway, routes: Route[], facts = factsWith()) {
+function plan(gateway: Gateway, routes: Route[], facts = routingLookupsWith()) {
   const all = planGateways({ gateways: [gateway], routes }, facts);
   return {
     own: present(all.gateways[0], 'a plan'),
@@ -35,17 +41,20 @@ const reasons = (conditions: readonly GatewayCondition[] = []) =>
 
 describe('a request', () => {
   const { site } = withRules(
-    { backendRefs: to('rest') },
-    { matches: [{ queryParams: [{ name: 'v', value: '2' }] }], backendRefs: to('query') },
+    { backendRefs: backendRefsTo('rest') },
+    {
+      matches: [{ queryParams: [{ name: 'v', value: '2' }] }],
+      backendRefs: backendRefsTo('query'),
+    },
     {
       matches: [{ headers: [{ name: 'X-Who', value: 'a.+', type: 'RegularExpression' }] }],
-      backendRefs: to('header'),
+      backendRefs: backendRefsTo('header'),
     },
-    { matches: [{ method: 'POST' }], backendRefs: to('method') },
-    { matches: [{ path: { value: '/api' } }], backendRefs: to('prefix') },
+    { matches: [{ method: 'POST' }], backendRefs: backendRefsTo('method') },
+    { matches: [{ path: { value: '/api' } }], backendRefs: backendRefsTo('prefix') },
     {
       matches: [{ path: { type: 'RegularExpression', value: '/api/v[0-9]' } }],
-      backendRefs: to('pattern'),
+      backendRefs: backendRefsTo('pattern'),
     },
   );
 
@@ -58,31 +67,40 @@ describe('a request', () => {
     ['POST h/api/v10', {}, 'prefix'],
     ['h/api/v1', {}, 'pattern'],
   ])('%s with %o goes to %s', (line, headers, service) => {
-    expect(whoGets(site, line, headers)).toBe(service);
+    expect(routedServiceOrStatus(site, line, headers)).toBe(service);
   });
 
   test('belongs to the listener that names its host most exactly', () => {
     const route = routeWith({ parentRefs: [{ name: 'front', sectionName: 'l0' }] });
     const planned = plan(gatewayWith({ hostname: '*.test' }, { hostname: 'own.test' }), [route]);
-    const answers = ['a.b.test/', 'own.test/', 'test/'].map((url) => whoGets(planned.site, url));
+    const answers = ['a.b.test/', 'own.test/', 'test/'].map((url) =>
+      routedServiceOrStatus(planned.site, url),
+    );
     expect(answers).toEqual(['web', 404, 404]);
   });
 
   test('of gRPC goes by service and method', () => {
     const rules = [
-      { matches: [{ method: { service: 'shop.Cart' } }], backendRefs: to('cart') },
-      { matches: [{ method: { service: 'shop.Cart', method: 'Pay' } }], backendRefs: to('pay') },
+      { matches: [{ method: { service: 'shop.Cart' } }], backendRefs: backendRefsTo('cart') },
+      {
+        matches: [{ method: { service: 'shop.Cart', method: 'Pay' } }],
+        backendRefs: backendRefsTo('pay'),
+      },
     ];
     const planned = plan(gatewayWith({}), [routeWith({ rules }, 'rpc', 'GRPCRoute')]);
     const calls = ['shop.Cart/Add', 'shop.Cart/Pay', 'shop.Carts/Add'];
-    expect(calls.map((call) => whoGets(planned.site, `h/${call}`))).toEqual(['cart', 'pay', 404]);
+    expect(calls.map((call) => routedServiceOrStatus(planned.site, `h/${call}`))).toEqual([
+      'cart',
+      'pay',
+      404,
+    ]);
   });
 });
 
 test('backend weights are respected within the first 100 requests', () => {
   const backends = [90, 0, 10].map((weight) => ({
     weight,
-    changes: NO_CHANGES,
+    changes: NO_FILTERS,
     to: { status: 500, message: '' },
   }));
   const chosen = Array.from({ length: 100 }, (_, turn) => chooseBackend(backends, turn)?.weight);
@@ -99,7 +117,7 @@ describe('a route reports', () => {
     ['NoMatchingParent ResolvedRefs', routeWith({ parentRefs: [{ name: 'front', port: 81 }] })],
     ['NotAllowedByListeners ResolvedRefs', routeWith({}, 'other/web')],
     ['NoMatchingListenerHostname ResolvedRefs', routeWith({ hostnames: ['a.example'] })],
-    ['Accepted BackendNotFound', routeWith({ rules: [{ backendRefs: to('missing') }] })],
+    ['Accepted BackendNotFound', routeWith({ rules: [{ backendRefs: backendRefsTo('missing') }] })],
     ['Accepted RefNotPermitted', routeWith({ rules: [{ backendRefs: foreign }] })],
     ['UnsupportedValue ResolvedRefs', routeWith({ rules: [broken] })],
     ['Accepted ResolvedRefs UnsupportedValue', routeWith({ rules: [{}, broken] })],
@@ -111,10 +129,14 @@ describe('a route reports', () => {
   test('that a ReferenceGrant lets it use a Service in another namespace', () => {
     const from = [{ group: GATEWAY_GROUP, kind: 'HTTPRoute', namespace: 'shop' }];
     const grantFor = (name: string) =>
-      factsWith([{ from, to: [{ group: '', kind: 'Service', name }] }]);
+      routingLookupsWith([{ from, to: [{ group: '', kind: 'Service', name }] }]);
     const routes = [routeWith({ rules: [{ backendRefs: foreign }] })];
-    expect(whoGets(plan(gatewayWith({}), routes, grantFor('web')).site, 'h/')).toBe('web');
-    expect(whoGets(plan(gatewayWith({}), routes, grantFor('db')).site, 'h/')).toBe(500);
+    expect(routedServiceOrStatus(plan(gatewayWith({}), routes, grantFor('web')).site, 'h/')).toBe(
+      'web',
+    );
+    expect(routedServiceOrStatus(plan(gatewayWith({}), routes, grantFor('db')).site, 'h/')).toBe(
+      500,
+    );
   });
 
   test('nothing about third-party Gateways, whose status is kept', () => {
@@ -131,9 +153,14 @@ test('requests of a rule with an unknown filter go to no other rule', () => {
   const guarded = {
     matches: [{ path: { value: '/admin' } }],
     filters: [{ type: 'ExtensionRef' }],
-    backendRefs: to('web'),
+    backendRefs: backendRefsTo('web'),
   };
-  expect(whoGets(withRules({ backendRefs: to('web') }, guarded).site, 'h/admin')).toBe(500);
+  expect(
+    routedServiceOrStatus(
+      withRules({ backendRefs: backendRefsTo('web') }, guarded).site,
+      'h/admin',
+    ),
+  ).toBe(500);
 });
 
 test.each([

@@ -9,15 +9,15 @@ import {
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
-import { oldestFirst, type Facts, type Problem } from './facts.ts';
+import { oldestFirst, type RoutingLookups, type RoutingProblem } from './facts.ts';
 import { bySpecificHost, commonHost } from './hostnames.ts';
 import { allowsRoute, planListener, type ListenerPlan } from './plan-listeners.ts';
 import { planRoute, type RoutePlan } from './plan-route.ts';
-import type { Rule, PortRoutes } from './routes.ts';
+import type { ProxyRule, PortRoutes } from './routes.ts';
 
 export interface ServedListener extends ListenerPlan {
   readonly routes: Set<Route>;
-  readonly site: PortRoutes & { readonly rules: Rule[] };
+  readonly site: PortRoutes & { readonly rules: ProxyRule[] };
 }
 
 export interface GatewayPlan {
@@ -25,7 +25,7 @@ export interface GatewayPlan {
   /** The Gateway's own loopback address on the host. */
   readonly address: string;
   /** Why the Gateway is not served. */
-  readonly refusal: Problem | undefined;
+  readonly refusal: RoutingProblem | undefined;
   readonly listeners: readonly ServedListener[];
 }
 
@@ -34,14 +34,14 @@ export interface AttachedRoute {
   /** The route's parents that this controller manages. */
   readonly parents: readonly {
     readonly reference: ParentReference;
-    readonly refusal: Problem | undefined;
+    readonly refusal: RoutingProblem | undefined;
     readonly plan: RoutePlan;
   }[];
 }
 
 export function planGateways(
   objects: { readonly gateways: readonly Gateway[]; readonly routes: readonly Route[] },
-  facts: Facts,
+  facts: RoutingLookups,
 ): { gateways: GatewayPlan[]; routes: AttachedRoute[] } {
   const plans = new Map(
     oldestFirst(objects.gateways).map((gateway) => [keyOf(gateway), planGateway(gateway, facts)]),
@@ -60,7 +60,7 @@ export function planGateways(
   return { gateways: [...plans.values()], routes };
 }
 
-function planGateway(gateway: Gateway, facts: Facts): GatewayPlan {
+function planGateway(gateway: Gateway, facts: RoutingLookups): GatewayPlan {
   const { listeners: all, addresses = [] } = gateway.spec;
   const refusal = whyRefused(gateway);
   const listeners = all.map((listener) => {
@@ -74,7 +74,7 @@ function planGateway(gateway: Gateway, facts: Facts): GatewayPlan {
   return { gateway, address, refusal, listeners };
 }
 
-function whyRefused({ spec }: Gateway): Problem | undefined {
+function whyRefused({ spec }: Gateway): RoutingProblem | undefined {
   if (spec.infrastructure?.parametersRef) {
     return {
       reason: 'InvalidParameters',
@@ -99,8 +99,8 @@ function addressOf(gateway: Gateway): string {
 function attach(
   { gateway, listeners }: GatewayPlan,
   { route, plan, reference }: { route: Route; plan: RoutePlan; reference: ParentReference },
-  facts: Facts,
-): Problem | undefined {
+  facts: RoutingLookups,
+): RoutingProblem | undefined {
   const refusal = (reason: string, what: string) => ({
     reason,
     message: `no listener of the Gateway ${keyOf(gateway)} ${what}`,

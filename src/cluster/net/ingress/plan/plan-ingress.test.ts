@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Ingress } from '../../../../core/api/generated/types.ts';
-import { factsWith, made, whoGets } from './http.fixture.ts';
-import { mergeSites } from './match-request.ts';
+import { routingLookupsWith, testObject, routedServiceOrStatus } from './http.fixture.ts';
+import { mergePortRoutes } from './match-request.ts';
 import { planIngress } from './plan-ingress.ts';
 import { ingressStatus } from './plan-status.ts';
 
@@ -12,7 +12,8 @@ const rule = (host: string, ...paths: [pathType: string, path: string, service: 
     paths: paths.map(([pathType, path, name]) => ({ pathType, path, backend: backend(name) })),
   },
 });
-const plan = (spec: object) => planIngress(made<Ingress>('Ingress', 'web', { spec }), factsWith());
+const plan = (spec: object) =>
+  planIngress(testObject<Ingress>('Ingress', 'web', { spec }), routingLookupsWith());
 
 test.each([
   ['a.test/app', 'exact'],
@@ -40,7 +41,7 @@ test.each([
       rule('a.test', ['ImplementationSpecific', '/start', 'start'], ['Prefix', '/gone', 'missing']),
     ],
   });
-  expect(whoGets(mergeSites([site]), url)).toBe(service);
+  expect(routedServiceOrStatus(mergePortRoutes([site]), url)).toBe(service);
 });
 
 test('a named backend port resolves to the target port of the ready pods', () => {

@@ -5,13 +5,13 @@ import {
   BACKEND_PROTOCOL,
   ignoredAnnotations,
 } from '../../../../core/api/networking/nginx-annotations.ts';
-import type { Facts, Problem } from './facts.ts';
+import type { RoutingLookups, RoutingProblem } from './facts.ts';
 import { findUpstream } from './find-upstream.ts';
 import {
-  NO_CHANGES,
+  NO_FILTERS,
   type HostCertificate,
-  type Match,
-  type Rule,
+  type ProxyMatch,
+  type ProxyRule,
   type PortRoutes,
 } from './routes.ts';
 
@@ -19,26 +19,26 @@ export interface IngressPlan {
   readonly ingress: Ingress;
   /** The routes, which are the same for HTTP and HTTPS. */
   readonly site: PortRoutes;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly RoutingProblem[];
   /** The problems that concern TLS. */
-  readonly tlsProblems: readonly Problem[];
+  readonly tlsProblems: readonly RoutingProblem[];
 }
 
-const PATH_TYPES: Readonly<Record<string, Match['pathType']>> = {
+const PATH_TYPES: Readonly<Record<string, ProxyMatch['pathType']>> = {
   Exact: 'exact',
   Prefix: 'prefix',
 };
 
-export function planIngress(ingress: Ingress, facts: Facts): IngressPlan {
+export function planIngress(ingress: Ingress, facts: RoutingLookups): IngressPlan {
   const { rules: hosts = [], defaultBackend } = ingress.spec ?? {};
-  const problems = new Map<string, Problem>();
-  const ruleFor = (hostname: string, match: Match, backend: IngressBackend): Rule => {
+  const problems = new Map<string, RoutingProblem>();
+  const ruleFor = (hostname: string, match: ProxyMatch, backend: IngressBackend): ProxyRule => {
     const found = upstreamOf(ingress, backend, facts);
     if ('reason' in found) problems.set(found.message, found);
     const to = 'reason' in found ? { status: 503, message: found.message } : found;
-    const backends = [{ weight: 1, changes: NO_CHANGES, to }];
+    const backends = [{ weight: 1, changes: NO_FILTERS, to }];
     const source = `Ingress ${keyOf(ingress)}`;
-    return { source, hostname, isOneLabel: true, match, changes: NO_CHANGES, backends };
+    return { source, hostname, isOneLabel: true, match, changes: NO_FILTERS, backends };
   };
   const rules = hosts.flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path, pathType, backend }) =>
@@ -60,7 +60,7 @@ export function planIngress(ingress: Ingress, facts: Facts): IngressPlan {
   };
 }
 
-function upstreamOf(ingress: Ingress, { service }: IngressBackend, facts: Facts) {
+function upstreamOf(ingress: Ingress, { service }: IngressBackend, facts: RoutingLookups) {
   if (!service) return { reason: 'InvalidKind', message: 'a backend must be a Service' };
   const { name, port } = service;
   const protocol = ingress.metadata.annotations?.[BACKEND_PROTOCOL];
@@ -71,10 +71,10 @@ function upstreamOf(ingress: Ingress, { service }: IngressBackend, facts: Facts)
   );
 }
 
-function certificatesOf(ingress: Ingress, facts: Facts) {
+function certificatesOf(ingress: Ingress, facts: RoutingLookups) {
   const { tls = [], rules = [] } = ingress.spec ?? {};
   const certificates: HostCertificate[] = [];
-  const tlsProblems: Problem[] = [];
+  const tlsProblems: RoutingProblem[] = [];
   for (const { secretName: name, hosts = [] } of tls) {
     if (!name) continue;
     const pair = facts.keyPair({ namespace: namespaceOf(ingress), name });

@@ -9,7 +9,7 @@ import {
 import { matchesSelector } from '../../../../core/api/meta/match-selector.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { KeyPair } from '../../../../core/api/networking/tls-secret.ts';
-import type { Facts, Problem } from './facts.ts';
+import type { RoutingLookups, RoutingProblem } from './facts.ts';
 import { whyNotPermitted } from './grants.ts';
 import type { Scheme } from './routes.ts';
 
@@ -19,9 +19,9 @@ export interface ListenerPlan {
   readonly scheme: Scheme | undefined;
   readonly kinds: readonly string[];
   readonly keyPairs: readonly KeyPair[];
-  readonly unaccepted: Problem | undefined;
-  readonly conflict: Problem | undefined;
-  readonly unresolved: Problem | undefined;
+  readonly unaccepted: RoutingProblem | undefined;
+  readonly conflict: RoutingProblem | undefined;
+  readonly unresolved: RoutingProblem | undefined;
 }
 
 const ROUTE_KINDS = ['HTTPRoute', 'GRPCRoute'];
@@ -30,7 +30,11 @@ const SCHEME_OF = new Map<string, Scheme>([
   ['HTTPS', 'https'],
 ]);
 
-export function planListener(gateway: Gateway, listener: Listener, facts: Facts): ListenerPlan {
+export function planListener(
+  gateway: Gateway,
+  listener: Listener,
+  facts: RoutingLookups,
+): ListenerPlan {
   const scheme = SCHEME_OF.get(listener.protocol);
   const conflict = conflictOf(gateway, listener);
   const unaccepted = whyUnaccepted(gateway, listener) ?? conflict;
@@ -49,7 +53,7 @@ export function planListener(gateway: Gateway, listener: Listener, facts: Facts)
   };
 }
 
-function whyUnaccepted({ spec }: Gateway, { protocol }: Listener): Problem | undefined {
+function whyUnaccepted({ spec }: Gateway, { protocol }: Listener): RoutingProblem | undefined {
   if (!SCHEME_OF.has(protocol)) {
     return {
       reason: 'UnsupportedProtocol',
@@ -63,7 +67,7 @@ function whyUnaccepted({ spec }: Gateway, { protocol }: Listener): Problem | und
   };
 }
 
-function conflictOf({ spec }: Gateway, own: Listener): Problem | undefined {
+function conflictOf({ spec }: Gateway, own: Listener): RoutingProblem | undefined {
   const beside = spec.listeners.filter(
     (other) => other !== own && other.port === own.port && SCHEME_OF.has(other.protocol),
   );
@@ -93,7 +97,11 @@ function kindsOf({ allowedRoutes }: Listener, served: readonly string[]) {
   };
 }
 
-function keyPairOf(gateway: Gateway, reference: Reference, facts: Facts): KeyPair | Problem {
+function keyPairOf(
+  gateway: Gateway,
+  reference: Reference,
+  facts: RoutingLookups,
+): KeyPair | RoutingProblem {
   const { group = '', kind = 'Secret', name, namespace = namespaceOf(gateway) } = reference;
   const reason = 'InvalidCertificateRef';
   if (group !== '' || kind !== 'Secret') {
@@ -108,7 +116,7 @@ function keyPairOf(gateway: Gateway, reference: Reference, facts: Facts): KeyPai
 export function allowsRoute(
   { listener, kinds }: ListenerPlan,
   { gateway, route }: { gateway: Gateway; route: Route },
-  facts: Facts,
+  facts: RoutingLookups,
 ): boolean {
   const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {};
   if (!kinds.includes(route.kind)) return false;

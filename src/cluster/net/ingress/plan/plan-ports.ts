@@ -1,7 +1,7 @@
 // Which ports of the machine are opened for Ingresses and Gateways, and what is served at each.
 import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-ports.ts';
 import type { Pod, Service } from '../../../../core/api/generated/types.ts';
-import { mergeSites } from './match-request.ts';
+import { mergePortRoutes } from './match-request.ts';
 import type { GatewayPlan } from './plan-gateways.ts';
 import type { IngressPlan } from './plan-ingress.ts';
 import { SCHEMES, type Scheme, type PortRoutes } from './routes.ts';
@@ -23,7 +23,7 @@ export function sharedPortRoutes(
   { ingresses, gateways }: { ingresses: readonly IngressPlan[]; gateways: readonly GatewayPlan[] },
 ): PortRoutes {
   const listeners = gateways.flatMap((one) => one.listeners).filter((one) => one.scheme === scheme);
-  return mergeSites([...ingresses, ...listeners].map(({ site }) => site));
+  return mergePortRoutes([...ingresses, ...listeners].map(({ site }) => site));
 }
 
 /**
@@ -41,7 +41,12 @@ export function gatewayPorts(
     sites: readonly { site: PortRoutes }[],
   ) => {
     if (port === undefined || byPort.has(port) || sites.length === 0) return;
-    byPort.set(port, { address, port, scheme, site: mergeSites(sites.map(({ site }) => site)) });
+    byPort.set(port, {
+      address,
+      port,
+      scheme,
+      site: mergePortRoutes(sites.map(({ site }) => site)),
+    });
   };
   for (const { scheme, listener } of listeners) {
     const beside = listeners.filter(

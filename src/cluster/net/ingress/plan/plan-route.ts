@@ -10,18 +10,24 @@ import type {
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { compilePattern, PatternError } from '../../../../core/api/meta/pattern.ts';
-import type { Facts, Problem } from './facts.ts';
+import type { RoutingLookups, RoutingProblem } from './facts.ts';
 import { findUpstream } from './find-upstream.ts';
 import { whyNotPermitted } from './grants.ts';
 import { isWholeMatch } from './match-request.ts';
-import { NO_CHANGES, type Backend, type Changes, type Match, type Rule } from './routes.ts';
+import {
+  NO_FILTERS,
+  type Backend,
+  type RouteFilters,
+  type ProxyMatch,
+  type ProxyRule,
+} from './routes.ts';
 
 export interface RoutePlan {
-  readonly rules: readonly Omit<Rule, 'hostname'>[];
+  readonly rules: readonly Omit<ProxyRule, 'hostname'>[];
   /** The problem of the first unresolvable backend. */
-  readonly unresolved: Problem | undefined;
+  readonly unresolved: RoutingProblem | undefined;
   /** The problems of rules that cannot be applied. */
-  readonly invalid: readonly Problem[];
+  readonly invalid: readonly RoutingProblem[];
   readonly isAllInvalid: boolean;
 }
 
@@ -31,14 +37,14 @@ const FILTERS = [
   'RequestRedirect',
   'URLRewrite',
 ];
-const PATH_TYPES: Readonly<Record<string, Match['pathType']>> = {
+const PATH_TYPES: Readonly<Record<string, ProxyMatch['pathType']>> = {
   Exact: 'exact',
   RegularExpression: 'pattern',
 };
 
-export function planRoute(route: Route, facts: Facts): RoutePlan {
+export function planRoute(route: Route, facts: RoutingLookups): RoutePlan {
   const source = `${route.kind} ${keyOf(route)}`;
-  const [unresolved, invalid]: [Problem[], Problem[]] = [[], []];
+  const [unresolved, invalid]: [RoutingProblem[], RoutingProblem[]] = [[], []];
   const backendOf = (reference: BackendReference): Backend => {
     const found = upstreamOf(route, reference, facts);
     if ('reason' in found) unresolved.push(found);
@@ -60,16 +66,16 @@ export function planRoute(route: Route, facts: Facts): RoutePlan {
     invalid.push({ reason: 'UnsupportedValue', message });
     // An invalid rule answers with 500. Its requests must not fall through to another rule, because
     // its filters may protect the path.
-    const refused = [{ weight: 1, changes: NO_CHANGES, to: { status: 500, message } }];
+    const refused = [{ weight: 1, changes: NO_FILTERS, to: { status: 500, message } }];
     return matches
       .filter((_match, at) => broken[at] === undefined)
-      .map((match) => ({ source, match, changes: NO_CHANGES, backends: refused }));
+      .map((match) => ({ source, match, changes: NO_FILTERS, backends: refused }));
   });
   const isAllInvalid = invalid.length > 0 && invalid.length === all.length;
   return { rules, unresolved: unresolved[0], invalid, isAllInvalid };
 }
 
-function upstreamOf(route: Route, reference: BackendReference, facts: Facts) {
+function upstreamOf(route: Route, reference: BackendReference, facts: RoutingLookups) {
   const {
     group = '',
     kind = 'Service',
@@ -86,7 +92,7 @@ function upstreamOf(route: Route, reference: BackendReference, facts: Facts) {
   );
 }
 
-function matchOf({ path, method, headers = [], queryParams = [] }: RouteMatch): Match {
+function matchOf({ path, method, headers = [], queryParams = [] }: RouteMatch): ProxyMatch {
   const check = ({ name, value, type }: ValueMatch) => ({
     name,
     value,
@@ -105,14 +111,14 @@ function matchOf({ path, method, headers = [], queryParams = [] }: RouteMatch): 
  * Converts a gRPC method match to a path match, because a gRPC call is a request for
  * `/service/method`.
  */
-function callOf({ type, service, method }: Extract<RouteMatch['method'], object>): Match {
+function callOf({ type, service, method }: Extract<RouteMatch['method'], object>): ProxyMatch {
   if (type !== 'RegularExpression' && service) {
     return { pathType: method ? 'exact' : 'prefix', path: `/${service}/${method ?? ''}` };
   }
   return { pathType: 'pattern', path: `/(?:${service || '[^/]+'})/(?:${method || '[^/]+'})` };
 }
 
-function whyBroken({ pathType, path, headers = [], query = [] }: Match): string | undefined {
+function whyBroken({ pathType, path, headers = [], query = [] }: ProxyMatch): string | undefined {
   const values = [...headers, ...query].filter(({ isPattern }) => isPattern);
   try {
     for (const text of [
@@ -129,7 +135,7 @@ function whyBroken({ pathType, path, headers = [], query = [] }: Match): string 
   }
 }
 
-function whyUnsupported(rule: RouteRule, matches: readonly Match[]): string | undefined {
+function whyUnsupported(rule: RouteRule, matches: readonly ProxyMatch[]): string | undefined {
   const filters = [rule, ...(rule.backendRefs ?? [])].flatMap((one) => one.filters ?? []);
   const unknown = filters.find(({ type }) => !FILTERS.includes(type));
   if (unknown) return `the filter ${unknown.type} is not supported`;
@@ -146,7 +152,7 @@ function whyUnsupported(rule: RouteRule, matches: readonly Match[]): string | un
   return replacesPrefix && hasOthers ? 'ReplacePrefixMatch needs a PathPrefix' : undefined;
 }
 
-function changesOf(filters: readonly RouteFilter[] = []): Changes {
+function changesOf(filters: readonly RouteFilter[] = []): RouteFilters {
   return {
     request: filters.flatMap((filter) => filter.requestHeaderModifier ?? []),
     response: filters.flatMap((filter) => filter.responseHeaderModifier ?? []),

@@ -12,7 +12,7 @@ import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { CLASS_ACCEPTED, GATEWAY_CONTROLLER } from '../../../../core/api/networking/own-classes.ts';
-import type { Problem } from './facts.ts';
+import type { RoutingProblem } from './facts.ts';
 import { LOOPBACK } from './plan-ports.ts';
 import type { AttachedRoute, GatewayPlan, ServedListener } from './plan-gateways.ts';
 import type { IngressPlan } from './plan-ingress.ts';
@@ -28,13 +28,13 @@ export interface ListenerState {
 
 type Verdict = Pick<GatewayCondition, 'type' | 'status' | 'reason' | 'message'>;
 
-const verdict = (type: string, problem: Problem | undefined, message = ''): Verdict =>
+const verdict = (type: string, problem: RoutingProblem | undefined, message = ''): Verdict =>
   problem
     ? { type, status: 'False', reason: problem.reason, message: problem.message }
     : { type, status: 'True', reason: type, message };
 
 /** Builds a condition that is present only while it is true. */
-const trouble = (type: string, problem: Problem | undefined): Verdict[] =>
+const trouble = (type: string, problem: RoutingProblem | undefined): Verdict[] =>
   problem ? [{ ...verdict(type, problem), status: 'True' }] : [];
 
 function conditionsOf(

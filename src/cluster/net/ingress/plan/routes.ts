@@ -6,7 +6,7 @@ import type {
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import type { KeyPair } from '../../../../core/api/networking/tls-secret.ts';
 import { mappedPort, type PortMapping } from '../../services/plan/map-ports.ts';
-import type { Target } from '../../services/plan/traffic.ts';
+import type { TargetEndpoint } from '../../services/plan/traffic.ts';
 
 export type Scheme = 'http' | 'https';
 export const SCHEMES: readonly Scheme[] = ['http', 'https'];
@@ -27,13 +27,13 @@ export function candidatePorts(scheme: Scheme, mappings: readonly PortMapping[] 
   return ports.filter((port) => !others.some(({ at }) => at.port === port));
 }
 
-export interface ValueCheck {
+export interface ProxyValueMatch {
   readonly name: string;
   readonly value: string;
   readonly isPattern: boolean;
 }
 
-export interface Match {
+export interface ProxyMatch {
   /**
    * How `path` is matched. `start` matches any text that begins with it, and `prefix` matches only
    * whole path segments.
@@ -42,18 +42,18 @@ export interface Match {
   readonly path: string;
   readonly method?: string | undefined;
   /** Names in lower case. */
-  readonly headers?: readonly ValueCheck[];
-  readonly query?: readonly ValueCheck[];
+  readonly headers?: readonly ProxyValueMatch[];
+  readonly query?: readonly ProxyValueMatch[];
 }
 
-export interface Changes {
+export interface RouteFilters {
   readonly request: readonly HeaderModifier[];
   readonly response: readonly HeaderModifier[];
   readonly rewrite?: UrlChange | undefined;
   readonly redirect?: Redirect | undefined;
 }
 
-export const NO_CHANGES: Changes = { request: [], response: [] };
+export const NO_FILTERS: RouteFilters = { request: [], response: [] };
 
 /** The endpoints of a Service port. */
 export interface Upstream {
@@ -61,22 +61,22 @@ export interface Upstream {
   readonly name: string;
   readonly protocol: 'http' | 'h2c' | 'https' | 'h2';
   /** For an ExternalName Service, the address is a DNS name. */
-  readonly targets: readonly Target[];
+  readonly targets: readonly TargetEndpoint[];
 }
 
 /** Why no backend is available, with the HTTP status to return. */
-export interface Refusal {
+export interface BackendFailure {
   readonly status: number;
   readonly message: string;
 }
 
 export interface Backend {
   readonly weight: number;
-  readonly changes: Changes;
-  readonly to: Upstream | Refusal;
+  readonly changes: RouteFilters;
+  readonly to: Upstream | BackendFailure;
 }
 
-export interface Rule {
+export interface ProxyRule {
   /** `Ingress default/web`. */
   readonly source: string;
   /** The host to match, which may be a wildcard such as `*.example.com`. Empty matches any host. */
@@ -87,10 +87,10 @@ export interface Rule {
   readonly unless?: readonly string[];
   /** The port that the Gateway declares. The host may serve it on another port. */
   readonly listenerPort?: number;
-  readonly match: Match;
+  readonly match: ProxyMatch;
   /** Matches only requests that no other rule for the host matches. */
   readonly isFallback?: boolean;
-  readonly changes: Changes;
+  readonly changes: RouteFilters;
   readonly backends: readonly Backend[];
   /** The timeout for the complete response. */
   readonly timeoutMs?: number | undefined;
@@ -103,7 +103,7 @@ export interface HostCertificate extends KeyPair {
 /** The rules and certificates of one port. */
 export interface PortRoutes {
   /** The first matching rule wins. */
-  readonly rules: readonly Rule[];
+  readonly rules: readonly ProxyRule[];
   readonly certificates: readonly HostCertificate[];
 }
 

@@ -8,8 +8,8 @@ import { connect as connectTls } from 'node:tls';
 import { errorMessage } from '../../../../core/base/errors.ts';
 import type { Headers } from '../plan/change-request.ts';
 import type { Upstream } from '../plan/routes.ts';
-import type { Target } from '../../services/plan/traffic.ts';
-import type { Content } from './exchange.ts';
+import type { TargetEndpoint } from '../../services/plan/traffic.ts';
+import type { ResponseContent } from './exchange.ts';
 import { sendHeadersNow, withContentLengthLast, withSeparateChallenges } from './node-headers.ts';
 
 export interface BackendRequest {
@@ -28,13 +28,13 @@ export interface BackendRequest {
 export interface BackendResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  readonly content?: Content | undefined;
+  readonly content?: ResponseContent | undefined;
   /** The pod has agreed to the upgrade. */
   readonly tunnel?: { readonly socket: Socket; readonly head: Buffer };
 }
 
 /** The connection failed before the request was sent, so another pod may be tried. */
-export class NotSent extends Error {
+export class RequestNotSentError extends Error {
   override name = 'NotSent';
 }
 
@@ -73,7 +73,7 @@ export class BackendClient {
 
   /** Resolves with the response headers. Throws NotSent, or Node's error. */
   async ask(
-    target: Target,
+    target: TargetEndpoint,
     protocol: Protocol,
     backendRequest: BackendRequest,
   ): Promise<BackendResponse> {
@@ -121,7 +121,7 @@ export class BackendClient {
     return { http: agentOf('http'), https: agentOf('https') };
   }
 
-  #session(target: Target, protocol: Protocol): Promise<ClientHttp2Session> {
+  #session(target: TargetEndpoint, protocol: Protocol): Promise<ClientHttp2Session> {
     const key = `${protocol} ${target.address}:${target.port}`;
     const known = this.#sessions.get(key);
     if (known) return known;
@@ -139,7 +139,7 @@ export class BackendClient {
   }
 
   /** Like ingress-nginx, does not verify the pods' certificates, whose CAs are unknown. */
-  async #connect({ address, port }: Target, protocol: Protocol): Promise<Socket> {
+  async #connect({ address, port }: TargetEndpoint, protocol: Protocol): Promise<Socket> {
     let socket: Socket | undefined;
     try {
       const isName = isIP(address) === 0;
@@ -161,7 +161,7 @@ export class BackendClient {
         .on('error', () => {});
     } catch (cause) {
       socket?.destroy();
-      throw new NotSent(errorMessage(cause), { cause });
+      throw new RequestNotSentError(errorMessage(cause), { cause });
     }
   }
 }

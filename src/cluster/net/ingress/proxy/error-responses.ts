@@ -1,9 +1,9 @@
 // The responses that the proxy writes itself when no pod can answer.
 import { isLoopback } from '../../../../core/api/meta/ip-address.ts';
 import type { RequestListener } from '../plan/change-request.ts';
-import type { RequestFacts } from '../plan/match-request.ts';
-import { DEFAULT_PORT, type Refusal } from '../plan/routes.ts';
-import type { Exchange } from './exchange.ts';
+import type { RequestAttributes } from '../plan/match-request.ts';
+import { DEFAULT_PORT, type BackendFailure } from '../plan/routes.ts';
+import type { ProxyExchange } from './exchange.ts';
 
 /**
  * Maps HTTP statuses to the gRPC codes UNIMPLEMENTED and DEADLINE_EXCEEDED. Any other status
@@ -11,10 +11,13 @@ import type { Exchange } from './exchange.ts';
  */
 const GRPC_STATUS: Readonly<Record<number, string>> = { 404: '12', 504: '4' };
 
-export const isGrpc = ({ headers }: Exchange): boolean =>
+export const isGrpc = ({ headers }: ProxyExchange): boolean =>
   /^application\/grpc($|[+;])/.test(headers['content-type'] ?? '');
 
-export function refuse(exchange: Exchange, { status, message }: Refusal): void {
+export function respondWithError(
+  exchange: ProxyExchange,
+  { status, message }: BackendFailure,
+): void {
   if (exchange.isAnswered()) return exchange.breakOff();
   if (!isGrpc(exchange))
     return say(exchange, status, { type: 'plain', text: `ordinal: ${message}\n` });
@@ -27,7 +30,11 @@ export function refuse(exchange: Exchange, { status, message }: Refusal): void {
   exchange.body?.resume();
 }
 
-function say(exchange: Exchange, status: number, { type, text }: { type: string; text: string }) {
+function say(
+  exchange: ProxyExchange,
+  status: number,
+  { type, text }: { type: string; text: string },
+) {
   const headers = new Map([
     ['content-type', `text/${type}; charset=utf-8`],
     ['content-length', `${Buffer.byteLength(text)}`],
@@ -41,8 +48,8 @@ function say(exchange: Exchange, status: number, { type, text }: { type: string;
 const LISTED_MAX = 200;
 
 export function respondNoRoute(
-  exchange: Exchange,
-  request: RequestFacts,
+  exchange: ProxyExchange,
+  request: RequestAttributes,
   entrance: RequestListener,
 ): void {
   const { site, scheme, port } = entrance;
@@ -50,7 +57,7 @@ export function respondNoRoute(
   // Routes are listed only for loopback hosts, because with DNS rebinding any web page could
   // otherwise learn what runs here.
   if (!isLoopback(request.host) && !request.host.endsWith('.localhost')) {
-    return refuse(exchange, { status: 404, message: title });
+    return respondWithError(exchange, { status: 404, message: title });
   }
   const suffix = port === DEFAULT_PORT[scheme] ? '' : `:${port}`;
   const known = new Map(
@@ -71,7 +78,7 @@ export function respondNoRoute(
     const lines = isGrpc(exchange)
       ? []
       : [lead, ...rows.map(({ url, source }) => `  ${url}  (${source})`)];
-    return refuse(exchange, { status: 404, message: [title, ...lines].join('\n') });
+    return respondWithError(exchange, { status: 404, message: [title, ...lines].join('\n') });
   }
   const items = rows.map(({ url, source, isLink }) => {
     const shown = isLink ? `<a href="${escaped(url)}">${escaped(url)}</a>` : escaped(url);

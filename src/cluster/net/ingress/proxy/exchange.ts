@@ -7,13 +7,13 @@ import type { Headers } from '../plan/change-request.ts';
 import { sendHeadersNow, withContentLengthLast } from './node-headers.ts';
 
 /** The body and trailers of a response. */
-export interface Content {
+export interface ResponseContent {
   readonly body: Readable;
   /** Known when the body has ended. */
   trailers(): IncomingHttpHeaders;
 }
 
-export interface Exchange {
+export interface ProxyExchange {
   readonly method: string;
   readonly url: string;
   /** The host and port that the client requested. */
@@ -28,7 +28,7 @@ export interface Exchange {
   readonly ended: AbortSignal;
   isAnswered(): boolean;
   /** Throws for invalid headers. */
-  answer(status: number, headers: Headers, content?: Content | string): void;
+  answer(status: number, headers: Headers, content?: ResponseContent | string): void;
   /** Aborts the response, so that the client sees that it is incomplete. */
   breakOff(): void;
 }
@@ -44,7 +44,7 @@ function closing(stream: Writable): AbortSignal {
  */
 const ENDED = Symbol('ended');
 
-export function plainExchange(request: IncomingMessage, response: ServerResponse): Exchange {
+export function plainExchange(request: IncomingMessage, response: ServerResponse): ProxyExchange {
   const { method = '', url = '', headers, socket } = request;
   const hasBody = 'transfer-encoding' in headers || Number(headers['content-length']) > 0;
   request.on('error', () => {});
@@ -76,7 +76,11 @@ export function plainExchange(request: IncomingMessage, response: ServerResponse
  * An exchange for an Upgrade request. Unless a backend accepts the upgrade, the client gets an
  * ordinary response and the connection is closed.
  */
-export function upgradeExchange(request: IncomingMessage, socket: Socket, head: Buffer): Exchange {
+export function upgradeExchange(
+  request: IncomingMessage,
+  socket: Socket,
+  head: Buffer,
+): ProxyExchange {
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
   response.assignSocket(socket);
@@ -85,7 +89,7 @@ export function upgradeExchange(request: IncomingMessage, socket: Socket, head: 
   return { ...plainExchange(request, response), body: undefined, tunnel, ended: closing(socket) };
 }
 
-export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeaders): Exchange {
+export function streamExchange(stream: ServerHttp2Stream, all: IncomingHttpHeaders): ProxyExchange {
   const text = (name: string) => all[name]?.toString() ?? '';
   return {
     method: text(':method'),

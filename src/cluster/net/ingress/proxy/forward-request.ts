@@ -8,17 +8,17 @@ import {
   type RequestListener,
   type Headers,
 } from '../plan/change-request.ts';
-import { chooseBackend, findRule, type RequestFacts } from '../plan/match-request.ts';
-import type { Changes, Rule, Upstream } from '../plan/routes.ts';
+import { chooseBackend, findRule, type RequestAttributes } from '../plan/match-request.ts';
+import type { RouteFilters, ProxyRule, Upstream } from '../plan/routes.ts';
 import {
-  NotSent,
+  RequestNotSentError,
   type BackendResponse,
   type BackendClient,
   type BackendRequest,
 } from './backend-client.ts';
-import type { Exchange } from './exchange.ts';
+import type { ProxyExchange } from './exchange.ts';
 import { endToEndHeaders, forwardedHeaders } from './headers.ts';
-import { respondNoRoute, isGrpc, refuse } from './error-responses.ts';
+import { respondNoRoute, isGrpc, respondWithError } from './error-responses.ts';
 
 export interface ForwardingContext {
   readonly client: BackendClient;
@@ -28,12 +28,12 @@ export interface ForwardingContext {
 }
 
 interface Routed {
-  readonly exchange: Exchange;
+  readonly exchange: ProxyExchange;
   readonly entrance: RequestListener;
-  readonly request: RequestFacts;
-  readonly rule: Rule;
+  readonly request: RequestAttributes;
+  readonly rule: ProxyRule;
   /** The filters of the rule, followed by those of its backend. */
-  readonly changes: readonly Changes[];
+  readonly changes: readonly RouteFilters[];
 }
 
 /** The maximum number of pods to try if connections fail. */
@@ -43,26 +43,31 @@ const HOPS_MAX = 20;
 
 /** Never throws. */
 export async function forwardRequest(
-  exchange: Exchange,
+  exchange: ProxyExchange,
   entrance: RequestListener,
   carrier: ForwardingContext,
 ): Promise<void> {
   try {
     await route(exchange, entrance, carrier);
   } catch (error) {
-    if (!exchange.ended.aborted) refuse(exchange, { status: 502, message: errorMessage(error) });
+    if (!exchange.ended.aborted)
+      respondWithError(exchange, { status: 502, message: errorMessage(error) });
   }
 }
 
 async function route(
-  exchange: Exchange,
+  exchange: ProxyExchange,
   entrance: RequestListener,
   carrier: ForwardingContext,
 ): Promise<void> {
   const request = factsOf(exchange);
-  if (!request) return refuse(exchange, { status: 400, message: 'a path must start with /' });
+  if (!request)
+    return respondWithError(exchange, { status: 400, message: 'a path must start with /' });
   if (String(request.headers['x-forwarded-for']).split(',').length > HOPS_MAX) {
-    return refuse(exchange, { status: 508, message: 'the request is caught in a routing loop' });
+    return respondWithError(exchange, {
+      status: 508,
+      message: 'the request is caught in a routing loop',
+    });
   }
   const rule = findRule(entrance.site, request);
   if (!rule) return respondNoRoute(exchange, request, entrance);
@@ -82,18 +87,29 @@ async function route(
     return exchange.answer(redirect.statusCode ?? 302, answerHeaders(headers, routed));
   }
   if (!backend)
-    return refuse(exchange, {
+    return respondWithError(exchange, {
       status: 500,
       message: `${rule.source} has no backend for this request`,
     });
   if ('status' in backend.to) {
-    return refuse(exchange, { ...backend.to, message: `${rule.source}: ${backend.to.message}` });
+    return respondWithError(exchange, {
+      ...backend.to,
+      message: `${rule.source}: ${backend.to.message}`,
+    });
   }
   if (backend.to.targets.length > 0) return await forward(routed, backend.to, carrier);
-  refuse(exchange, { status: 503, message: `no pod of the Service ${backend.to.name} is ready` });
+  respondWithError(exchange, {
+    status: 503,
+    message: `no pod of the Service ${backend.to.name} is ready`,
+  });
 }
 
-function factsOf({ method, url, authority, headers }: Exchange): RequestFacts | undefined {
+function factsOf({
+  method,
+  url,
+  authority,
+  headers,
+}: ProxyExchange): RequestAttributes | undefined {
   const [, given, search = ''] = /^(?:https?:\/\/[^/]*)?(\/[^?]*)(\?.*)?$/s.exec(url) ?? [];
   if (given === undefined) return undefined;
   // The pod will normalize `/public/../admin`, so the rule must be matched on the normalized path.
@@ -117,7 +133,7 @@ async function forward(
     timeoutMs === undefined
       ? undefined
       : carrier.clock.schedule(timeoutMs, () => {
-          refuse(exchange, {
+          respondWithError(exchange, {
             status: 504,
             message: `${upstream.name} did not respond within ${timeoutMs} ms`,
           });
@@ -175,7 +191,7 @@ function answerHeaders(headers: Headers, { changes }: Routed): Headers {
 async function askInTurn(
   { name, targets, protocol: said }: Upstream,
   backendRequest: BackendRequest,
-  carrier: ForwardingContext & { readonly exchange: Exchange },
+  carrier: ForwardingContext & { readonly exchange: ProxyExchange },
 ): Promise<BackendResponse> {
   const isTls = said === 'https' || said === 'h2';
   // gRPC requires HTTP/2 and upgrades require HTTP/1.1, whatever the Service specifies.
@@ -188,14 +204,14 @@ async function askInTurn(
       return await carrier.client.ask(target, protocol, backendRequest);
     } catch (error) {
       failure = error;
-      if (!(error instanceof NotSent)) break;
+      if (!(error instanceof RequestNotSentError)) break;
     }
   }
   throw failure;
 }
 
 function openTunnel(
-  { tunnel: near }: Exchange,
+  { tunnel: near }: ProxyExchange,
   answer: BackendResponse & Required<Pick<BackendResponse, 'tunnel'>>,
   headers: Headers,
 ): void {

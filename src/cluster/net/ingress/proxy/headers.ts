@@ -1,7 +1,7 @@
 // Which headers pass a proxy, and which it adds.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { RequestListener, Headers } from '../plan/change-request.ts';
-import type { Exchange } from './exchange.ts';
+import type { ProxyExchange } from './exchange.ts';
 
 /** Hop-by-hop headers. Node has answered `expect` itself. */
 const OF_CONNECTION = new Set([
@@ -27,7 +27,10 @@ export function endToEndHeaders(all: IncomingHttpHeaders): Headers {
 }
 
 /** Omits `host`, which HTTP/2 calls `:authority`. */
-export function forwardedHeaders(exchange: Exchange, { scheme, port }: RequestListener): Headers {
+export function forwardedHeaders(
+  exchange: ProxyExchange,
+  { scheme, port }: RequestListener,
+): Headers {
   const { headers: own, authority, client } = exchange;
   const headers = endToEndHeaders(own);
   headers.delete('host');

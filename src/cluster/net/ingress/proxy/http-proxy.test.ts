@@ -32,7 +32,7 @@ import {
   subjectName,
 } from '../../../../core/pki/certificate-builder.ts';
 import { ManualClock } from '../../../../core/base/manual-clock.ts';
-import { NO_CHANGES, type Rule, type Scheme, type PortRoutes } from '../plan/routes.ts';
+import { NO_FILTERS, type ProxyRule, type Scheme, type PortRoutes } from '../plan/routes.ts';
 import { machineSockets } from '../../services/listener-sockets.ts';
 import { createHttpProxy } from './http-proxy.ts';
 
@@ -62,7 +62,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-interface Setting extends Partial<Rule> {
+interface Setting extends Partial<ProxyRule> {
   readonly scheme?: Scheme;
   readonly certificates?: PortRoutes['certificates'];
 }
@@ -81,12 +81,12 @@ async function proxyTo(
     protocol: 'http' as const,
     targets: ports.map((port) => ({ address, port })),
   };
-  const rule: Rule = {
+  const rule: ProxyRule = {
     source: 'Ingress shop/web',
     hostname: '',
     match: { pathType: 'prefix', path: '/' },
-    changes: NO_CHANGES,
-    backends: [{ weight: 1, changes: NO_CHANGES, to }],
+    changes: NO_FILTERS,
+    backends: [{ weight: 1, changes: NO_FILTERS, to }],
     ...more,
   };
   opened.serve({ site: { rules: [rule], certificates }, ports: {} });

@@ -9,7 +9,7 @@ import type { RequestListener } from '../plan/change-request.ts';
 import { NO_ROUTES } from '../plan/routes.ts';
 import type { ListenerSockets } from '../../services/listener-sockets.ts';
 import { BackendClient, HEADER_BYTES_MAX } from './backend-client.ts';
-import { plainExchange, streamExchange, upgradeExchange, type Exchange } from './exchange.ts';
+import { plainExchange, streamExchange, upgradeExchange, type ProxyExchange } from './exchange.ts';
 import { forwardRequest } from './forward-request.ts';
 import { TlsTermination, type TlsTerminationOptions } from './tls-termination.ts';
 
@@ -100,7 +100,7 @@ class Request extends IncomingMessage {
 }
 
 /** Takes connections whose protocol is known. */
-function createHttpServers(onExchange: (exchange: Exchange) => void) {
+function createHttpServers(onExchange: (exchange: ProxyExchange) => void) {
   const plain = createPlainServer({
     IncomingMessage: Request,
     maxHeaderSize: HEADER_BYTES_MAX,

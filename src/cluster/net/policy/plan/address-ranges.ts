@@ -3,9 +3,9 @@ import type { IPBlock } from '../../../../core/api/generated/types.ts';
 import { canonicalIp, ipv4Number } from '../../../../core/api/meta/ip-address.ts';
 
 /** An inclusive range. */
-export type Range = readonly [first: number, last: number];
+export type AddressRange = readonly [first: number, last: number];
 
-export const EVERY_ADDRESS: Range = [0, 2 ** 32 - 1];
+export const EVERY_ADDRESS: AddressRange = [0, 2 ** 32 - 1];
 
 /** Returns undefined unless the text is an IPv4 address. */
 export function addressNumber(text: string): number | undefined {
@@ -13,7 +13,7 @@ export function addressNumber(text: string): number | undefined {
 }
 
 /** Returns no ranges for an IPv6 block. */
-export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
+export function blockRanges({ cidr, except = [] }: IPBlock): AddressRange[] {
   return except.flatMap(cidrRanges).reduce(without, cidrRanges(cidr));
 }
 
@@ -21,7 +21,7 @@ export function blockRanges({ cidr, except = [] }: IPBlock): Range[] {
  * Converts a CIDR to an address range. Tolerates host bits after the prefix and IPv4 written as
  * IPv6, which stored policies may have.
  */
-function cidrRanges(cidr: string): Range[] {
+function cidrRanges(cidr: string): AddressRange[] {
   const [address = '', prefix] = cidr.split('/');
   const number = addressNumber(address);
   const freeBits = (address.includes(':') ? 128 : 32) - Number(prefix);
@@ -30,9 +30,9 @@ function cidrRanges(cidr: string): Range[] {
   return [[first, first + 2 ** freeBits - 1]];
 }
 
-function without(ranges: readonly Range[], [from, to]: Range): Range[] {
+function without(ranges: readonly AddressRange[], [from, to]: AddressRange): AddressRange[] {
   return ranges
-    .flatMap(([first, last]): Range[] => [
+    .flatMap(([first, last]): AddressRange[] => [
       [first, Math.min(last, from - 1)],
       [Math.max(first, to + 1), last],
     ])
@@ -40,7 +40,7 @@ function without(ranges: readonly Range[], [from, to]: Range): Range[] {
 }
 
 /** Sorts and merges ranges, because the kernel rejects overlapping ones. */
-export function merged(ranges: readonly Range[]): Range[] {
+export function mergeRanges(ranges: readonly AddressRange[]): AddressRange[] {
   const result: [number, number][] = [];
   for (const [first, last] of ranges.toSorted(([one], [other]) => one - other)) {
     const previous = result.at(-1);
@@ -50,6 +50,6 @@ export function merged(ranges: readonly Range[]): Range[] {
   return result;
 }
 
-export function isInRanges(ranges: readonly Range[], number: number | undefined): boolean {
+export function isInRanges(ranges: readonly AddressRange[], number: number | undefined): boolean {
   return number !== undefined && ranges.some(([first, last]) => first <= number && number <= last);
 }

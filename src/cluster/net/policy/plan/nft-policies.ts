@@ -2,7 +2,7 @@
 // rules run after Service DNAT, so they see the chosen pod.
 import { prefixOf } from '../../../../core/api/core/node/pod-network.ts';
 import { ipv4Text } from '../../../../core/api/meta/ip-address.ts';
-import type { Range } from './address-ranges.ts';
+import type { AddressRange } from './address-ranges.ts';
 import type { AllowRule, PolicyPlan } from './plan-policies.ts';
 
 export interface PolicyNetwork {
@@ -84,7 +84,7 @@ export function nftPolicies(plan: PolicyPlan, network: PolicyNetwork): string {
   return `${lines.join('\n')}\n`;
 }
 
-function forAddresses(field: string, ranges: readonly Range[], verdict: string): string[] {
+function forAddresses(field: string, ranges: readonly AddressRange[], verdict: string): string[] {
   return ranges.length === 0 ? [] : [`ip ${field} ${setOf(ranges, ipv4Text)} ${verdict}`];
 }
 
@@ -102,7 +102,7 @@ function pass({ from, to, at }: AllowRule): string {
 const PROTOCOL_NUMBERS = { TCP: 6, UDP: 17, SCTP: 132 };
 
 /** Avoids single-element sets, which cost the kernel more than the rest of the rule. */
-function setOf(ranges: readonly Range[], text: (number: number) => string): string {
+function setOf(ranges: readonly AddressRange[], text: (number: number) => string): string {
   const texts = ranges.map(([first, last]) =>
     first === last ? text(first) : `${text(first)}-${text(last)}`,
   );

@@ -7,9 +7,9 @@ import { keyOf } from '../../../../core/api/meta/object.ts';
 import { addressNumber, blockRanges, isInRanges } from './address-ranges.ts';
 import { nftPolicies } from './nft-policies.ts';
 import { planPolicies, type DirectionPlan, type PolicyPlan } from './plan-policies.ts';
-import { DNS, MEMBERS, snapshotOf, testPod, testPolicy } from './policies.fixture.ts';
+import { DNS, POLICY_PODS, snapshotOf, testPod, testPolicy } from './policies.fixture.ts';
 import { judgeConnection, type Connection, type ConnectionEnd } from './policy-meaning.ts';
-import { policyMembers } from './policy-members.ts';
+import { resolvePolicyPods } from './policy-members.ts';
 
 /** Reads a plan as the rules of the kernel do. */
 function passes(plan: PolicyPlan | undefined, connection: Connection): boolean {
@@ -27,7 +27,7 @@ function passes(plan: PolicyPlan | undefined, connection: Connection): boolean {
 }
 
 /** Whether a connection gets through; `disputed` where plan and verdicts differ. */
-function oracle(policies: NetworkPolicy[], members = MEMBERS) {
+function oracle(policies: NetworkPolicy[], members = POLICY_PODS) {
   const plan = planPolicies(snapshotOf(policies, members));
   return (connection: Connection) => {
     const directions = ['Egress', 'Ingress'] as const;
@@ -142,8 +142,8 @@ test.each(CASES)(
     for (const [where, text] of Object.entries(expected)) {
       const [port, protocol = 'TCP'] = where.split('/');
       const [stopped = '', but = ''] = text.split(' but ');
-      for (const client of MEMBERS) {
-        for (const server of MEMBERS) {
+      for (const client of POLICY_PODS) {
+        for (const server of POLICY_PODS) {
           const ends = [keyOf(client.pod), keyOf(server.pod)];
           const fits = (pair: string) =>
             pair !== '' &&
@@ -160,7 +160,7 @@ test.each(CASES)(
   },
 );
 
-const [XA, XB] = MEMBERS as [(typeof MEMBERS)[0], (typeof MEMBERS)[0]];
+const [XA, XB] = POLICY_PODS as [(typeof POLICY_PODS)[0], (typeof POLICY_PODS)[0]];
 
 describe('destinations other than pods', () => {
   const reaches = (rules: object[], server: ConnectionEnd, port = 53, protocol = 'UDP') =>
@@ -232,8 +232,10 @@ test('no string from a NetworkPolicy is copied into the nftables rules', () => {
 
 describe('a pod address', () => {
   const running = testPod('x/a', { status: { podIP: '10.244.1.2', phase: 'Running' } });
-  const holders = (...args: [Parameters<typeof policyMembers>[0], Map<string, typeof running>?]) =>
-    policyMembers(args[0], args[1] ?? new Map(), () => ({})).map(
+  const holders = (
+    ...args: [Parameters<typeof resolvePolicyPods>[0], Map<string, typeof running>?]
+  ) =>
+    resolvePolicyPods(args[0], args[1] ?? new Map(), () => ({})).map(
       (member) => `${member.address} ${keyOf(member.pod)} ${member.nodeAddress}`,
     );
 

@@ -6,7 +6,13 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { keyOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import { append } from '../../../../core/base/pure/lists.ts';
-import { addressNumber, blockRanges, EVERY_ADDRESS, merged, type Range } from './address-ranges.ts';
+import {
+  addressNumber,
+  blockRanges,
+  EVERY_ADDRESS,
+  mergeRanges,
+  type AddressRange,
+} from './address-ranges.ts';
 import {
   isolates,
   isPeer,
@@ -19,23 +25,23 @@ import {
 } from './policy-meaning.ts';
 
 /** A pod with a network of its own. */
-export interface Member extends ConnectionEnd {
+export interface PolicyPod extends ConnectionEnd {
   readonly pod: Pod;
 }
 
 export interface PolicySnapshot {
   readonly policies: readonly NetworkPolicy[];
   /** One pod per address. */
-  readonly members: readonly Member[];
+  readonly members: readonly PolicyPod[];
   /** The cluster's DNS, which policies can select as a peer but never isolate. */
   readonly dns: ConnectionEnd;
 }
 
 export interface AllowRule {
-  readonly from: readonly Range[];
-  readonly to: readonly Range[];
+  readonly from: readonly AddressRange[];
+  readonly to: readonly AddressRange[];
   /** Absent if all protocols and ports are allowed. */
-  readonly at?: { readonly protocol: Protocol; readonly ports: readonly Range[] };
+  readonly at?: { readonly protocol: Protocol; readonly ports: readonly AddressRange[] };
 }
 
 export interface DirectionPlan {
@@ -43,13 +49,13 @@ export interface DirectionPlan {
    * The addresses of pods that no policy isolates. This is an allowlist, so pods that are not known
    * yet are blocked.
    */
-  readonly open: readonly Range[];
+  readonly open: readonly AddressRange[];
   /** The allowed traffic of isolated pods. */
   readonly allowRules: readonly AllowRule[];
 }
 
 export interface PolicyPlan {
-  readonly pods: readonly Range[];
+  readonly pods: readonly AddressRange[];
   /** The address pairs that are always allowed: from each pod to itself and to its node. */
   readonly own: readonly (readonly [from: number, to: number])[];
   readonly egress: DirectionPlan;
@@ -75,9 +81,9 @@ export function planPolicies(snapshot: PolicySnapshot): PolicyPlan | undefined {
 
 function planDirection({ policies, members, dns }: PolicySnapshot, direction: Direction) {
   const parties = [...members, dns];
-  const neighbours = new Map<string, Member[]>();
+  const neighbours = new Map<string, PolicyPod[]>();
   for (const member of members) append(neighbours, namespaceOf(member.pod), member);
-  const isolated = new Set<Member>();
+  const isolated = new Set<PolicyPod>();
   const ordered = policies.toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
   const allowRules = ordered.flatMap((policy) => {
     const near = neighbours.get(namespaceOf(policy)) ?? [];
@@ -108,7 +114,7 @@ function joined(allowRules: readonly AllowRule[], direction: Direction): AllowRu
     const key = JSON.stringify([allowRule[peers], allowRule.at]);
     alike.set(key, {
       ...allowRule,
-      [own]: merged([...(alike.get(key)?.[own] ?? []), ...allowRule[own]]),
+      [own]: mergeRanges([...(alike.get(key)?.[own] ?? []), ...allowRule[own]]),
     });
   }
   return [...alike.values()];
@@ -116,7 +122,7 @@ function joined(allowRules: readonly AllowRule[], direction: Direction): AllowRu
 
 /** One side of a rule: address ranges and the known pods in them. */
 interface End {
-  readonly ranges: readonly Range[];
+  readonly ranges: readonly AddressRange[];
   readonly parties: readonly ConnectionEnd[];
 }
 
@@ -124,7 +130,7 @@ function peersOf(policy: NetworkPolicy, rule: PolicyRule, all: readonly Connecti
   if (rule.peers.length === 0) return { ranges: [EVERY_ADDRESS], parties: all };
   const parties = all.filter((party) => isPeer(policy, rule, party));
   const blocks = rule.peers.flatMap(({ ipBlock }) => (ipBlock ? blockRanges(ipBlock) : []));
-  return { ranges: merged([...blocks, ...rangesOf(parties)]), parties };
+  return { ranges: mergeRanges([...blocks, ...rangesOf(parties)]), parties };
 }
 
 function allowRulesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End): AllowRule[] {
@@ -132,7 +138,7 @@ function allowRulesOf({ ports }: PolicyRule, { ranges: from }: End, servers: End
   if (ports.length === 0) return [{ from, to: servers.ranges }];
   return PROTOCOLS.flatMap((protocol) => {
     const own = ports.filter((port) => (port.protocol ?? 'TCP') === protocol);
-    const numbered = merged(own.flatMap((port) => portRanges(port, undefined)));
+    const numbered = mergeRanges(own.flatMap((port) => portRanges(port, undefined)));
     const named = own.filter(({ port }) => typeof port === 'string');
     return [
       ...(numbered.length > 0 ? [{ to: servers.ranges, ports: numbered }] : []),
@@ -159,7 +165,7 @@ function numbersOf(addresses: readonly string[]): number[] {
   return addresses.flatMap((address) => addressNumber(address) ?? []);
 }
 
-function rangesOf(parties: readonly ConnectionEnd[]): Range[] {
+function rangesOf(parties: readonly ConnectionEnd[]): AddressRange[] {
   const numbers = numbersOf(parties.map(({ address }) => address));
-  return merged(numbers.map((number) => [number, number]));
+  return mergeRanges(numbers.map((number) => [number, number]));
 }

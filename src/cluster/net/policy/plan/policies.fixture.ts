@@ -1,6 +1,6 @@
 // The cluster of Kubernetes' own tests of policies: namespaces x, y and z with pods a, b and c.
 import type { NetworkPolicy, Pod } from '../../../../core/api/generated/types.ts';
-import type { Member, PolicySnapshot } from './plan-policies.ts';
+import type { PolicyPod, PolicySnapshot } from './plan-policies.ts';
 import { dnsConnectionEnd } from './policy-meaning.ts';
 
 const labelsOf = (name: string) => ({ ns: name, 'kubernetes.io/metadata.name': name });
@@ -22,7 +22,7 @@ export function testPod(key: string, changes: Partial<Pod> = {}): Pod {
 }
 
 /** A namespace to a node: x/a is 10.244.0.2, y/b 10.244.1.3. */
-export const MEMBERS: readonly Member[] = ['x', 'y', 'z'].flatMap((namespace, node) =>
+export const POLICY_PODS: readonly PolicyPod[] = ['x', 'y', 'z'].flatMap((namespace, node) =>
   ['a', 'b', 'c'].map((name, index) => ({
     address: `10.244.${node}.${index + 2}`,
     pod: testPod(`${namespace}/${name}`),
@@ -50,6 +50,9 @@ export function testPolicy(
   };
 }
 
-export function snapshotOf(policies: readonly NetworkPolicy[], members = MEMBERS): PolicySnapshot {
+export function snapshotOf(
+  policies: readonly NetworkPolicy[],
+  members = POLICY_PODS,
+): PolicySnapshot {
   return { policies, members, dns: DNS };
 }

@@ -10,7 +10,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { namespaceOf } from '../../../../core/api/meta/object.ts';
-import { addressNumber, blockRanges, isInRanges, type Range } from './address-ranges.ts';
+import { addressNumber, blockRanges, isInRanges, type AddressRange } from './address-ranges.ts';
 
 /** Set on a policy that the cluster cannot enforce. Its value is the reason. */
 export const NOT_ENFORCED_ANNOTATION = 'ordinal.dev/not-enforced';
@@ -43,7 +43,7 @@ export interface PolicyRule {
 }
 
 /** The verdict of the policies at one end of a connection. */
-export interface Verdict {
+export interface PolicyVerdict {
   readonly isAllowed: boolean;
   /**
    * The policies that allow the connection, or else all that isolate the pod. Empty if none
@@ -86,13 +86,13 @@ export function isPeer(
   return peers.length === 0 || peers.some(fits);
 }
 
-const EVERY_PORT: Range = [0, 65_535];
+const EVERY_PORT: AddressRange = [0, 65_535];
 
 /** A named port is looked up in `server`, the destination pod, which may not have it. */
 export function portRanges(
   { protocol = 'TCP', port, endPort }: NetworkPolicyPort,
   server: Pod | undefined,
-): Range[] {
+): AddressRange[] {
   if (port === undefined) return [EVERY_PORT];
   if (typeof port === 'number') return [[port, endPort ?? port]];
   return (server ? containerAndSidecarPorts(server) : [])
@@ -120,7 +120,7 @@ export function judgeConnection(
   policies: readonly NetworkPolicy[],
   direction: Direction,
   connection: Connection,
-): Verdict {
+): PolicyVerdict {
   const { from, to } = connection;
   const [own, other] = direction === 'Ingress' ? [to, from] : [from, to];
   const { pod } = own;

@@ -2,18 +2,18 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { addressNumber } from './address-ranges.ts';
-import type { Member } from './plan-policies.ts';
+import type { PolicyPod } from './plan-policies.ts';
 import { hasOwnNetwork, type ConnectionEnd } from './policy-meaning.ts';
 
 /**
  * Finds the pod at each address. `given` maps an address to the pod that it was last assigned to,
  * and overrides pod status, which reports an address late and keeps it after reassignment.
  */
-export function policyMembers(
+export function resolvePolicyPods(
   pods: readonly Pod[],
   given: ReadonlyMap<string, Pod>,
   labelsOf: (namespace: string) => ConnectionEnd['namespaceLabels'],
-): Member[] {
+): PolicyPod[] {
   const holders = new Map<string, Pod>();
   for (const pod of pods.filter(hasOwnNetwork)) {
     const address = pod.status?.podIP ?? '';

@@ -1,12 +1,12 @@
 // Maps node ports to different host ports, like kind's `extraPortMappings`.
-import type { PortTraffic, Target, Traffic } from './traffic.ts';
+import type { PortTraffic, TargetEndpoint, TrafficPlan } from './traffic.ts';
 
 export interface PortMapping {
   readonly protocol: PortTraffic['protocol'];
   /** A `nodePort` or a `hostPort`. */
   readonly nodePort: number;
   /** On the machine's loopback. */
-  readonly at: Target;
+  readonly at: TargetEndpoint;
 }
 
 const LOOPBACK = '127.0.0.1';
@@ -15,7 +15,7 @@ const LOOPBACK = '127.0.0.1';
  * Applies the port mappings. A mapped node port is opened only at the host port that it is mapped
  * to, because its own number may be privileged or in use.
  */
-export function mapPorts(traffic: Traffic, mappings: readonly PortMapping[]): Traffic {
+export function mapPorts(traffic: TrafficPlan, mappings: readonly PortMapping[]): TrafficPlan {
   if (mappings.length === 0) return traffic;
   const ports = traffic.ports.map((port) => ({
     ...port,

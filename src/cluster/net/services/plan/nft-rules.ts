@@ -2,7 +2,12 @@
 // Established connections are unaffected. The rules are a flat list without per-Service chains,
 // because nearly all fail on their first comparison.
 import { fnv32 } from '../../../../core/api/meta/fnv.ts';
-import { everyTarget, type PortTraffic, type Target, type Traffic } from './traffic.ts';
+import {
+  allEndpointsOf,
+  type PortTraffic,
+  type TargetEndpoint,
+  type TrafficPlan,
+} from './traffic.ts';
 
 const TABLE = 'ip ordinal';
 
@@ -25,7 +30,7 @@ export interface NftRules {
 }
 
 /** Renders the rules. `known` names the affinity sets that the table already has. */
-export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): NftRules {
+export function nftRules(all: readonly TrafficPlan[], known: ReadonlySet<string>): NftRules {
   const ports = all.flatMap((traffic) => traffic.ports).filter(({ inside }) => inside.length > 0);
   const sets = new Map(ports.flatMap(affinitySets).map((set) => [set.name, set]));
   const virtual = [...new Set(all.flatMap((traffic) => traffic.virtual))];
@@ -52,7 +57,7 @@ export function nftRules(all: readonly Traffic[], known: ReadonlySet<string>): N
     ...rules('own', [...ownRules(ports), LOOPBACK_SOURCES]),
     ...rules('received', ['jump refused', LOOPBACK_GUARD]),
   ];
-  const marks = ports.flatMap((port) => everyTarget(port).map((target) => markOf(port, target)));
+  const marks = ports.flatMap((port) => allEndpointsOf(port).map((target) => markOf(port, target)));
   return {
     text: `${lines.join('\n')}\n`,
     sets: new Set(sets.keys()),
@@ -103,12 +108,16 @@ function portRules(port: PortTraffic): string[] {
   );
 }
 
-function isAsked({ protocol }: PortTraffic, { address, port }: Target): string {
+function isAsked({ protocol }: PortTraffic, { address, port }: TargetEndpoint): string {
   return `ip daddr ${address} ${protocol} dport ${port}`;
 }
 
 /** The session affinity rules for returning clients. */
-function returningRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
+function returningRules(
+  port: PortTraffic,
+  asked: string,
+  targets: readonly TargetEndpoint[],
+): string[] {
   return targets.flatMap((target) => {
     const set = affinitySet(port, target);
     return set ? [`${asked} ip saddr @${set.name} ${given(port, target)}`] : [];
@@ -118,7 +127,11 @@ function returningRules(port: PortTraffic, asked: string, targets: readonly Targ
 /**
  * Picks endpoints uniformly: the first of three with probability 1/3, the next with 1/2, and so on.
  */
-function choosingRules(port: PortTraffic, asked: string, targets: readonly Target[]): string[] {
+function choosingRules(
+  port: PortTraffic,
+  asked: string,
+  targets: readonly TargetEndpoint[],
+): string[] {
   return targets.map((target, index) => {
     const left = targets.length - index;
     const chance = left === 1 ? '' : `numgen random mod ${left} 0 `;
@@ -126,7 +139,7 @@ function choosingRules(port: PortTraffic, asked: string, targets: readonly Targe
   });
 }
 
-function given(port: PortTraffic, target: Target): string {
+function given(port: PortTraffic, target: TargetEndpoint): string {
   const set = affinitySet(port, target);
   const remembered = set ? `update @${set.name} { ip saddr } ` : '';
   const mark = markOf(port, target);
@@ -135,17 +148,20 @@ function given(port: PortTraffic, target: Target): string {
 }
 
 /** Only UDP flows are marked, because TCP detects a removed endpoint by itself. */
-function markOf({ name, protocol }: PortTraffic, { address, port }: Target): number | undefined {
+function markOf(
+  { name, protocol }: PortTraffic,
+  { address, port }: TargetEndpoint,
+): number | undefined {
   return protocol === 'udp' ? fnv32(`${name} ${address} ${port}`) : undefined;
 }
 
 function affinitySets(port: PortTraffic): AffinitySet[] {
-  return everyTarget(port).flatMap((target) => affinitySet(port, target) ?? []);
+  return allEndpointsOf(port).flatMap((target) => affinitySet(port, target) ?? []);
 }
 
 function affinitySet(
   { name, affinitySeconds: seconds }: PortTraffic,
-  { address, port }: Target,
+  { address, port }: TargetEndpoint,
 ): AffinitySet | undefined {
   if (seconds === undefined) return undefined;
   return { name: `clients-${name}/${address}/${port}/${seconds}`, seconds };
@@ -182,7 +198,7 @@ function closedRules(port: PortTraffic): string[] {
  */
 function ownRules(ports: readonly PortTraffic[]): string[] {
   const addresses = new Set(
-    ports.flatMap((port) => everyTarget(port).map(({ address }) => address)),
+    ports.flatMap((port) => allEndpointsOf(port).map(({ address }) => address)),
   );
   if (addresses.size === 0) return [];
   const pairs = [...addresses].map((address) => `${address} . ${address}`);

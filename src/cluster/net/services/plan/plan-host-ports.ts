@@ -3,12 +3,12 @@ import { containerAndSidecarPorts } from '../../../../core/api/core/pod/lasting-
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
-import { NO_TRAFFIC, type PortTraffic, type Traffic } from './traffic.ts';
+import { NO_TRAFFIC, type PortTraffic, type TrafficPlan } from './traffic.ts';
 
 const EVERYWHERE = ['', '0.0.0.0'];
 const LOOPBACK = '127.0.0.1';
 
-export function planHostPorts(pod: Pod): Traffic {
+export function planHostPorts(pod: Pod): TrafficPlan {
   const { phase, podIP = '', hostIP = '' } = pod.status ?? {};
   if (podIP === '' || phase === 'Succeeded' || phase === 'Failed') return NO_TRAFFIC;
   const ports = containerAndSidecarPorts(pod).flatMap((port): PortTraffic[] => {

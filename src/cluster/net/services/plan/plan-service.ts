@@ -9,7 +9,7 @@ import {
 import type { EndpointSlice, Service, ServicePort } from '../../../../core/api/generated/types.ts';
 import { isDottedIpv4 } from '../../../../core/api/meta/ip-address.ts';
 import { keyOf } from '../../../../core/api/meta/object.ts';
-import { NO_TRAFFIC, type PortTraffic, type Target, type Traffic } from './traffic.ts';
+import { NO_TRAFFIC, type PortTraffic, type TargetEndpoint, type TrafficPlan } from './traffic.ts';
 
 export interface NodeNetwork {
   readonly name: string;
@@ -36,7 +36,7 @@ export function planService(
   service: Service,
   slices: readonly EndpointSlice[],
   surroundings: ServicePlanContext,
-): Traffic {
+): TrafficPlan {
   const { type, clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None' || clusterIP === '') return NO_TRAFFIC;
   const isFree = (address: string) => isDottedIpv4(address) && !surroundings.served.has(address);
@@ -134,11 +134,11 @@ function nearTargets(backends: readonly Backend[], nodes: readonly NodeNetwork[]
   });
 }
 
-function at({ address, port }: Backend): Target {
+function at({ address, port }: Backend): TargetEndpoint {
   return { address, port };
 }
 
-function atPort(addresses: readonly string[], port: number): Target[] {
+function atPort(addresses: readonly string[], port: number): TargetEndpoint[] {
   return addresses.map((address) => ({ address, port }));
 }
 

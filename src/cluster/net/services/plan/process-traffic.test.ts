@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { processTraffic } from './process-traffic.ts';
+import { trafficForProcessRuntime } from './process-traffic.ts';
 import type { PortTraffic } from './traffic.ts';
 
 const OWNER = 'Service shop/web';
@@ -12,7 +12,10 @@ const port = (changes: Partial<PortTraffic>): PortTraffic => ({
   ...changes,
 });
 const plan = (changes: Partial<PortTraffic>, owner = OWNER) => {
-  const { traffic, problems } = processTraffic(owner, { virtual: [], ports: [port(changes)] });
+  const { traffic, problems } = trafficForProcessRuntime(owner, {
+    virtual: [],
+    ports: [port(changes)],
+  });
   return [traffic.ports.flatMap(({ outside }) => outside.map((at) => at.port)), problems.length];
 };
 

@@ -1,18 +1,21 @@
 // Selects the ports that can be forwarded when pods are plain processes. A process that listens on
 // all addresses needs its port to be free on each of them, so Ordinal must not listen on that port
 // first.
-import { NO_TRAFFIC, type Traffic } from './traffic.ts';
+import { NO_TRAFFIC, type TrafficPlan } from './traffic.ts';
 import { isIpv4Loopback } from '../../../../core/api/meta/ip-address.ts';
 
 const LOOPBACK = '127.0.0.1';
 
-export interface ProcessTraffic {
-  readonly traffic: Traffic;
+export interface ProcessRuntimeTraffic {
+  readonly traffic: TrafficPlan;
   /** Why the remaining ports cannot be forwarded. */
   readonly problems: readonly string[];
 }
 
-export function processTraffic(owner: string, { ports }: Traffic): ProcessTraffic {
+export function trafficForProcessRuntime(
+  owner: string,
+  { ports }: TrafficPlan,
+): ProcessRuntimeTraffic {
   // A pod's process opens its `hostPort` itself.
   if (!owner.startsWith('Service ')) return { traffic: NO_TRAFFIC, problems: [] };
   const problems: string[] = [];

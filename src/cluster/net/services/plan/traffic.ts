@@ -1,7 +1,7 @@
 // The traffic plan, which describes as plain data where connections to Services and host ports are
 // routed. The kernel rules and the userspace proxy use the same plan.
 
-export interface Target {
+export interface TargetEndpoint {
   readonly address: string;
   readonly port: number;
 }
@@ -12,32 +12,32 @@ export interface PortTraffic {
   readonly name: string;
   readonly protocol: 'tcp' | 'udp';
   /** The frontends inside the cluster. Loopback addresses serve programs on the nodes. */
-  readonly inside: readonly Target[];
+  readonly inside: readonly TargetEndpoint[];
   /** The frontends on the host's loopback interface. */
-  readonly outside: readonly Target[];
+  readonly outside: readonly TargetEndpoint[];
   /** The endpoints. If there are none, connections are refused. */
-  readonly targets: readonly Target[];
+  readonly targets: readonly TargetEndpoint[];
   /**
    * Restricts clients to the endpoints on their own node. The entries are keyed by the clients'
    * network, and the first match counts. If a client matches no entry but endpoints exist
    * elsewhere, its traffic is dropped.
    */
-  readonly near?: readonly { readonly from: string; readonly targets: readonly Target[] }[];
+  readonly near?: readonly { readonly from: string; readonly targets: readonly TargetEndpoint[] }[];
   /** A client that comes again within this time gets the same target. */
   readonly affinitySeconds?: number;
 }
 
 /** The traffic plan of one Service or pod. */
-export interface Traffic {
+export interface TrafficPlan {
   /** Virtual IPs, at which traffic that matches no port is refused. */
   readonly virtual: readonly string[];
   readonly ports: readonly PortTraffic[];
 }
 
-export const NO_TRAFFIC: Traffic = { virtual: [], ports: [] };
+export const NO_TRAFFIC: TrafficPlan = { virtual: [], ports: [] };
 
 /** All endpoints that any client may be routed to, without duplicates. */
-export function everyTarget({ targets, near = [] }: PortTraffic): Target[] {
+export function allEndpointsOf({ targets, near = [] }: PortTraffic): TargetEndpoint[] {
   const all = [...targets, ...near.flatMap((own) => own.targets)];
   return [...new Map(all.map((target) => [`${target.address} ${target.port}`, target])).values()];
 }

@@ -1,7 +1,7 @@
 // A gRPC server on a Unix socket, for test CSI drivers.
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { errorMessage } from '../../../../core/base/errors.ts';
-import { framed, unframed, type Method } from '../../grpc/unary-call.ts';
+import { withGrpcFrameHeader, withoutGrpcFrameHeader, type Method } from '../../grpc/unary-call.ts';
 
 export interface Handler {
   readonly path: string;
@@ -49,10 +49,10 @@ async function answer(stream: ServerHttp2Stream, called: Handler | undefined): P
   const head = { ':status': 200, 'content-type': 'application/grpc+proto' };
   try {
     if (!called) throw new Error('unknown method');
-    const reply = await called.answer(unframed(Buffer.concat(chunks)));
+    const reply = await called.answer(withoutGrpcFrameHeader(Buffer.concat(chunks)));
     stream.respond(head, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
-    stream.end(framed(reply));
+    stream.end(withGrpcFrameHeader(reply));
   } catch (error) {
     const message = encodeURIComponent(errorMessage(error));
     // Like Go's servers, reports an error with only a status and no reply message.

@@ -5,7 +5,7 @@ import { parseImageReference } from '../reference.ts';
 import type { RegistryClient, ResolveOptions } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
 import { readRegistriesFile } from './registries-file.ts';
-import { HurriedClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/hurried-clock.ts';
 import {
   addImage,
   digestOf,
@@ -281,7 +281,7 @@ describe('retries', () => {
     async (status) => {
       addImage(registry, 'library/redis', { tags: ['7'] });
       failTimes(2, status);
-      const clock = new HurriedClock();
+      const clock = new FastForwardClock();
       await resolve('redis:7', { client: open({ clock }) });
       expect(clock.waits).toEqual([500, 1_000]);
     },
@@ -290,7 +290,7 @@ describe('retries', () => {
   test('Retry-After is honoured, in seconds or as a date', async () => {
     addImage(registry, 'library/redis', { tags: ['7'] });
     failTimes(1, 503, { 'retry-after': '7' });
-    const clock = new HurriedClock();
+    const clock = new FastForwardClock();
     const client = open({ clock });
     await resolve('redis:7', { client });
     failTimes(1, 429, { 'retry-after': new Date(clock.now() + 9_000).toUTCString() });
@@ -300,7 +300,7 @@ describe('retries', () => {
 
   test('a registry that keeps failing is given up after five attempts', async () => {
     failTimes(Infinity, 503);
-    const clock = new HurriedClock();
+    const clock = new FastForwardClock();
     const error = await failure(resolve('redis:7', { client: open({ clock }) }));
     expect(error).toMatchObject({ kind: 'failing', code: 'ORD_REGISTRY_FAILING' });
     expect(error.message).toContain(`the registry returned an error: ${HUB}: not now (status 503)`);

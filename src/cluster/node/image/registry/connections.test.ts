@@ -11,7 +11,7 @@ import { createRegistryClient, type RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
 import type { Environment } from '../../../../core/client/connection/proxy.ts';
 import { readRegistriesFile } from './registries-file.ts';
-import { HurriedClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/hurried-clock.ts';
 import { addImage, startMockRegistry, type MockRegistry } from './testing/mock-registry.ts';
 import { keyringOf } from './testing/test-client.ts';
 
@@ -39,7 +39,7 @@ afterEach(async () => {
 /** The error of a pull, undefined for success. */
 const pull = async (name: string, file = '', env: Environment = {}) => {
   client = createRegistryClient({
-    clock: new HurriedClock(),
+    clock: new FastForwardClock(),
     env,
     userAgent: 'test/1',
     keyring: keyringOf({}),

@@ -1,7 +1,7 @@
 // Loads manifests and image configurations, and verifies their digests.
 import { digestOf, isContentOf, isDigest } from '../digest.ts';
 import { MANIFEST_TYPES } from './manifest.ts';
-import { invalid } from './registry-failure.ts';
+import { invalidContentFailure } from './registry-failure.ts';
 import type { LoadedReply, Session } from './session.ts';
 
 export interface LoadedContent {
@@ -71,7 +71,7 @@ export function createContentLoader(
     if (own) return { digest, bytes: own, contentType: undefined };
     const { bytes, headers } = await load(`${path}/${digest}`);
     if (!isContentOf(bytes, digest))
-      throw invalid(`${host} sent content that does not match ${digest}`);
+      throw invalidContentFailure(`${host} sent content that does not match ${digest}`);
     return { digest, bytes, contentType: text(headers['content-type']) };
   };
 
@@ -93,7 +93,7 @@ export function createContentLoader(
       const { bytes, headers } = await load(`manifests/${name}`);
       const declared = headers['docker-content-digest'];
       if (isDigest(declared) && !isContentOf(bytes, declared)) {
-        throw invalid(`the manifest from ${host} was modified in transit`);
+        throw invalidContentFailure(`the manifest from ${host} was modified in transit`);
       }
       return { digest: digestOf(bytes), bytes, contentType: text(headers['content-type']) };
     },

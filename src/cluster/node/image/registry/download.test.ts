@@ -10,7 +10,7 @@ import { parseImageReference } from '../reference.ts';
 import type { RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
 import { readRegistriesFile } from './registries-file.ts';
-import { HurriedClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/hurried-clock.ts';
 import {
   addImage,
   digestOf,
@@ -29,7 +29,7 @@ let registry: MockRegistry;
 let mirror: MockRegistry;
 let folder: string;
 let file: string;
-let clock: HurriedClock;
+let clock: FastForwardClock;
 let client: RegistryClient;
 let progress: number[];
 
@@ -37,7 +37,7 @@ beforeEach(async () => {
   [registry, mirror] = await Promise.all([startMockRegistry(), startMockRegistry()]);
   folder = await mkdtemp(join(tmpdir(), 'ordinal-download-'));
   file = join(folder, 'blob');
-  clock = new HurriedClock();
+  clock = new FastForwardClock();
   client = createTestClient({ clock });
   progress = [];
   addImage(registry, 'app', { layers: [content], tags: ['1'] });

@@ -6,8 +6,8 @@ import { connectionFailure } from './connection-failure.ts';
 import { discard, type HttpReply } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import { openPartialFile, type PartialFile } from './partial-file.ts';
-import { invalid, RegistryFailure } from './registry-failure.ts';
-import { isTransient, pause } from './retrying.ts';
+import { invalidContentFailure, RegistryFailure } from './registry-failure.ts';
+import { isTransient, waitBeforeRetry } from './retrying.ts';
 
 /** Requests the blob, or a range of it, from one source. */
 export type BlobSource = (request: {
@@ -48,7 +48,7 @@ export async function downloadBlob(
   } finally {
     await part.close();
   }
-  throw invalid(`${digest} arrived damaged twice`, {
+  throw invalidContentFailure(`${digest} arrived damaged twice`, {
     advice: 'Try again; if the error persists, the registry or a proxy has a damaged copy.',
   });
 }
@@ -77,7 +77,7 @@ async function fill(part: PartialFile, { blob, sources, options }: Transfer): Pr
         failures = isWorth ? 1 : failures + 1;
         first ??= error;
         if (failures >= tries || !isTransient(error)) break;
-        await pause(error, { clock, signal, failures: failures - 1 });
+        await waitBeforeRetry(error, { clock, signal, failures: failures - 1 });
       }
     }
     onProgress(part.length);
@@ -108,7 +108,9 @@ async function receive(
   try {
     for await (const chunk of reply.body as AsyncIterable<Buffer>) {
       if (part.length + chunk.length > blob.size) {
-        throw invalid(`${host} sent more than the ${blob.size} bytes of ${blob.digest}`);
+        throw invalidContentFailure(
+          `${host} sent more than the ${blob.size} bytes of ${blob.digest}`,
+        );
       }
       await part.append(chunk);
       onProgress(part.length);

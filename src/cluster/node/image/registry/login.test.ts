@@ -9,7 +9,7 @@ import { parseImageReference } from '../reference.ts';
 import type { RegistryClient, RemoteImage } from './client.ts';
 import type { Credential } from './credentials.ts';
 import type { ImagePullError } from './pull-error.ts';
-import { HurriedClock } from './testing/hurried-clock.ts';
+import { FastForwardClock } from './testing/hurried-clock.ts';
 import { addImage, refuse, startMockRegistry, type MockRegistry } from './testing/mock-registry.ts';
 import { createTestClient, keyringOf } from './testing/test-client.ts';
 
@@ -22,7 +22,7 @@ let registry: MockRegistry;
 let tokens: MockRegistry;
 let storage: MockRegistry;
 let folder: string;
-let clock: HurriedClock;
+let clock: FastForwardClock;
 let client: RegistryClient;
 
 beforeEach(async () => {
@@ -30,7 +30,7 @@ beforeEach(async () => {
   [registry, tokens, storage] = await Promise.all(servers);
   addImage(registry, 'acme/app', { tags: ['1'] });
   folder = await mkdtemp(join(tmpdir(), 'ordinal-login-'));
-  clock = new HurriedClock();
+  clock = new FastForwardClock();
 });
 afterEach(async () => {
   await client.close();

@@ -2,7 +2,7 @@
 import { isJsonObject, type JsonObject } from '../../../../core/api/meta/object.ts';
 import { isDigest } from '../digest.ts';
 import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
-import { invalid } from './registry-failure.ts';
+import { invalidContentFailure } from './registry-failure.ts';
 
 /** Content by its digest. */
 export interface Descriptor {
@@ -60,7 +60,7 @@ export function parseManifest(
 ): ImageManifest | ImageIndex {
   const declared = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '';
   if (declared === 'text/html') {
-    throw invalid('the registry returned a web page instead of a manifest', {
+    throw invalidContentFailure('the registry returned a web page instead of a manifest', {
       advice: 'Check that this is a registry, and that no proxy or login page is in between.',
     });
   }
@@ -69,7 +69,7 @@ export function parseManifest(
   const mediaType = typeOf(document, declared);
   if (INDEXES.includes(mediaType)) return readIndex(document, mediaType);
   if (MANIFESTS.includes(mediaType)) return readManifest(document, mediaType);
-  throw invalid(`the manifest is of the unknown type ${mediaType.slice(0, 100)}`);
+  throw invalidContentFailure(`the manifest is of the unknown type ${mediaType.slice(0, 100)}`);
 }
 
 /** A JSON object out of a registry's bytes. Throws RegistryFailure `invalid`. */
@@ -78,15 +78,15 @@ export function parseObject(bytes: Uint8Array, what: string): JsonObject {
     const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     if (isJsonObject(value)) return value;
   } catch (cause) {
-    throw invalid(`${what} is not valid JSON`, { cause });
+    throw invalidContentFailure(`${what} is not valid JSON`, { cause });
   }
-  throw invalid(`${what} is not a JSON object`);
+  throw invalidContentFailure(`${what} is not a JSON object`);
 }
 
 function refuseSchema1(declared: string, { schemaVersion }: JsonObject): void {
   const isOld = declared.startsWith('application/vnd.docker.distribution.manifest.v1');
   if (!isOld && schemaVersion !== 1) return;
-  throw invalid('the image is in the old format "schema 1", which is not supported', {
+  throw invalidContentFailure('the image is in the old format "schema 1", which is not supported', {
     advice: 'Pull it with Docker 25 or older and push it again, or use a newer image.',
   });
 }
@@ -94,15 +94,16 @@ function refuseSchema1(declared: string, { schemaVersion }: JsonObject): void {
 /** Rejects an ambiguous media type, which could be read as different images (CVE-2021-41190). */
 function typeOf(document: JsonObject, declared: string): string {
   const { mediaType: own = '', manifests, config, layers } = document;
-  if (typeof own !== 'string') throw invalid("the manifest's mediaType is not a string");
+  if (typeof own !== 'string')
+    throw invalidContentFailure("the manifest's mediaType is not a string");
   const isVague = VAGUE_TYPES.includes(declared);
   if (own !== '' && !isVague && own !== declared) {
-    throw invalid(
+    throw invalidContentFailure(
       `the manifest declares the type ${own.slice(0, 100)} but was served as ${declared}`,
     );
   }
   if (manifests !== undefined && (config !== undefined || layers !== undefined)) {
-    throw invalid('the manifest is both an index and an image');
+    throw invalidContentFailure('the manifest is both an index and an image');
   }
   if (!isVague) return declared;
   return own || (manifests === undefined ? OCI_MANIFEST : OCI_INDEX);
@@ -110,7 +111,7 @@ function typeOf(document: JsonObject, declared: string): string {
 
 function readIndex(document: JsonObject, mediaType: string): ImageIndex {
   const { manifests } = document;
-  if (!Array.isArray(manifests)) throw invalid('the index has no list of manifests');
+  if (!Array.isArray(manifests)) throw invalidContentFailure('the index has no list of manifests');
   return {
     kind: 'index',
     mediaType,
@@ -123,12 +124,15 @@ function readIndex(document: JsonObject, mediaType: string): ImageIndex {
 
 function readManifest(document: JsonObject, mediaType: string): ImageManifest {
   const { config, layers } = document;
-  if (!Array.isArray(layers)) throw invalid('the manifest has no list of layers');
+  if (!Array.isArray(layers)) throw invalidContentFailure('the manifest has no list of layers');
   const image = readDescriptor(config, 'config');
   if (!IMAGE_CONFIGS.includes(image.mediaType)) {
-    throw invalid(`this is not a container image but ${image.mediaType.slice(0, 100)}`, {
-      advice: 'Registries also store charts, signatures and other artifacts; check the name.',
-    });
+    throw invalidContentFailure(
+      `this is not a container image but ${image.mediaType.slice(0, 100)}`,
+      {
+        advice: 'Registries also store charts, signatures and other artifacts; check the name.',
+      },
+    );
   }
   return {
     kind: 'manifest',
@@ -139,11 +143,12 @@ function readManifest(document: JsonObject, mediaType: string): ImageManifest {
 }
 
 function readDescriptor(value: unknown, where: string): Descriptor {
-  if (!isJsonObject(value)) throw invalid(`the manifest's ${where} is not an object`);
+  if (!isJsonObject(value)) throw invalidContentFailure(`the manifest's ${where} is not an object`);
   const { mediaType = '', digest, size, urls } = value;
-  if (!isDigest(digest)) throw invalid(`the manifest's ${where} has no digest that can be checked`);
+  if (!isDigest(digest))
+    throw invalidContentFailure(`the manifest's ${where} has no digest that can be checked`);
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) {
-    throw invalid(`the manifest's ${where} has no valid size`);
+    throw invalidContentFailure(`the manifest's ${where} has no valid size`);
   }
   return {
     mediaType: typeof mediaType === 'string' ? mediaType : '',
@@ -186,7 +191,10 @@ export function chooseManifest(index: ImageIndex, machine: Platform): IndexEntry
 export function wrongPlatform(machine: Platform, offered: readonly Platform[]) {
   const names = [...new Set(offered.map(formatPlatform))];
   const list = names.length === 0 ? 'none' : names.slice(0, 20).join(', ');
-  return invalid(`the image is not available for ${formatPlatform(machine)}, only for: ${list}`, {
-    advice: 'Use another tag or image that is built for this machine.',
-  });
+  return invalidContentFailure(
+    `the image is not available for ${formatPlatform(machine)}, only for: ${list}`,
+    {
+      advice: 'Use another tag or image that is built for this machine.',
+    },
+  );
 }

@@ -7,7 +7,7 @@ import type { Endpoint } from './endpoints.ts';
 import { assertNoDowngrade, type Http } from './http.ts';
 import type { Descriptor } from './manifest.ts';
 import { pullError } from './pull-error.ts';
-import { invalid, RegistryFailure } from './registry-failure.ts';
+import { invalidContentFailure, RegistryFailure } from './registry-failure.ts';
 import { failureOf } from './reply.ts';
 import type { Session } from './session.ts';
 
@@ -76,7 +76,7 @@ function linkSource(
   { http, clock, plainHosts }: PullBlobOptions,
 ): BlobSource {
   return async ({ headers, accepts, signal }) => {
-    if (!URL.canParse(link)) throw invalid('the manifest contains an invalid URL');
+    if (!URL.canParse(link)) throw invalidContentFailure('the manifest contains an invalid URL');
     const url = new URL(link);
     assertNoDowngrade(url, { from, plainHosts });
     const reply = await http.send({ url, headers, signal });
@@ -91,7 +91,7 @@ function linkSource(
  * exists.
  */
 function lostBlob({ digest }: Descriptor, cause: RegistryFailure): RegistryFailure {
-  return invalid(`a part of the image is missing, ${digest}: ${cause.message}`, {
+  return invalidContentFailure(`a part of the image is missing, ${digest}: ${cause.message}`, {
     advice: 'Push the image again, or use another tag.',
     cause,
   });

@@ -38,6 +38,9 @@ export class RegistryFailure extends Error {
   }
 }
 
-export function invalid(message: string, details: FailureDetails = {}): RegistryFailure {
+export function invalidContentFailure(
+  message: string,
+  details: FailureDetails = {},
+): RegistryFailure {
   return new RegistryFailure('invalid', message, details);
 }

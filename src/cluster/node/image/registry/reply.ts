@@ -2,7 +2,7 @@
 import { connectionFailure } from './connection-failure.ts';
 import type { HttpReply } from './http.ts';
 import { describePullLimit, limitAdvice, readPullLimit } from './notices.ts';
-import { invalid, RegistryFailure, type FailureDetails } from './registry-failure.ts';
+import { invalidContentFailure, RegistryFailure, type FailureDetails } from './registry-failure.ts';
 
 /** The most bytes of an error body to read. */
 const ERROR_BYTES_MAX = 64 * 1024;
@@ -18,7 +18,8 @@ export async function readBody(
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
       length += chunk.length;
-      if (length > bytesMax) throw invalid(`${url.host} sent more than ${bytesMax} bytes`);
+      if (length > bytesMax)
+        throw invalidContentFailure(`${url.host} sent more than ${bytesMax} bytes`);
       chunks.push(chunk);
     }
   } catch (error) {

@@ -16,14 +16,14 @@ import {
 } from './manifest.ts';
 import { platformRank, type Platform } from '../platform.ts';
 import { readPullLimit, readWarnings, type PullLimit } from './notices.ts';
-import { invalid } from './registry-failure.ts';
+import { invalidContentFailure } from './registry-failure.ts';
 import type { Session } from './session.ts';
 
 /** The limit of nested indexes. Each costs a request, and real images have one or two. */
 const INNER_INDEXES_MAX = 16;
 
 /** Content together with the digest that it was checked against. */
-export interface Content {
+export interface VerifiedContent {
   readonly mediaType: string;
   readonly digest: string;
   readonly bytes: Uint8Array;
@@ -32,8 +32,8 @@ export interface Content {
 export interface ResolvedImage {
   /** The digest that the name resolves to; that of the index for a multi-platform image. */
   readonly digest: string;
-  readonly manifest: Content;
-  readonly config: Content;
+  readonly manifest: VerifiedContent;
+  readonly config: VerifiedContent;
   /** Base layer first. */
   readonly layers: readonly Descriptor[];
   /** Warnings from the registry. */
@@ -73,7 +73,7 @@ export async function resolveImage(
 }
 
 interface FoundManifest {
-  readonly content: Pick<Content, 'digest' | 'bytes'>;
+  readonly content: Pick<VerifiedContent, 'digest' | 'bytes'>;
   readonly document: ImageManifest;
   /**
    * True if an index has confirmed that the manifest is for this platform. Otherwise the platform
@@ -100,7 +100,7 @@ async function findManifest(
   const { bytes, contentType = mediaType } = await loader.manifest(digest);
   const document = parseManifest(bytes, contentType);
   if (document.kind === 'index') {
-    throw invalid('the image has an index that is listed as a manifest');
+    throw invalidContentFailure('the image has an index that is listed as a manifest');
   }
   return { content: { digest, bytes }, document, isForMachine: platform !== undefined };
 }
@@ -121,11 +121,12 @@ async function withInnerIndexes(
         manifests.push(entry);
         continue;
       }
-      if (indexes.length > INNER_INDEXES_MAX) throw invalid('the image has too many indexes');
+      if (indexes.length > INNER_INDEXES_MAX)
+        throw invalidContentFailure('the image has too many indexes');
       const { bytes, contentType = mediaType } = await loader.manifest(digest);
       const inner = parseManifest(bytes, contentType);
       if (inner.kind !== 'index')
-        throw invalid('the image has a manifest that is listed as an index');
+        throw invalidContentFailure('the image has a manifest that is listed as an index');
       const listed = inner.manifests.map((one) => ({ ...one, platform: one.platform ?? platform }));
       indexes.push({ ...inner, manifests: listed });
     }

@@ -19,7 +19,7 @@ const BACKOFF = { initialMs: 500, maxMs: 10_000 };
 const WAIT_MS_MAX = 30_000;
 
 /** Returns the result of `attempt`, and retries transient failures. */
-export async function retrying<T>(
+export async function withRetries<T>(
   attempt: () => Promise<T>,
   { clock, signal, tries }: RetryOptions,
 ): Promise<T> {
@@ -29,7 +29,7 @@ export async function retrying<T>(
     } catch (error) {
       signal.throwIfAborted();
       if (failures + 1 >= tries || !isTransient(error)) throw error;
-      await pause(error, { clock, signal, failures });
+      await waitBeforeRetry(error, { clock, signal, failures });
     }
   }
 }
@@ -40,7 +40,7 @@ export function isTransient(error: unknown): error is RegistryFailure {
 }
 
 /** Waits for Retry-After or the back-off, whichever is longer. */
-export async function pause(
+export async function waitBeforeRetry(
   { retryAfterMs = 0 }: RegistryFailure,
   { clock, signal, failures }: { clock: Clock; signal: AbortSignal; failures: number },
 ): Promise<void> {

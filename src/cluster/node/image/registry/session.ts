@@ -5,7 +5,7 @@ import type { Credential } from './credentials.ts';
 import type { Endpoint } from './endpoints.ts';
 import { discard, type Http, type HttpReply, type HttpRequest } from './http.ts';
 import { failureOf, readBody } from './reply.ts';
-import { retrying } from './retrying.ts';
+import { withRetries } from './retrying.ts';
 
 export interface Session {
   readonly endpoint: Endpoint;
@@ -70,7 +70,7 @@ export function createSession(options: SessionOptions): Session {
         const { statusCode, headers } = reply;
         return { statusCode, headers, bytes: await readBody(reply, { bytesMax, signal }) };
       };
-      return retrying(attempt, { clock, signal, tries });
+      return withRetries(attempt, { clock, signal, tries });
     },
   };
 }

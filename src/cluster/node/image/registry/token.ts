@@ -3,7 +3,7 @@ import type { Clock } from '../../../../core/base/clock.ts';
 import type { Challenge } from './challenge.ts';
 import { assertNoDowngrade, type Http, type HttpRequest } from './http.ts';
 import { parseObject } from './manifest.ts';
-import { invalid, RegistryFailure } from './registry-failure.ts';
+import { invalidContentFailure, RegistryFailure } from './registry-failure.ts';
 import { failureOf, readBody } from './reply.ts';
 
 export interface TokenOptions {
@@ -60,7 +60,7 @@ export async function requestToken(
   const { token, access_token: accessToken, expires_in: seconds } = parseObject(bytes, 'the token');
   const value = accessToken || token;
   if (typeof value !== 'string' || !/^[\x21-\x7e]+$/.test(value)) {
-    throw invalid(`the token server of ${host} returned no token`);
+    throw invalidContentFailure(`the token server of ${host} returned no token`);
   }
   const isKnown = typeof seconds === 'number' && seconds > 0;
   return { value, lifetimeMs: (isKnown ? seconds : LIFETIME_SECONDS) * 1000 };
@@ -75,7 +75,8 @@ function requestOf({
   scope: usualScope,
 }: TokenRequest): Omit<HttpRequest, 'signal'> {
   const realm = parameters.get('realm') ?? '';
-  if (!URL.canParse(realm, from.href)) throw invalid(`${from.host} did not specify a token server`);
+  if (!URL.canParse(realm, from.href))
+    throw invalidContentFailure(`${from.host} did not specify a token server`);
   const url = new URL(realm, from);
   const service = parameters.get('service') ?? '';
   const scope = parameters.get('scope') || usualScope;

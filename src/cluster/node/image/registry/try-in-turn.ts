@@ -16,7 +16,7 @@ export interface EndpointAttemptOptions<T> {
   readonly attempt: (session: Session) => Promise<T>;
 }
 
-export interface Success<T> {
+export interface SuccessfulAttempt<T> {
   readonly value: T;
   readonly session: Session;
   /** The sources of the credentials that this endpoint has refused. */
@@ -24,7 +24,9 @@ export interface Success<T> {
 }
 
 /** Throws an ImagePullError with all failures if no endpoint provides the image. */
-export async function tryEachEndpoint<T>(options: EndpointAttemptOptions<T>): Promise<Success<T>> {
+export async function tryEachEndpoint<T>(
+  options: EndpointAttemptOptions<T>,
+): Promise<SuccessfulAttempt<T>> {
   const { reference, endpoints, keyring } = options;
   const failed: FailedAttempt[] = [];
   const notes: string[] = [];
@@ -42,7 +44,7 @@ async function tryLogins<T>(
   endpoint: Endpoint,
   credentials: readonly Credential[],
   { signal, open, attempt }: EndpointAttemptOptions<T>,
-): Promise<Success<T> | { readonly failed: readonly FailedAttempt[] }> {
+): Promise<SuccessfulAttempt<T> | { readonly failed: readonly FailedAttempt[] }> {
   const failed: FailedAttempt[] = [];
   for (const credential of [...credentials, undefined]) {
     // After a refusal, try anonymously: the login may have expired, and the image may be public.

@@ -15,7 +15,12 @@ import {
   type StoreContext,
 } from './store-context.ts';
 import { imageUsers } from './store-users.ts';
-import { createWorkspace, namesIn, whileCollectingGarbage, type Workspace } from './workspace.ts';
+import {
+  createWorkspace,
+  listDirectoryIfExists,
+  whileCollectingGarbage,
+  type Workspace,
+} from './workspace.ts';
 
 export interface CollectedGarbage {
   /** Ids of the removed images. */
@@ -69,7 +74,7 @@ function decide(
   { claimed, names }: { claimed: ReadonlySet<string>; names: Names },
   options: GarbageOptions,
 ): GarbagePlan {
-  const layers = namesIn(join(context.directory, LAYERS));
+  const layers = listDirectoryIfExists(join(context.directory, LAYERS));
   const images = [...claimed]
     .filter((name) => name.startsWith(IMAGE_CLAIM))
     .map((name) => name.slice(IMAGE_CLAIM.length).replace('-', ':'));
@@ -111,14 +116,14 @@ function moveLayers(
       if (systemErrorCode(error) !== 'ENOENT') throw error;
     }
   }
-  for (const link of namesIn(join(directory, LINKS))) {
+  for (const link of listDirectoryIfExists(join(directory, LINKS))) {
     const path = join(directory, LINKS, link);
     if (!existsSync(path)) rmSync(path, { force: true });
   }
 }
 
 function removeOldDownloads({ directory, clock }: StoreContext): void {
-  for (const name of namesIn(join(directory, DOWNLOADS))) {
+  for (const name of listDirectoryIfExists(join(directory, DOWNLOADS))) {
     const path = join(directory, DOWNLOADS, name);
     const modified = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
     if (clock.now() - modified > DOWNLOAD_KEPT_MS) rmSync(path, { force: true });

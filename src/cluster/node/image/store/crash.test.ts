@@ -14,7 +14,7 @@ import { OCI_CONFIG, OCI_LAYER, startMockRegistry } from '../registry/testing/mo
 import { commandRunner } from '../../runtime/command-runner.ts';
 import { archive, buildImage, type BuiltImage } from './testing/archive-builder.ts';
 import { openImageStore, type ImageStore } from './image-store.ts';
-import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
@@ -30,7 +30,7 @@ const TIMEOUT_MS = 400_000;
 const program = fileURLToPath(
   new URL('../../../../../node_modules/.cache/ordinal/crash-loader.mjs', import.meta.url),
 );
-const { directory, store: first } = await layerBench(OWN_NAMESPACE);
+const { directory, store: first } = await createTestImageStore(OWN_NAMESPACE);
 /** Longer than partial downloads are kept. */
 const DOWNLOADS_GONE_MS = 25 * 3_600_000;
 const options = { ...OWN_NAMESPACE, directory: first.directory };

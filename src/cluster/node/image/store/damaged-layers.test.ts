@@ -8,13 +8,13 @@ import { missingTools } from '../../runtime/command-runner.ts';
 import { digestOf } from '../digest.ts';
 import { archive } from './testing/archive-builder.ts';
 import type { NewLayer } from './image-import.ts';
-import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
 const MIB = 2 ** 20;
 const limits = { layerBytes: 8 * MIB, layerEntries: 100 };
-const { store } = await layerBench(OWN_NAMESPACE, { limits });
+const { store } = await createTestImageStore(OWN_NAMESPACE, { limits });
 
 /** Adds a layer and checks that no partial files remain, even after a failure. */
 async function add(layer: Omit<NewLayer, 'parent'>): Promise<string> {
@@ -107,7 +107,7 @@ test('a decompression bomb is refused at the size limit', async () => {
 });
 
 test('a layer with too much data after its archive is refused', async () => {
-  const { store: roomy } = await layerBench(OWN_NAMESPACE, {}, onTestFinished);
+  const { store: roomy } = await createTestImageStore(OWN_NAMESPACE, {}, onTestFinished);
   const into = roomy.beginImport();
   const rest = Array.from({ length: 70 }, () => Buffer.alloc(MIB));
   const adding = into.addLayer({

@@ -5,11 +5,11 @@ import { present } from '../../../../core/base/pure/assert.ts';
 import { digestName } from './digest.ts';
 import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
 import {
-  FILES,
+  LAYER_FILES_DIRECTORY,
   installLayer,
   layerPath,
   linkLayer,
-  makeTree,
+  createLayerDirectory,
   readLayer,
   readTree,
 } from './layer-store.ts';
@@ -20,7 +20,7 @@ import { protectFromCollection, type Workspace } from './workspace.ts';
 
 /** The path of a stored layer's file, relative to a layer that is being written in a workspace. */
 export function lowerFile(chainId: string, path: string): string {
-  return `../../../../${layerPath(chainId)}/${FILES}/${path}`;
+  return `../../../../${layerPath(chainId)}/${LAYER_FILES_DIRECTORY}/${path}`;
 }
 
 export interface OverlayLayers {
@@ -61,9 +61,13 @@ async function flatten(
   const name = top === undefined ? 'flat-empty' : `flat-${digestName(top)}`;
   await protectFromCollection(workspace, name, context.clock);
   if (readLayer(context, name)) return name;
-  const tree = makeTree(workspace.path, name);
+  const tree = createLayerDirectory(workspace.path, name);
   const { runner, ids } = context;
-  const extraction = new TarExtraction({ runner, ids, directory: join(tree, FILES) });
+  const extraction = new TarExtraction({
+    runner,
+    ids,
+    directory: join(tree, LAYER_FILES_DIRECTORY),
+  });
   try {
     const mapAttributes = await context.attributes();
     for (const entry of mergedEntries(readTree(context, chain), chain, '.')) {

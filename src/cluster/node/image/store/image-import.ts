@@ -11,7 +11,7 @@ import { lowerFile, overlayLayers } from './flatten-layers.ts';
 import { parseImageConfig } from './image-config.ts';
 import {
   imageFile,
-  putFile,
+  writeJsonAtomically,
   putName,
   readImage,
   touchImage,
@@ -20,9 +20,9 @@ import {
 } from './image-records.ts';
 import {
   chainIdsUpTo,
-  FILES,
+  LAYER_FILES_DIRECTORY,
   installLayer,
-  makeTree,
+  createLayerDirectory,
   readLayer,
   readTree,
   syncLayers,
@@ -31,7 +31,12 @@ import {
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, formatListing } from './layer-tree.ts';
 import { DOWNLOADS, importsOf, removeTrees, type StoreContext } from './store-context.ts';
 import { unpackLayer } from './unpack-layer.ts';
-import { protectFromCollection, createWorkspace, namesIn, type Workspace } from './workspace.ts';
+import {
+  protectFromCollection,
+  createWorkspace,
+  listDirectoryIfExists,
+  type Workspace,
+} from './workspace.ts';
 
 export interface NewLayer {
   /** A path or a stream, compressed with gzip or zstd or uncompressed. */
@@ -144,7 +149,7 @@ export class ImageImport {
       lower,
       ...(image.isLoaded ? { isLoaded: true } : {}),
     };
-    putFile(this.#workspace, imageFile(this.#context, id), record);
+    writeJsonAtomically(this.#workspace, imageFile(this.#context, id), record);
     for (const name of [...image.references, ...(image.repoDigests ?? [])]) {
       putName(this.#context, this.#workspace, { name, image: id });
     }
@@ -176,12 +181,12 @@ export class ImageImport {
     this.#merged = undefined;
     const name = digestName(id);
     const takesWhiteouts = await context.takesWhiteouts(this.#workspace.path);
-    const directory = makeTree(this.#workspace.path, name);
+    const directory = createLayerDirectory(this.#workspace.path, name);
     try {
       const { own, archiveBytes } = await unpackLayer({
         source,
         diffId,
-        directory: join(directory, FILES),
+        directory: join(directory, LAYER_FILES_DIRECTORY),
         runner: context.runner,
         ids: context.ids,
         limits: context.limits,
@@ -244,7 +249,7 @@ export async function removeWorkspaces(
   workspaces: readonly Workspace[],
 ): Promise<void> {
   for (const { path } of workspaces) {
-    for (const name of namesIn(join(path, BLOBS))) {
+    for (const name of listDirectoryIfExists(join(path, BLOBS))) {
       const kept = join(context.directory, DOWNLOADS, name);
       const blob = join(path, BLOBS, name);
       if (sizeOf(blob) > sizeOf(kept)) moveIfThere(blob, kept);

@@ -15,8 +15,8 @@ import { readRecord } from '../../runtime/disk-record.ts';
 import { digestOf } from '../digest.ts';
 import { digestName, isDigest } from './digest.ts';
 import { parseImageConfig, type ImageConfig } from './image-config.ts';
-import { IMAGES, NAMES, type StoreContext } from './store-context.ts';
-import { namesIn, type Workspace } from './workspace.ts';
+import { IMAGES, IMAGE_NAMES_DIRECTORY, type StoreContext } from './store-context.ts';
+import { listDirectoryIfExists, type Workspace } from './workspace.ts';
 
 type Place = Pick<StoreContext, 'directory'>;
 
@@ -67,7 +67,7 @@ export function imageFile({ directory }: Place, id: string): string {
 }
 
 /** Replaces a file atomically and durably, through a temporary file in the workspace. */
-export function putFile(workspace: Workspace, path: string, value: unknown): void {
+export function writeJsonAtomically(workspace: Workspace, path: string, value: unknown): void {
   const temporary = join(workspace.path, 'record');
   writeFileSync(temporary, JSON.stringify(value), { mode: 0o600, flush: true });
   renameSync(temporary, path);
@@ -82,7 +82,7 @@ export function putName(
   workspace: Workspace,
   { name, image }: NameRecord,
 ): void {
-  putFile(workspace, nameFile(context, name), { name, image });
+  writeJsonAtomically(workspace, nameFile(context, name), { name, image });
 }
 
 export function dropName(context: StoreContext, name: string): void {
@@ -91,8 +91,8 @@ export function dropName(context: StoreContext, name: string): void {
 
 /** All names, with the ids of their images. */
 export function readNames({ directory }: Place): Map<string, string> {
-  const records = namesIn(join(directory, NAMES)).flatMap(
-    (file) => readRecord<NameRecord>(join(directory, NAMES, file)) ?? [],
+  const records = listDirectoryIfExists(join(directory, IMAGE_NAMES_DIRECTORY)).flatMap(
+    (file) => readRecord<NameRecord>(join(directory, IMAGE_NAMES_DIRECTORY, file)) ?? [],
   );
   return new Map(records.map(({ name, image }) => [name, image]));
 }
@@ -101,11 +101,11 @@ export function readNames({ directory }: Place): Map<string, string> {
 export function imageIdOf(context: Place, reference: string): string | undefined {
   const id = /^[0-9a-f]{64}$/.test(reference) ? `sha256:${reference}` : reference;
   if (isDigest(id)) return id;
-  return readRecord<NameRecord>(nameFile(context, nameIn(reference)))?.image;
+  return readRecord<NameRecord>(nameFile(context, withoutTagIfDigest(reference)))?.image;
 }
 
 /** Drops the tag of `name:tag@digest`. */
-export function nameIn(reference: string): string {
+export function withoutTagIfDigest(reference: string): string {
   return reference.replace(/:[^:/@]+@/, '@');
 }
 
@@ -132,7 +132,7 @@ export function readImage(
 
 /** All image records with their last use, for garbage collection. */
 export function readRecords(context: Place): (ImageRecord & { lastUsedAt: number })[] {
-  return namesIn(join(context.directory, IMAGES)).flatMap((name) => {
+  return listDirectoryIfExists(join(context.directory, IMAGES)).flatMap((name) => {
     const file = join(context.directory, IMAGES, name);
     const record = readRecord<ImageRecord>(file);
     return record ? [{ ...record, lastUsedAt: lastUsedAt(file) }] : [];
@@ -149,5 +149,5 @@ function lastUsedAt(file: string): number {
 }
 
 function nameFile({ directory }: Place, name: string): string {
-  return join(directory, NAMES, `${digestName(digestOf(name))}.json`);
+  return join(directory, IMAGE_NAMES_DIRECTORY, `${digestName(digestOf(name))}.json`);
 }

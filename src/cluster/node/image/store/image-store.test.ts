@@ -7,7 +7,7 @@ import { digestOf } from '../digest.ts';
 import { archive, buildImage, importImage } from './testing/archive-builder.ts';
 import { openImageStore, type ImageStore, type ImageStoreOptions } from './image-store.ts';
 import {
-  layerBench,
+  createTestImageStore,
   namesOfImage,
   overlayTest,
   OWN_NAMESPACE,
@@ -18,7 +18,7 @@ beforeEach((context) => skipWithout(context, ['tar']));
 const testImage = await overlayTest();
 
 const newBench = (options: Partial<ImageStoreOptions> = {}) =>
-  layerBench(OWN_NAMESPACE, options, onTestFinished);
+  createTestImageStore(OWN_NAMESPACE, options, onTestFinished);
 
 const imageWith = async (...files: string[]) =>
   buildImage(await Promise.all(files.map((file) => archive([file]))));

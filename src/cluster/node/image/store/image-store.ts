@@ -10,7 +10,7 @@ import {
   dropName,
   imageFile,
   imageIdOf,
-  nameIn,
+  withoutTagIfDigest,
   readImage,
   readNames,
   readRecords,
@@ -30,7 +30,7 @@ import {
   type StoreContext,
 } from './store-context.ts';
 import { DEFAULT_LIMITS, type LayerLimits } from './unpack-layer.ts';
-import { listWorkspaces, namesIn } from './workspace.ts';
+import { listWorkspaces, listDirectoryIfExists } from './workspace.ts';
 
 export interface ImageStoreOptions {
   /**
@@ -132,7 +132,9 @@ async function tryWhiteout(runner: CommandRunner, workspace: string): Promise<bo
 
 async function removeLeftovers(context: StoreContext): Promise<void> {
   const torn = tornLayers(context);
-  const whole = namesIn(join(context.directory, LAYERS)).filter((name) => !torn.includes(name));
+  const whole = listDirectoryIfExists(join(context.directory, LAYERS)).filter(
+    (name) => !torn.includes(name),
+  );
   for (const { id, layers } of readRecords(context)) {
     if (layers.every((name) => whole.includes(name))) continue;
     rmSync(imageFile(context, id), { force: true });
@@ -153,7 +155,7 @@ async function removeImage(
   const id = imageIdOf(context, reference);
   const image = id === undefined ? undefined : readImage(context, id);
   if (!image) return { names: [], kept: [], images: [], freedBytes: 0 };
-  const names = namesToDrop(image, nameIn(reference));
+  const names = namesToDrop(image, withoutTagIfDigest(reference));
   for (const name of names) dropName(context, name);
   return { ...(await collectGarbage(context, garbage)), names };
 }

@@ -19,7 +19,7 @@ import { ownIdentity } from '../../runtime/process-identity.ts';
 import { digestName } from './digest.ts';
 import { applyLayer, DEFAULT_ATTRIBUTES, DirectoryNode, parseListing } from './layer-tree.ts';
 import { LAYERS, LINKS, type StoreContext } from './store-context.ts';
-import { namesIn } from './workspace.ts';
+import { listDirectoryIfExists } from './workspace.ts';
 
 export interface LayerRecord {
   readonly parent: string | undefined;
@@ -35,7 +35,7 @@ export interface LayerRecord {
 const DURABLE = 'durable';
 const RECORD = 'layer.json';
 const LISTING = 'listing.json';
-export const FILES = 'files';
+export const LAYER_FILES_DIRECTORY = 'files';
 
 /** The length of a layer's short link name, which is long enough for the layers of one machine. */
 const LINK_NAME_LENGTH = 8;
@@ -115,7 +115,7 @@ export function readTree({ directory }: StoreContext, chain: readonly string[]):
 
 /** Makes sure that there is a short link to the files of a layer; returns its path. */
 export function linkLayer({ directory }: StoreContext, name: string): string {
-  const target = `../${LAYERS}/${name}/${FILES}`;
+  const target = `../${LAYERS}/${name}/${LAYER_FILES_DIRECTORY}`;
   const hex = name.slice(name.lastIndexOf('-') + 1);
   for (let length = LINK_NAME_LENGTH; ; length++) {
     // A flattened directory gets a prefix, because it shares its top layer's digest.
@@ -134,7 +134,7 @@ export function linkLayer({ directory }: StoreContext, name: string): string {
 export async function syncLayers({ directory, runner }: StoreContext): Promise<void> {
   const layers = join(directory, LAYERS);
   const isNew = (name: string) => !existsSync(join(layers, name, DURABLE));
-  const fresh = namesIn(layers).filter(isNew);
+  const fresh = listDirectoryIfExists(layers).filter(isNew);
   if (fresh.length === 0) return;
   await runOrThrow(runner, ['sync', '-f', directory], {
     code: 'ORD_IMAGE_STORE',
@@ -149,7 +149,7 @@ export async function syncLayers({ directory, runner }: StoreContext): Promise<v
 /** Names of layers that a power failure may have torn. */
 export function tornLayers(context: StoreContext): string[] {
   const { bootId } = ownIdentity();
-  return namesIn(join(context.directory, LAYERS)).filter((name) => {
+  return listDirectoryIfExists(join(context.directory, LAYERS)).filter((name) => {
     const layer = readLayer(context, name);
     const isDurable = existsSync(join(context.directory, LAYERS, name, DURABLE));
     return !layer || !(isDurable || layer.bootId === bootId);
@@ -157,8 +157,8 @@ export function tornLayers(context: StoreContext): string[] {
 }
 
 /** A new directory for the files of a layer, in a workspace. */
-export function makeTree(workspace: string, name: string): string {
+export function createLayerDirectory(workspace: string, name: string): string {
   const tree = join(workspace, name);
-  mkdirSync(join(tree, FILES), { recursive: true });
+  mkdirSync(join(tree, LAYER_FILES_DIRECTORY), { recursive: true });
   return tree;
 }

@@ -12,11 +12,11 @@ import {
   type BuiltImage,
 } from './testing/archive-builder.ts';
 import { loadArchive, type LoadOptions } from './load.ts';
-import { layerBench, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
+import { createTestImageStore, OWN_NAMESPACE } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
-const bench = await layerBench(OWN_NAMESPACE);
+const bench = await createTestImageStore(OWN_NAMESPACE);
 const image = buildImage([await archive(['a']), await archive(['b'])], { Cmd: ['one'] });
 const other = buildImage([await archive(['a']), await archive(['c'])], { Cmd: ['two'] });
 

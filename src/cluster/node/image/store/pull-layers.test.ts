@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { archive, buildImage } from './testing/archive-builder.ts';
 import {
-  layerBench,
+  createTestImageStore,
   namesOfImage,
   overlayTest,
   OWN_NAMESPACE,
@@ -11,7 +11,7 @@ import {
 const testImage = await overlayTest();
 import { pullLayers, type PullOptions } from './pull-layers.ts';
 
-const bench = await layerBench(OWN_NAMESPACE);
+const bench = await createTestImageStore(OWN_NAMESPACE);
 
 interface Blob {
   readonly digest: string;

@@ -4,14 +4,14 @@ import { describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../../core/base/random.ts';
 import { type BuiltEntry, type Layer } from './testing/archive-builder.ts';
 import {
-  layerBench,
+  createTestImageStore,
   namesOfImage,
   overlayRefusal,
   OWN_NAMESPACE,
 } from './testing/overlay-test-kit.ts';
 
 const CASES = 60;
-const bench = await layerBench(OWN_NAMESPACE);
+const bench = await createTestImageStore(OWN_NAMESPACE);
 const refusal = await overlayRefusal(bench);
 
 /** A directory is a map of its entries, a file undefined. */

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { commandRunner, missingTools, runOrThrow } from '../../runtime/command-runner.ts';
 import { loadArchive } from './load.ts';
 import {
-  layerBench,
+  createTestImageStore,
   OWN_NAMESPACE,
   overlayRefusal,
   runInImage,
@@ -14,7 +14,7 @@ import {
 import type { TarEntry } from '../../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
-const bench = await layerBench(OWN_NAMESPACE);
+const bench = await createTestImageStore(OWN_NAMESPACE);
 const missing = missingTools(['umoci', 'skopeo', 'setcap']);
 const refusal =
   missing.length > 0 ? `${missing.join(', ')} not installed` : await overlayRefusal(bench);

@@ -31,16 +31,24 @@ export const LAYERS = 'layers';
 export const LINKS = 'l';
 export const IMAGES = 'images';
 /** One file for each name of an image. */
-export const NAMES = 'names';
+export const IMAGE_NAMES_DIRECTORY = 'names';
 /** The workspaces of imports in progress. */
 const IMPORTS = 'imports';
 /** Blobs of which a part was downloaded. */
 export const DOWNLOADS = 'downloads';
 
 /** A folder for each cluster. */
-export const USERS = 'users';
+export const CLUSTERS_DIRECTORY = 'users';
 
-export const STORE_DIRECTORIES = [LAYERS, LINKS, IMAGES, NAMES, IMPORTS, DOWNLOADS, USERS];
+export const STORE_DIRECTORIES = [
+  LAYERS,
+  LINKS,
+  IMAGES,
+  IMAGE_NAMES_DIRECTORY,
+  IMPORTS,
+  DOWNLOADS,
+  CLUSTERS_DIRECTORY,
+];
 
 /** Removal is retried, because an orphaned tar keeps writing until it has consumed its input. */
 const REMOVAL_TRIES = 40;

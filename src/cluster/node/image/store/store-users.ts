@@ -16,8 +16,8 @@ import { ownIdentity } from '../../runtime/process-identity.ts';
 import { digestOf } from '../digest.ts';
 import { digestName, isDigest } from './digest.ts';
 import { readRecords } from './image-records.ts';
-import { USERS } from './store-context.ts';
-import { namesIn } from './workspace.ts';
+import { CLUSTERS_DIRECTORY } from './store-context.ts';
+import { listDirectoryIfExists } from './workspace.ts';
 
 /** Where a cluster has the records of its containers. */
 interface Cluster {
@@ -58,8 +58,8 @@ export function markImageInUse(store: string, runtimeDirectory: string, image: s
 /** The users of each image ID in all clusters. It also unregisters deleted clusters. */
 export function imageUsers(store: string, nowMs: number): Map<string, ImageUser[]> {
   const all = new Map<string, ImageUser[]>();
-  for (const name of namesIn(join(store, USERS))) {
-    for (const [used, users] of usersIn(join(store, USERS, name), nowMs)) {
+  for (const name of listDirectoryIfExists(join(store, CLUSTERS_DIRECTORY))) {
+    for (const [used, users] of usersIn(join(store, CLUSTERS_DIRECTORY, name), nowMs)) {
       for (const id of imagesWith(used, store)) all.set(id, [...(all.get(id) ?? []), ...users]);
     }
   }
@@ -78,7 +78,7 @@ function usersIn(folder: string, nowMs: number): Map<string, ImageUser[]> {
   if (cluster && existsSync(cluster.runtimeDirectory)) return imagesInUse(cluster.runtimeDirectory);
   const writtenMs = statSync(join(folder, CLUSTER), { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (cluster?.seenFrom !== viewpoint() && nowMs - writtenMs < SILENT_MS_MAX) {
-    const ids = namesIn(folder).map((name) => name.replace('-', ':'));
+    const ids = listDirectoryIfExists(folder).map((name) => name.replace('-', ':'));
     const pod = 'a pod of another container';
     return new Map(ids.filter(isDigest).map((id) => [id, [{ pod, image: id }]]));
   }
@@ -87,7 +87,7 @@ function usersIn(folder: string, nowMs: number): Map<string, ImageUser[]> {
 }
 
 function folderOf(store: string, runtimeDirectory: string): string {
-  return join(store, USERS, digestName(digestOf(runtimeDirectory)));
+  return join(store, CLUSTERS_DIRECTORY, digestName(digestOf(runtimeDirectory)));
 }
 
 function readCluster(folder: string): Cluster | undefined {

@@ -5,11 +5,11 @@ import { skipWithout } from '../../runtime/needs-tools.fixture.ts';
 import { hardLink, type Layer } from './testing/archive-builder.ts';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
-import { OWN_NAMESPACE, layerBench, overlayRefusal } from './testing/overlay-test-kit.ts';
+import { OWN_NAMESPACE, createTestImageStore, overlayRefusal } from './testing/overlay-test-kit.ts';
 
 beforeEach((context) => skipWithout(context, ['tar']));
 
-const bench = await layerBench(OWN_NAMESPACE);
+const bench = await createTestImageStore(OWN_NAMESPACE);
 const refusal = await overlayRefusal(bench);
 const victim = join(bench.directory, 'victim');
 writeFileSync(victim, 'untouched');
@@ -24,7 +24,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
 /** An overlay file system, such as a container's disk, does not allow creating whiteouts. */
 const withoutWhiteouts = ['sh', '-c', '[ "$1" = mknod ] || exec "$@"; exit 1', 'sh'];
-const onOverlay = await layerBench({ ids: OWN_NAMESPACE.ids, prefix: withoutWhiteouts });
+const onOverlay = await createTestImageStore({ ids: OWN_NAMESPACE.ids, prefix: withoutWhiteouts });
 
 describe.skipIf(refusal !== undefined)('layers that can hide nothing', () => {
   mergeSuite(onOverlay);

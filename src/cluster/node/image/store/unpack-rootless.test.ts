@@ -5,10 +5,10 @@ import { afterAll, describe } from 'vitest';
 import { attributeSuite } from './testing/attribute-suite.ts';
 import { mergeSuite } from './testing/merge-suite.ts';
 import {
-  layerBench,
+  createTestImageStore,
   overlayRefusal,
   SINGLE_USER,
-  type LayerBench,
+  type TestImageStore,
 } from './testing/overlay-test-kit.ts';
 
 /** An unused UID, so that no existing file or process interferes. */
@@ -20,16 +20,16 @@ const isRoot = process.getuid?.() === 0;
 const holder = isRoot ? await startHolder() : undefined;
 becomeOrdinaryUser();
 
-const single = await layerBench(SINGLE_USER);
+const single = await createTestImageStore(SINGLE_USER);
 await describeLayers('layers of a non-root user', single);
 if (holder) {
   // What newuidmap gives to users in /etc/subuid.
   const prefix = ['nsenter', '--target', `${holder.pid}`, '--user'];
-  const range = await layerBench({ ids: 'all', prefix });
+  const range = await createTestImageStore({ ids: 'all', prefix });
   await describeLayers('layers of a non-root user with subordinate IDs', range);
 }
 
-async function describeLayers(title: string, bench: LayerBench): Promise<void> {
+async function describeLayers(title: string, bench: TestImageStore): Promise<void> {
   const refusal = await overlayRefusal(bench);
   describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true')(title, () => {
     mergeSuite(bench);

@@ -76,7 +76,9 @@ export function whileCollectingGarbage<T>(
   writeFileSync(flag, '');
   try {
     const living = listWorkspaces(join(workspace.path, '..')).filter((other) => other.isAlive);
-    return collect(new Set(living.flatMap(({ path }) => namesIn(join(path, CLAIMS)))));
+    return collect(
+      new Set(living.flatMap(({ path }) => listDirectoryIfExists(join(path, CLAIMS)))),
+    );
   } finally {
     rmSync(flag, { force: true });
   }
@@ -89,7 +91,7 @@ function isCollectorAtWork(parent: string): boolean {
 }
 
 /** Names in a directory; none when it is gone. */
-export function namesIn(directory: string): string[] {
+export function listDirectoryIfExists(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch (error) {

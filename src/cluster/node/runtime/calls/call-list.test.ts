@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { installSyscallRunner } from '../caller-file.ts';
 import { temporaryDirectory } from '../testing/runtime-test-kit.ts';
-import { CallList } from './call-list.ts';
+import { SyscallList } from './call-list.ts';
 import { syscallRunnerProgram } from './machine-code.ts';
 import { copyBytes, exitCode, fork } from './processes.ts';
 
@@ -12,7 +12,7 @@ const dir = temporaryDirectory();
 afterAll(() => rmSync(dir, { recursive: true }));
 
 function run(
-  list: CallList,
+  list: SyscallList,
   input = '',
 ): { status: number | null; stdout: string; stderr: string } {
   const file = join(dir, 'list');
@@ -25,7 +25,7 @@ function run(
 }
 
 test('system calls run in order, and later calls can use the results of earlier ones', () => {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   const length = list.word();
   const buffer = list.bytes(Buffer.alloc(64));
   list.call('read', [0, buffer, 64], { result: length });
@@ -35,7 +35,7 @@ test('system calls run in order, and later calls can use the results of earlier 
 });
 
 test('a failure ends the program with its message and the kernel’s reason', () => {
-  const list = new CallList({ errors: 2, errorMark: 'failed' });
+  const list = new SyscallList({ errors: 2, errorMark: 'failed' });
   list.call('chdir', [list.text('/no/such')], { failure: 'way in' });
   list.exit(0);
   const { status, stderr } = run(list);
@@ -47,7 +47,7 @@ test.for([
   [0, 0, ''],
   [-2, 125, 'way in: no such file or directory'],
 ] as const)('the kernel reply %i makes the program exit with %i', ([answer, code, text]) => {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   const bytes = Buffer.from([0, 0, 0, 0, 1, 2, 3, 4]); // others may follow the number
   bytes.writeInt32LE(answer);
   list.check({ word: list.bytes(bytes) }, 'way in');
@@ -57,7 +57,7 @@ test.for([
 });
 
 test('a call list can branch on an error, on zero and on a positive result', () => {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   const [zero, positive, failed] = [list.label(), list.label(), list.label()];
   list.call('chdir', [list.text('/')], { onZero: zero });
   list.exit(1);
@@ -76,7 +76,7 @@ test.for([
   ['exit 42', 42],
   ['kill -TERM $$', 143],
 ] as const)('the exit status of `%s` is reported as a shell does', ([script, code]) => {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   const child = fork(list, () => {
     const argv = list.texts(['sh', '-c', script]);
     list.call('execve', [list.text('/bin/sh'), argv, list.texts([])]);
@@ -88,7 +88,7 @@ test.for([
 });
 
 test('copyBytes() copies all of its input', () => {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   copyBytes(list, 0, 1);
   list.exit(0);
   const text = 'x'.repeat(300_000);

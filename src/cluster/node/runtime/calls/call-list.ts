@@ -10,7 +10,7 @@ export interface Word {
 }
 
 /** A jump target in the list. */
-export interface Label {
+export interface JumpLabel {
   entry: number | undefined;
 }
 
@@ -24,15 +24,15 @@ export interface CallOptions {
    * Where execution continues after an error: at the next call, or at a label. If absent, the
    * program prints `failure` with the kernel's error text and exits.
    */
-  readonly onError?: 'continue' | Label;
+  readonly onError?: 'continue' | JumpLabel;
   readonly failure?: string;
   /** Where execution continues if the call returns 0. Defaults to the next call. */
-  readonly onZero?: Label;
+  readonly onZero?: JumpLabel;
   /** Where execution continues after a positive result. Defaults to the next call. */
-  readonly onPositive?: Label;
+  readonly onPositive?: JumpLabel;
 }
 
-export interface CallListOptions {
+export interface SyscallListOptions {
   readonly architecture?: NodeJS.Architecture;
   /** Descriptor for messages about failures. */
   readonly errors: number;
@@ -57,9 +57,9 @@ const ALL_BITS = -1;
 const LOW_HALF = 0xffff_ffff;
 
 /** A jump target: an entry number, or a label that may be placed later. */
-type Place = number | Label;
+type Place = number | JumpLabel;
 
-export class CallList {
+export class SyscallList {
   readonly #architecture: NodeJS.Architecture;
   /** Each word is stored as two 32-bit halves, because each BigInt would be an allocation. */
   #code = new Int32Array(2 * ENTRY_WORDS * 128);
@@ -74,9 +74,9 @@ export class CallList {
   readonly #nowhere: Word;
   readonly #errors: number;
   readonly #errorMark: string;
-  readonly #failures = new Map<string, Label>();
+  readonly #failures = new Map<string, JumpLabel>();
 
-  constructor({ architecture = process.arch, errors, errorMark = '' }: CallListOptions) {
+  constructor({ architecture = process.arch, errors, errorMark = '' }: SyscallListOptions) {
     this.#architecture = architecture;
     this.#errors = errors;
     this.#errorMark = errorMark;
@@ -114,12 +114,12 @@ export class CallList {
     return LIST_ADDRESS + start;
   }
 
-  label(): Label {
+  label(): JumpLabel {
     return { entry: undefined };
   }
 
   /** Points `label` at the next call. */
-  place(label: Label): void {
+  place(label: JumpLabel): void {
     assert(label.entry === undefined, 'a label is placed once');
     label.entry = this.#entries;
   }
@@ -160,12 +160,15 @@ export class CallList {
   }
 
   /** Jumps to one of two places, by whether some bit of `mask` is set in `word`. */
-  branch(word: Word, { mask, set, clear }: { mask: number; set: Label; clear: Label }): void {
+  branch(
+    word: Word,
+    { mask, set, clear }: { mask: number; set: JumpLabel; clear: JumpLabel },
+  ): void {
     this.#sum({ from: word, to: this.#nowhere.word, mask }, [set, clear, set]);
   }
 
   /** Jumps to `label`. */
-  jump(label: Label): void {
+  jump(label: JumpLabel): void {
     this.#sum({ from: this.#nowhere, to: this.#nowhere.word }, [label, label, label]);
   }
 
@@ -243,7 +246,7 @@ export class CallList {
     this.#set(word + RESULT, to);
   }
 
-  #failure(message: string): Label {
+  #failure(message: string): JumpLabel {
     const label = this.#failures.get(message) ?? this.label();
     this.#failures.set(message, label);
     return label;

@@ -1,5 +1,5 @@
 // Messages to the kernel's networking (netlink), as `ip` sends them, for lists of system calls.
-import type { CallList, Word } from './call-list.ts';
+import type { SyscallList, Word } from './call-list.ts';
 
 /** From linux/netlink.h, rtnetlink.h, if_link.h, if_addr.h and sockios.h. */
 const NETLINK = { family: 16, raw: 3 } as const;
@@ -58,14 +58,14 @@ function contentOf(value: Buffer | number | string | readonly Buffer[]): Buffer 
 }
 
 /** Opens a netlink socket for the current network namespace. */
-export function openNetlink(list: CallList, protocol: number): Word {
+export function openNetlink(list: SyscallList, protocol: number): Word {
   const socket = list.word();
   list.call('socket', [NETLINK.family, NETLINK.raw, protocol], { result: socket });
   return socket;
 }
 
 /** The index of a network device, in the low half of a word. */
-export function deviceIndex(list: CallList, socket: Word, name: string): Word {
+export function deviceIndex(list: SyscallList, socket: Word, name: string): Word {
   const request = Buffer.alloc(DEVICE.bytes);
   request.write(name);
   const address = list.bytes(request);
@@ -75,7 +75,7 @@ export function deviceIndex(list: CallList, socket: Word, name: string): Word {
 
 /** Sends a message and waits for its acknowledgement. */
 export function sendMessage(
-  list: CallList,
+  list: SyscallList,
   socket: Word,
   { failure, ...message }: NetlinkMessage & { readonly failure: string },
 ): void {
@@ -87,13 +87,13 @@ export function sendMessage(
 }
 
 /** Sends a message and ignores failure. */
-export function tryMessage(list: CallList, socket: Word, message: NetlinkMessage): void {
+export function tryMessage(list: SyscallList, socket: Word, message: NetlinkMessage): void {
   list.call('write', [socket, ...encode(list, message, REQUEST.plain)], { onError: 'continue' });
 }
 
 /** Stores the message and returns its address and length. */
 function encode(
-  list: CallList,
+  list: SyscallList,
   { type, header, attributes, device }: NetlinkMessage,
   flags: number,
 ): [address: number, length: number] {

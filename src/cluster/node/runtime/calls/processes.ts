@@ -1,5 +1,5 @@
 // Building blocks for system call lists: forking, copying bytes, terminals and small file writes.
-import type { Argument, CallList, Word } from './call-list.ts';
+import type { Argument, SyscallList, Word } from './call-list.ts';
 import { AT_FDCWD, MAP, OPEN, PROTECT, SIGCHLD, TERMINAL } from './linux-calls.ts';
 import { BUFFER_ADDRESS } from './machine-code.ts';
 
@@ -14,7 +14,7 @@ const END_OF_TRANSMISSION = '\x04';
  * Forks a child that runs `work`, which must exit. The list continues in the parent. Returns the
  * child's PID.
  */
-export function fork(list: CallList, work: () => void, flags = 0): Word {
+export function fork(list: SyscallList, work: () => void, flags = 0): Word {
   const [child, parent, pid] = [list.label(), list.label(), list.word()];
   list.call('clone', [SIGCHLD | flags, 0, 0, 0, 0], {
     result: pid,
@@ -29,7 +29,7 @@ export function fork(list: CallList, work: () => void, flags = 0): Word {
 }
 
 /** Descriptor of the file at `path`. */
-export function open(list: CallList, path: string, flags: number): Word {
+export function open(list: SyscallList, path: string, flags: number): Word {
   const result = list.word();
   list.call('openat', [AT_FDCWD, list.text(path), flags, 0o600], {
     result,
@@ -38,12 +38,12 @@ export function open(list: CallList, path: string, flags: number): Word {
   return result;
 }
 
-export function close(list: CallList, ...descriptors: Argument[]): void {
+export function close(list: SyscallList, ...descriptors: Argument[]): void {
   for (const descriptor of descriptors) list.call('close', [descriptor], { onError: 'continue' });
 }
 
 /** Resets `signal` to its default action. */
-export function defaultSignal(list: CallList, signal: number): void {
+export function defaultSignal(list: SyscallList, signal: number): void {
   const action = list.bytes(Buffer.alloc(SIGNAL_ACTION_BYTES));
   list.call('rt_sigaction', [signal, action, 0, SIGNAL_SET_BYTES], { onError: 'continue' });
 }
@@ -51,7 +51,7 @@ export function defaultSignal(list: CallList, signal: number): void {
 /**
  * Copies until end of input. Bytes that cannot be written are dropped, so the source never blocks.
  */
-export function copyBytes(list: CallList, from: Argument, to: Argument): void {
+export function copyBytes(list: SyscallList, from: Argument, to: Argument): void {
   const [next, end, length] = [list.label(), list.label(), list.word()];
   const memory = [PROTECT.READ | PROTECT.WRITE, MAP.PRIVATE | MAP.FIXED | MAP.ANONYMOUS, -1, 0];
   list.call('mmap', [BUFFER_ADDRESS, COPY_BYTES, ...memory], { onError: end });
@@ -67,19 +67,19 @@ export function copyBytes(list: CallList, from: Argument, to: Argument): void {
  * Copies a terminal's output. If the program on the terminal writes and exits while we read, Linux
  * can report the end (EIO) before delivering the last bytes, so a second pass fetches them.
  */
-export function copyOutput(list: CallList, terminal: Argument, to: Argument): void {
+export function copyOutput(list: SyscallList, terminal: Argument, to: Argument): void {
   copyBytes(list, terminal, to);
   copyBytes(list, terminal, to);
 }
 
 /** Copies input to a terminal, then sends Ctrl-D. */
-export function copyInput(list: CallList, from: Argument, terminal: Argument): void {
+export function copyInput(list: SyscallList, from: Argument, terminal: Argument): void {
   copyBytes(list, from, terminal);
   list.call('write', [terminal, list.text(END_OF_TRANSMISSION), 1], { onError: 'continue' });
 }
 
 /** Two ends of a new pipe. */
-export function pipe(list: CallList): { reader: Word; writer: Word } {
+export function pipe(list: SyscallList): { reader: Word; writer: Word } {
   const [both, reader, writer] = [list.word(), list.word(), list.word()];
   list.call('pipe2', [both.word, 0], { failure: 'cannot create a pipe' });
   const half = { mask: 0xffff_ffff };
@@ -90,7 +90,7 @@ export function pipe(list: CallList): { reader: Word; writer: Word } {
 
 /** Writes `text` into an existing file, as the files of /proc and of cgroups require. */
 export function writeText(
-  list: CallList,
+  list: SyscallList,
   path: string,
   { text, optional = false }: { text: string; optional?: boolean },
 ): void {
@@ -106,7 +106,7 @@ export function writeText(
 }
 
 /** Makes `streams` the standard streams, in their order. */
-export function setStandardStreams(list: CallList, streams: readonly Argument[]): void {
+export function setStandardStreams(list: SyscallList, streams: readonly Argument[]): void {
   streams.forEach((stream, number) => {
     if (stream === number) return;
     list.call('dup3', [stream, number, 0], { failure: 'cannot set the standard streams' });
@@ -117,7 +117,7 @@ export function setStandardStreams(list: CallList, streams: readonly Argument[])
  * Starts a new session, and makes a new terminal this process's standard streams. `master` is the
  * descriptor number for the terminal's master side.
  */
-export function openTerminal(list: CallList, { master, uid }: { master: number; uid: number }) {
+export function openTerminal(list: SyscallList, { master, uid }: { master: number; uid: number }) {
   const failure = 'cannot open a terminal';
   const opened = open(list, '/dev/ptmx', OPEN.RDWR | OPEN.NOCTTY);
   list.call('dup3', [opened, master, 0], { failure });
@@ -134,7 +134,7 @@ export function openTerminal(list: CallList, { master, uid }: { master: number; 
 }
 
 /** Converts a wait4 status to a shell-style exit code. */
-export function exitCode(list: CallList, status: Word): Word {
+export function exitCode(list: SyscallList, status: Word): Word {
   const code = list.word();
   const [killed, exited, done] = [list.label(), list.label(), list.label()];
   list.branch(status, { mask: 0x7f, set: killed, clear: exited });
@@ -147,14 +147,17 @@ export function exitCode(list: CallList, status: Word): Word {
   return code;
 }
 
-export interface Identity {
+export interface UserAndGroups {
   readonly uid: number;
   readonly gid: number;
   readonly supplementalGroups: readonly number[];
 }
 
 /** Switches to the user and groups, irreversibly. */
-export function setIdentity(list: CallList, { uid, gid, supplementalGroups }: Identity): void {
+export function setIdentity(
+  list: SyscallList,
+  { uid, gid, supplementalGroups }: UserAndGroups,
+): void {
   const groups = [...new Set(supplementalGroups)];
   const numbers = Buffer.alloc(groups.length * 4);
   groups.forEach((group, index) => numbers.writeUInt32LE(group, index * 4));

@@ -12,7 +12,7 @@ import {
 import { OrdinalError, systemErrorCode } from '../../../../core/base/errors.ts';
 import type { Random } from '../../../../core/base/random.ts';
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
-import type { CallList } from '../calls/call-list.ts';
+import type { SyscallList } from '../calls/call-list.ts';
 import { readRecord, writeRecord } from '../disk-record.ts';
 
 const AF_UNIX = 1;
@@ -80,7 +80,7 @@ async function tryLock(network: string): Promise<Server | undefined> {
 }
 
 /** Lets a container's shim keep the network of its pod reserved, also while the server is down. */
-export function holdLoopbackNetwork(list: CallList, address: string, containerId: string): void {
+export function holdLoopbackNetwork(list: SyscallList, address: string, containerId: string): void {
   const name = Buffer.from(`\0${containerMark(address)}${containerId}`);
   const socketAddress = Buffer.concat([Buffer.of(AF_UNIX, 0), name]);
   const failure = `cannot reserve the address ${address}`;

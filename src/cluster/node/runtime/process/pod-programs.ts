@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
 import { missingTools, TOOL_PATH } from '../command-runner.ts';
 
-export interface PodNames {
+export interface PodNetworkIdentity {
   readonly hostname: string;
   readonly fullyQualifiedName: string | undefined;
   readonly ip: string;
@@ -42,7 +42,7 @@ resolver.setServers([server]);
 })();`;
 
 /** Creates `dir` and writes the programs into it. `dns` is the path from `dnsFile()`. */
-export function writePodPrograms(dir: string, names: PodNames, dns: string): void {
+export function writePodPrograms(dir: string, names: PodNetworkIdentity, dns: string): void {
   mkdirSync(dir, { recursive: true, mode: 0o755 });
   const write = (name: string, script: string) =>
     writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -50,7 +50,11 @@ export function writePodPrograms(dir: string, names: PodNames, dns: string): voi
   write('getent', getentScript(names, dns));
 }
 
-function hostnameScript({ hostname, fullyQualifiedName = hostname, ip }: PodNames): string {
+function hostnameScript({
+  hostname,
+  fullyQualifiedName = hostname,
+  ip,
+}: PodNetworkIdentity): string {
   const domain = fullyQualifiedName.slice(hostname.length + 1);
   const say = (text: string) => `echo ${shellQuote(text)}`;
   return `case "$*" in
@@ -62,7 +66,7 @@ function hostnameScript({ hostname, fullyQualifiedName = hostname, ip }: PodName
 esac`;
 }
 
-function getentScript({ searches }: PodNames, dns: string): string {
+function getentScript({ searches }: PodNetworkIdentity, dns: string): string {
   const node = shellQuote(process.execPath);
   const words = [shellQuote(LOOK_UP), '"$dns"', shellQuote(searches.join(' '))].join(' ');
   return `if [ "$1" = hosts ] && [ $# -gt 1 ] && read -r dns 2>/dev/null <${shellQuote(dns)} && [ -x ${node} ]; then

@@ -14,7 +14,7 @@ import { addressPool } from '../address-pool.ts';
 import { addressPlan } from '../cluster-network.ts';
 import { connectTo } from '../connect-to.ts';
 import { installSyscallRunner } from '../caller-file.ts';
-import type { CallList } from '../calls/call-list.ts';
+import type { SyscallList } from '../calls/call-list.ts';
 import { setIdentity } from '../calls/processes.ts';
 import { commandRunner } from '../command-runner.ts';
 import { environmentOf, searchPath } from '../environment.ts';
@@ -158,7 +158,7 @@ function prepare(
   view.add({ at: '/', writable: undefined, lowers: ['/'] });
   const path = findExecutable(view, told.argv[0] ?? '', { path: searchPath(told), cwd });
   const program = { path, argv: told.argv, env: environment(told) };
-  const enter = (list: CallList) => holdLoopbackNetwork(list, of.pod.ip, of.container.id);
+  const enter = (list: SyscallList) => holdLoopbackNetwork(list, of.pod.ip, of.container.id);
   return { ...planProcess(abilities, told), enter, program, sweep: undefined };
 }
 
@@ -192,8 +192,8 @@ function planProcess(abilities: RuntimeAbilities, { workingDir = '/', user }: Co
     enter: () => {},
     newNamespaces: 0,
     pidNamespace: undefined,
-    setUp: (list: CallList) => list.call('chdir', [list.text(workingDir)]),
-    become(list: CallList) {
+    setUp: (list: SyscallList) => list.call('chdir', [list.text(workingDir)]),
+    become(list: SyscallList) {
       if (abilities.runAsUser) setIdentity(list, user);
     },
   };

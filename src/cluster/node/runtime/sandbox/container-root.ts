@@ -21,7 +21,7 @@ import {
   type ContainerRootOptions,
   overlayOptions,
   upperDirectory,
-  type RootDraft,
+  type RootFsBuilder,
 } from './root-draft.ts';
 
 /** Directories that each container gets as new mounts, instead of from its image or the host. */
@@ -60,7 +60,7 @@ export function prepareContainerRoot(
   const root = join(options.dir, 'root');
   mkdirSync(root);
   let mounts: readonly HostMount[] | undefined;
-  const draft: RootDraft = {
+  const draft: RootFsBuilder = {
     options,
     root,
     view: new RootView(),
@@ -92,7 +92,7 @@ function giveFiles({ dir, changes }: ContainerRootOptions, ownRoot: number): voi
   for (const directory of directories) shiftOwnersToPod(directory, ownRoot);
 }
 
-function addKernelDirectories(draft: RootDraft): void {
+function addKernelDirectories(draft: RootFsBuilder): void {
   const { options, view, root, entries } = draft;
   const { privileged } = options.config;
   for (const path of KERNEL_DIRECTORIES) view.ensureMountPoint(path, 'directory');
@@ -108,7 +108,7 @@ function addKernelDirectories(draft: RootDraft): void {
   if (!privileged && options.config.unmaskedProc !== true) protectKernelFiles(draft);
 }
 
-function addDevices(draft: RootDraft): void {
+function addDevices(draft: RootFsBuilder): void {
   const { options, view, root, entries } = draft;
   const { privileged, mounts } = options.config;
   const target = join(root, 'dev');
@@ -127,7 +127,7 @@ function addDevices(draft: RootDraft): void {
   }
 }
 
-function protectKernelFiles({ options, root, entries }: RootDraft): void {
+function protectKernelFiles({ options, root, entries }: RootFsBuilder): void {
   const present = (paths: readonly string[]) => paths.filter((path) => existsSync(path));
   // Rootless clusters skip this, because a non-root user cannot write to these paths anyway.
   for (const path of options.rootless ? [] : present(PROTECTED_PROC)) {
@@ -147,7 +147,7 @@ function protectKernelFiles({ options, root, entries }: RootDraft): void {
  * Mounts the container's cgroups read-only, because runtimes such as the JVM size themselves by the
  * limits that they find there.
  */
-function addCgroups(draft: RootDraft): void {
+function addCgroups(draft: RootFsBuilder): void {
   const groups = cgroupView(draft.options.cgroups);
   if (groups.size === 0) return;
   if (!groups.has(CGROUP_VIEW)) {
@@ -158,7 +158,7 @@ function addCgroups(draft: RootDraft): void {
   for (const [path, source] of groups) addBind(draft, path, { source, readOnly: true });
 }
 
-function addIdentityFile(draft: RootDraft, { path, content }: IdentityFile): void {
+function addIdentityFile(draft: RootFsBuilder, { path, content }: IdentityFile): void {
   if (draft.view.placeFile(path, content)) return;
   // /etc is read-only here, so the file is bind-mounted over the path that the host's symlinks
   // resolve to.
@@ -173,7 +173,7 @@ function addIdentityFile(draft: RootDraft, { path, content }: IdentityFile): voi
   addBind(draft, target, { source, readOnly: false });
 }
 
-function addVolume(draft: RootDraft, mount: ContainerMount): void {
+function addVolume(draft: RootFsBuilder, mount: ContainerMount): void {
   const { hostPath, layers, containerPath, readOnly, isDevice, propagation } = mount;
   const kind = layers || isDirectory(hostPath) ? 'directory' : 'file';
   const target = draft.view.resolve(containerPath);
@@ -187,7 +187,7 @@ function addVolume(draft: RootDraft, mount: ContainerMount): void {
 }
 
 /** Creates a private device node, because only root can open the host's. */
-function addDevice(draft: RootDraft, at: string, { hostPath, readOnly }: ContainerMount): void {
+function addDevice(draft: RootFsBuilder, at: string, { hostPath, readOnly }: ContainerMount): void {
   const { dir, config, rootless } = draft.options;
   if (rootless) return addBind(draft, at, { source: hostPath, readOnly });
   const place = join('devices', `${draft.entries.length}`);

@@ -13,7 +13,7 @@ import {
   enterClusterNamespace,
   removeClusterNamespace,
 } from './cluster-namespace.ts';
-import { agentAddress, cutOffPods, rejoinPods } from './cut-off.ts';
+import { agentAddress, partitionNodePods, healNodePartition } from './cut-off.ts';
 import { createPodNamespaces, podNamespaces } from './pod-network.ts';
 import { installSyscallRunner } from '../caller-file.ts';
 import { probeSandbox } from './probe-sandbox.ts';
@@ -109,8 +109,8 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
 
     test('its pods can reach only each other, and only its own kubelet can reach them', async () => {
       await expectOnly(c, everybody);
-      await cutOffPods(runner, plan, 1);
-      await cutOffPods(runner, plan, 1);
+      await partitionNodePods(runner, plan, 1);
+      await partitionNodePods(runner, plan, 1);
       await expectOnly(c, [c, d]);
       await expectOnly(a, [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
       await expectOnly('0.0.0.0', [gateway, a, b, KUBERNETES_SERVICE_ADDRESS]);
@@ -118,7 +118,7 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     test('node 0 is isolated too, although it has an address of the machine', async () => {
-      await cutOffPods(runner, plan, 0);
+      await partitionNodePods(runner, plan, 0);
       await expectOnly(a, [a, b]);
       await expectOnly('0.0.0.0', served);
       expect(await reached(agentAddress(plan, 0), [a, b])).not.toContain(c);
@@ -126,10 +126,10 @@ describe.skipIf(refusal !== undefined && process.env['NOTHING_MISSING'] !== 'tru
     });
 
     test('after healing, all pods are reachable again', async () => {
-      await rejoinPods(runner, plan, 0);
+      await healNodePartition(runner, plan, 0);
       await expectOnly(c, [c, d]);
-      await rejoinPods(runner, plan, 1);
-      await rejoinPods(runner, plan, 1);
+      await healNodePartition(runner, plan, 1);
+      await healNodePartition(runner, plan, 1);
       for (const from of [a, c, '0.0.0.0']) await expectOnly(from, everybody);
     });
   },

@@ -9,9 +9,9 @@ import {
   SERVICE_NETWORK,
 } from '../cluster-network.ts';
 import type { CommandRunner } from '../command-runner.ts';
-import { RULES, REORDER_LOCAL_RULE } from './routing-rules.ts';
+import { ROUTING_RULE_PRIORITIES, REORDER_LOCAL_RULE } from './routing-rules.ts';
 
-const USUAL = RULES.usual;
+const USUAL = ROUTING_RULE_PRIORITIES.usual;
 /** A routing table that sends packets to a nonexistent neighbour. */
 const NOWHERE = { table: 20, mac: '02:6f:72:64:00:05' } as const;
 
@@ -64,7 +64,7 @@ function serviceTable({ nodePodNetwork }: AddressPlan, nodeIndex: number): strin
 }
 
 /** `runner` enters the cluster namespace. Throws OrdinalError `ORD_CUT`. Safe to repeat. */
-export async function cutOffPods(
+export async function partitionNodePods(
   runner: CommandRunner,
   plan: AddressPlan,
   nodeIndex: number,
@@ -86,8 +86,8 @@ ip rule`;
   throw new OrdinalError('ORD_CUT', `cannot partition the pods of the node: ${why}`);
 }
 
-/** Undoes `cutOffPods`. Idempotent. */
-export async function rejoinPods(
+/** Undoes `partitionNodePods`. Idempotent. */
+export async function healNodePartition(
   runner: CommandRunner,
   plan: AddressPlan,
   nodeIndex: number,

@@ -2,7 +2,7 @@
 // socket that keeps sending would go to the same pod even after that pod is gone.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CallList } from '../calls/call-list.ts';
+import { SyscallList } from '../calls/call-list.ts';
 import { attribute, openNetlink, PROTOCOL, tryMessage } from '../calls/netlink.ts';
 import { installSyscallRunner } from '../caller-file.ts';
 import type { CommandRunner } from '../command-runner.ts';
@@ -19,7 +19,7 @@ export async function deleteConntrackFlows(
   dir: string,
   marks: Iterable<number>,
 ): Promise<void> {
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   const socket = openNetlink(list, PROTOCOL.netfilter);
   for (const mark of marks) {
     tryMessage(list, socket, {

@@ -8,11 +8,11 @@ import {
   EMPTY_DIRECTORY,
   overlayOptions,
   upperDirectory,
-  type RootDraft,
+  type RootFsBuilder,
 } from './root-draft.ts';
 
 /** `layers` are directories, the top one first. */
-export function addImageLayers(draft: RootDraft, layers: readonly string[]): void {
+export function addImageLayers(draft: RootFsBuilder, layers: readonly string[]): void {
   const { options, view, entries } = draft;
   const lowers = linkLayers(draft, 'l', layers);
   const mode = statSync(layers[0] ?? options.dir).mode & 0o7777;
@@ -25,7 +25,7 @@ export function addImageLayers(draft: RootDraft, layers: readonly string[]): voi
  * Creates a symlink with a short name for each layer, because mount options are limited to one
  * memory page.
  */
-function linkLayers(draft: RootDraft, name: string, layers: readonly string[]): string[] {
+function linkLayers(draft: RootFsBuilder, name: string, layers: readonly string[]): string[] {
   const { options } = draft;
   mkdirSync(join(options.dir, name));
   return layers.map((layer, index) => {
@@ -49,7 +49,7 @@ export interface ImageVolume {
  * which the caller mounts in path order together with the pod's volumes, so that one can hide part
  * of a pod volume.
  */
-export function addImageVolumes(draft: RootDraft): ImageVolume[] {
+export function addImageVolumes(draft: RootFsBuilder): ImageVolume[] {
   const { config } = draft.options;
   const taken = config.mounts.map(({ containerPath }) => draft.view.resolve(containerPath));
   const declared = new Set((config.imageVolumes ?? []).map((path) => draft.view.resolve(path)));
@@ -64,7 +64,7 @@ export function addImageVolumes(draft: RootDraft): ImageVolume[] {
   return [];
 }
 
-export function addImageVolume(draft: RootDraft, { containerPath, name }: ImageVolume): void {
+export function addImageVolume(draft: RootFsBuilder, { containerPath, name }: ImageVolume): void {
   const { options, view, entries, root } = draft;
   const at = view.resolve(containerPath);
   view.ensureMountPoint(at, 'directory');
@@ -80,7 +80,7 @@ export function addImageVolume(draft: RootDraft, { containerPath, name }: ImageV
 }
 
 /** Mounts an image volume. */
-export function addLayersVolume(draft: RootDraft, at: string, layers: readonly string[]): void {
+export function addLayersVolume(draft: RootFsBuilder, at: string, layers: readonly string[]): void {
   const { view, entries, root } = draft;
   const lowers = linkLayers(draft, `m${entries.length}`, layers);
   const options = `lowerdir=${[...lowers, EMPTY_DIRECTORY].join(':')},ro,nosuid,nodev`;

@@ -22,8 +22,8 @@ import {
   isWithin,
   overlayOptions,
   upperDirectory,
-  type RootDraft,
-  type RootLevel,
+  type RootFsBuilder,
+  type RootFsMode,
 } from './root-draft.ts';
 
 /**
@@ -46,7 +46,7 @@ const OTHER_DIRECTORIES = ['/boot', '/media', '/mnt', '/lost+found', '/snap'];
 /** Directories that hold programs and may be separate file systems on the host. */
 const PROGRAM_DIRECTORIES = ['/usr', '/opt', '/nix', '/gnu', '/srv'];
 
-export function addMachineFiles(draft: RootDraft): void {
+export function addMachineFiles(draft: RootFsBuilder): void {
   if (isOneRoot(draft.options.level)) addOverlayOfRoot(draft);
   else addTopDirectories(draft);
   addPrivateDirectories(draft);
@@ -54,7 +54,7 @@ export function addMachineFiles(draft: RootDraft): void {
 }
 
 /** Binds the host's Node.js if it is in a home directory, which has been emptied. */
-function addNode(draft: RootDraft): void {
+function addNode(draft: RootFsBuilder): void {
   const source = hostNodeJsFolder();
   if (source === undefined || draft.view.stat(join(source, 'bin/node'))) return;
   const target = draft.view.resolve(source);
@@ -62,9 +62,9 @@ function addNode(draft: RootDraft): void {
   addBind(draft, target, { source, readOnly: true });
 }
 
-const isOneRoot = (level: RootLevel) => level === 'overlay' || level === 'single-overlay';
+const isOneRoot = (level: RootFsMode) => level === 'overlay' || level === 'single-overlay';
 
-function addOverlayOfRoot(draft: RootDraft): void {
+function addOverlayOfRoot(draft: RootFsBuilder): void {
   const { options, view, entries } = draft;
   const isSingle = options.level === 'single-overlay';
   // The lower overlay shows what any user may read. The upper one holds the container's changes.
@@ -100,7 +100,7 @@ export function programMounts(mounts: readonly HostMount[], hidden: readonly str
  * The path of the host's root. A pod with a user namespace gets an ID-mapped mount of it in the
  * container's directory.
  */
-function rootOf(draft: RootDraft): string {
+function rootOf(draft: RootFsBuilder): string {
   if (draft.options.ownRoot === undefined) return '/';
   mkdirSync(join(draft.options.dir, 'machine'));
   addIdMappedMount(draft, '/', 'machine');
@@ -113,7 +113,7 @@ function ordinaryView(directory: string) {
   return { source: 'overlay', type: 'overlay', options, asNobody: true };
 }
 
-function addTopDirectories(draft: RootDraft): void {
+function addTopDirectories(draft: RootFsBuilder): void {
   const { root, view, options, entries } = draft;
   const readOnly = options.config.readOnlyRootFilesystem;
   const target = { source: root, target: root, type: 'none' };
@@ -129,7 +129,7 @@ function addTopDirectories(draft: RootDraft): void {
   }
 }
 
-function addTopDirectory(draft: RootDraft, path: string): void {
+function addTopDirectory(draft: RootFsBuilder, path: string): void {
   const { options, root, view, entries } = draft;
   const hasMounts = options.machineMounts().some((mount) => mount.path.startsWith(`${path}/`));
   mkdirSync(join(root, path));
@@ -151,7 +151,7 @@ function addTopDirectory(draft: RootDraft, path: string): void {
   view.add({ at: path, writable: upperDirectory(options, name), lowers: [path] });
 }
 
-function addPrivateDirectories(draft: RootDraft): void {
+function addPrivateDirectories(draft: RootFsBuilder): void {
   const { options } = draft;
   for (const [path, mode] of Object.entries(PRIVATE_DIRECTORIES)) {
     if (!lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) continue;
@@ -171,7 +171,7 @@ function addPrivateDirectories(draft: RootDraft): void {
 }
 
 /** The outermost host mount that contains `path`. The overlay shows only its mount point. */
-function unseenMount({ options }: RootDraft, path: string): string | undefined {
+function unseenMount({ options }: RootFsBuilder, path: string): string | undefined {
   if (!isOneRoot(options.level)) return undefined;
   const mounts = options.machineMounts().map((mount) => mount.path);
   const [outermost] = mounts.filter((one) => one !== '/' && isWithin(path, one)).toSorted();
@@ -183,14 +183,14 @@ function unseenMount({ options }: RootDraft, path: string): string | undefined {
  * An ancestor of `path` that other users cannot enter. Containers see the host as such a user, so
  * nothing can be mounted below it.
  */
-function closedAbove({ options }: RootDraft, path: string): string | undefined {
+function closedAbove({ options }: RootFsBuilder, path: string): string | undefined {
   if (options.rootless || options.level !== 'overlay') return undefined;
   const names = path.split('/').slice(1, -1);
   const above = names.map((_, index) => `/${names.slice(0, index + 1).join('/')}`);
   return above.find((one) => (statSync(one).mode & 0o001) === 0);
 }
 
-function addEmptyDirectory(draft: RootDraft, path: string, mode: number): void {
+function addEmptyDirectory(draft: RootFsBuilder, path: string, mode: number): void {
   const source = join(draft.options.dir, 'private', path);
   mkdirSync(source, { recursive: true });
   chmodSync(source, mode);

@@ -1,5 +1,5 @@
 // The calls that mount what container-root.ts has prepared, in the container's own mount namespace.
-import type { CallList, Word } from '../calls/call-list.ts';
+import type { SyscallList, Word } from '../calls/call-list.ts';
 import {
   AT_FDCWD,
   MNT_DETACH,
@@ -33,7 +33,7 @@ const NOBODY = 65_534;
  * Makes the cluster namespace's mounts shared before the container copies them, so that mount
  * propagation works. Runs only for containers that request propagation.
  */
-export function shareMounts(list: CallList, entries: readonly FstabEntry[]): void {
+export function shareMounts(list: SyscallList, entries: readonly FstabEntry[]): void {
   if (entries.every(({ propagation }) => propagation === undefined)) return;
   list.call('mount', [0, list.text('/'), 0, MOUNT.REC | MOUNT.SHARED, 0], {
     failure: 'cannot share mounts',
@@ -41,7 +41,7 @@ export function shareMounts(list: CallList, entries: readonly FstabEntry[]): voi
 }
 
 /** Relative paths start at the container's directory, which is the working directory. */
-export function mountAll(list: CallList, entries: readonly FstabEntry[], users?: Word): void {
+export function mountAll(list: SyscallList, entries: readonly FstabEntry[], users?: Word): void {
   // Opens the mounts with propagation first, so that they stay shared when all others become
   // private.
   const shared = new Map(
@@ -63,7 +63,7 @@ export function mountAll(list: CallList, entries: readonly FstabEntry[], users?:
   }
 }
 
-function openTree(list: CallList, entry: FstabEntry, users: Word | undefined): Word {
+function openTree(list: SyscallList, entry: FstabEntry, users: Word | undefined): Word {
   const { source, target, isTranslated } = entry;
   const isDeep = wordsOf(entry.options).includes('rbind');
   if (users && isTranslated) return openIdMappedMount(list, { source, users, isDeep });
@@ -74,7 +74,7 @@ function openTree(list: CallList, entry: FstabEntry, users: Word | undefined): W
   return tree;
 }
 
-function placeTree(list: CallList, entry: FstabEntry, tree: Word): void {
+function placeTree(list: SyscallList, entry: FstabEntry, tree: Word): void {
   const { target, propagation } = entry;
   const [place, failure] = [list.text(target), `mount ${target}`];
   const from = [tree, list.text('')];
@@ -93,7 +93,7 @@ const wordsOf = (options: string) => options.split(',').filter((word) => word !=
 const flagsOf = (options: string) =>
   wordsOf(options).reduce((sum, word) => sum | (FLAGS[word] ?? 0), 0);
 
-function mountOne(list: CallList, { source, target, type, options }: FstabEntry): void {
+function mountOne(list: SyscallList, { source, target, type, options }: FstabEntry): void {
   const flags = flagsOf(options);
   const data = wordsOf(options)
     .filter((word) => !(word in FLAGS))
@@ -114,7 +114,7 @@ function mountOne(list: CallList, { source, target, type, options }: FstabEntry)
  * Creates a device node and bind-mounts it, which makes it work even if the data directory is on a
  * `nodev` file system.
  */
-function mountDevice(list: CallList, { target }: FstabEntry, device: DeviceFile): void {
+function mountDevice(list: SyscallList, { target }: FstabEntry, device: DeviceFile): void {
   const [file, place, failure] = [list.text(device.path), list.text(target), `mount ${target}`];
   const mask = list.word();
   list.call('umask', [0], { result: mask });
@@ -132,7 +132,7 @@ function mountDevice(list: CallList, { target }: FstabEntry, device: DeviceFile)
  * The kernel drops the file capabilities while the file system UID is not root, and restores them
  * afterwards.
  */
-function asNobody(list: CallList, work: () => void): void {
+function asNobody(list: SyscallList, work: () => void): void {
   const groups = list.word();
   const identity = (id: number) => {
     list.call('setfsgid', [id], { onError: 'continue' });
@@ -145,7 +145,7 @@ function asNobody(list: CallList, work: () => void): void {
 }
 
 /** Pivots the root to `directory` and detaches the old root. */
-export function changeRoot(list: CallList, directory: string): void {
+export function changeRoot(list: SyscallList, directory: string): void {
   const here = list.text('.');
   list.call('chdir', [list.text(directory)]);
   list.call('pivot_root', [here, here], { failure: 'cannot change the root' });
@@ -153,6 +153,6 @@ export function changeRoot(list: CallList, directory: string): void {
   list.call('chdir', [list.text('/')]);
 }
 
-function makeDirectory(list: CallList, path: string): void {
+function makeDirectory(list: SyscallList, path: string): void {
   list.call('mkdirat', [AT_FDCWD, list.text(path), 0o755], { onError: 'continue' });
 }

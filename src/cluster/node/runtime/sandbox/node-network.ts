@@ -5,7 +5,7 @@
 import { KUBELET_PORT } from '../../../../core/base/node-connection.ts';
 import { BRIDGE_MAC, BRIDGE_NAME, gatewayOf, macOfAddress } from '../cluster-network.ts';
 import { runOrThrow, type CommandRunner } from '../command-runner.ts';
-import { RULES, REORDER_LOCAL_RULE } from './routing-rules.ts';
+import { ROUTING_RULE_PRIORITIES, REORDER_LOCAL_RULE } from './routing-rules.ts';
 
 const NODE_PORTS = '30000-32767';
 /** The ports that the cluster namespace serves at a node's address. */
@@ -41,7 +41,7 @@ function script(nodeIndex: number, address: string): string {
   const [file, link, table] = [fileOf(nodeIndex), `node${nodeIndex}`, FIRST_TABLE + nodeIndex];
   const mac = macOfAddress(address);
   const toServer = (ports: string) =>
-    `rule add pref ${RULES.ofTheServer} to ${address} ${ports} lookup local`;
+    `rule add pref ${ROUTING_RULE_PRIORITIES.ofTheServer} to ${address} ${ports} lookup local`;
   return `set -e
 [ -z "$(ip rule list table ${table})" ] || exit 0
 ip link del ${link} 2>/dev/null || true
@@ -57,7 +57,7 @@ END
 ip -batch - <<END
 neigh replace ${address} lladdr ${mac} nud permanent dev ${BRIDGE_NAME}
 route replace ${address} dev ${BRIDGE_NAME} src ${gatewayOf(address)} table ${table}
-rule add pref ${RULES.nodeNetworks} to ${address} lookup ${table}
+rule add pref ${ROUTING_RULE_PRIORITIES.nodeNetworks} to ${address} lookup ${table}
 END`;
 }
 

@@ -3,7 +3,7 @@
 // ID-mapped mounts.
 import { existsSync, lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { CallList, type Word } from '../calls/call-list.ts';
+import { SyscallList, type Word } from '../calls/call-list.ts';
 import {
   AT_EMPTY_PATH,
   AT_FDCWD,
@@ -15,7 +15,7 @@ import {
 import { open } from '../calls/processes.ts';
 import type { PodRecord } from '../records.ts';
 import { PODS_MOUNT } from './cluster-namespace.ts';
-import { withSyscallProgram, type PodTools } from './pod-network.ts';
+import { withSyscallProgram, type SyscallRunnerContext } from './pod-network.ts';
 
 /** The number of IDs that images expect. */
 const IDS = 65_536;
@@ -65,7 +65,7 @@ const REMOVE = 'umount "$1"; rm -f "$1" "$1.go"';
  * ID-mapped mounts. The pod's other namespaces must exist.
  */
 export async function createUserNamespace(
-  tools: PodTools,
+  tools: SyscallRunnerContext,
   pod: PodRecord,
   directories: readonly string[],
 ): Promise<void> {
@@ -77,11 +77,11 @@ export async function createUserNamespace(
 }
 
 async function canTranslate(
-  tools: PodTools,
+  tools: SyscallRunnerContext,
   file: string,
   directories: readonly string[],
 ): Promise<boolean> {
-  const trial = new CallList({ errors: 2 });
+  const trial = new SyscallList({ errors: 2 });
   const users = open(trial, file, OPEN.RDONLY);
   for (const directory of directories) openIdMappedMount(trial, { source: directory, users });
   trial.exit(0);
@@ -91,7 +91,7 @@ async function canTranslate(
 
 /** Opens a detached ID-mapped mount of `source`. */
 export function openIdMappedMount(
-  list: CallList,
+  list: SyscallList,
   { source, users, isDeep = false }: { source: string; users: Word; isDeep?: boolean },
 ): Word {
   const tree = list.word();
@@ -111,7 +111,7 @@ export function openIdMappedMount(
 }
 
 /** Joins the pod's user namespace as root, which gives up all privileges outside the pod. */
-export function becomePodRoot(list: CallList, users: Word): void {
+export function becomePodRoot(list: SyscallList, users: Word): void {
   list.call('setns', [users, 0], { failure: 'cannot join the user namespace of the pod' });
   list.call('setresgid', [0, 0, 0]);
   list.call('setresuid', [0, 0, 0]);

@@ -1,6 +1,6 @@
 // A pod's network interface: a veth pair from the bridge into its namespace, with its address and
 // routes.
-import type { CallList, Word } from '../calls/call-list.ts';
+import type { SyscallList, Word } from '../calls/call-list.ts';
 import {
   attribute,
   deviceIndex,
@@ -56,7 +56,7 @@ export interface PodLink {
  * Creates the veth pair. `outside` is a socket in the bridge's namespace, `namespace` the pod's.
  */
 export function connectPod(
-  list: CallList,
+  list: SyscallList,
   { name, ip }: PodLink,
   { outside, namespace }: { outside: Word; namespace: number },
 ): void {
@@ -83,7 +83,7 @@ export function connectPod(
 }
 
 /** Runs inside the pod's namespace, after `connectPod`. */
-export function assignPodAddress(list: CallList, { ip }: PodLink): void {
+export function assignPodAddress(list: SyscallList, { ip }: PodLink): void {
   const inside = openNetlink(list, PROTOCOL.route);
   const start = (name: string) =>
     sendMessage(list, inside, {
@@ -128,7 +128,7 @@ export function assignPodAddress(list: CallList, { ip }: PodLink): void {
  * Removes the pod's network link, if it exists. The kernel would keep sending to the pod for a
  * while, so this also makes connections to it fail soon.
  */
-export function disconnectPod(list: CallList, { name, ip }: PodLink): void {
+export function disconnectPod(list: SyscallList, { name, ip }: PodLink): void {
   const socket = openNetlink(list, PROTOCOL.route);
   tryMessage(list, socket, {
     type: ROUTE_MESSAGE.deleteLink,

@@ -2,7 +2,7 @@
 // persist by name without a process, so containers come and go while the pod keeps its address.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CallList } from '../calls/call-list.ts';
+import { SyscallList } from '../calls/call-list.ts';
 import { AT_FDCWD, AT_REMOVEDIR, CLONE, MNT_DETACH, MOUNT, OPEN } from '../calls/linux-calls.ts';
 import { close, open, writeText } from '../calls/processes.ts';
 import { openNetlink, PROTOCOL } from '../calls/netlink.ts';
@@ -31,7 +31,7 @@ export function podSharedMemory(pod: PodRecord): string {
 }
 
 /** How a list of system calls is run in the cluster namespace. */
-export interface PodTools {
+export interface SyscallRunnerContext {
   readonly runner: CommandRunner;
   /** The program that makes the system calls. */
   readonly caller: string;
@@ -40,7 +40,10 @@ export interface PodTools {
 }
 
 /** Throws OrdinalError `ORD_POD_NETWORK`. */
-export async function createPodNamespaces(tools: PodTools, pod: PodRecord): Promise<void> {
+export async function createPodNamespaces(
+  tools: SyscallRunnerContext,
+  pod: PodRecord,
+): Promise<void> {
   const { namespace, name } = pod.config;
   const failure = {
     code: 'ORD_POD_NETWORK',
@@ -50,7 +53,10 @@ export async function createPodNamespaces(tools: PodTools, pod: PodRecord): Prom
 }
 
 /** Also removes a partial setup. Call it after the pod's processes have exited. */
-export async function removePodNamespaces(tools: PodTools, pod: PodRecord): Promise<void> {
+export async function removePodNamespaces(
+  tools: SyscallRunnerContext,
+  pod: PodRecord,
+): Promise<void> {
   const { exitCode } = await withSyscallProgram(tools, removal(pod), (argv) =>
     tools.runner.run(argv),
   );
@@ -60,8 +66,8 @@ export async function removePodNamespaces(tools: PodTools, pod: PodRecord): Prom
 
 /** Runs a program of system calls in the cluster namespace. */
 export async function withSyscallProgram<T>(
-  { caller, dir }: PodTools,
-  list: CallList,
+  { caller, dir }: SyscallRunnerContext,
+  list: SyscallList,
   run: (argv: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const file = join(dir, 'calls');
@@ -74,9 +80,9 @@ export async function withSyscallProgram<T>(
 }
 
 /** One process creates each namespace and bind-mounts it on a file, so that it persists. */
-function creation(pod: PodRecord): CallList {
+function creation(pod: PodRecord): SyscallList {
   const { config, id, ip } = pod;
-  const list = new CallList({ errors: 2 });
+  const list = new SyscallList({ errors: 2 });
   list.call('umask', [0]);
   for (const dir of [podDir(pod), podSharedMemory(pod)]) {
     list.call('mkdirat', [AT_FDCWD, list.text(dir), 0o1777], { failure: `cannot create ${dir}` });
@@ -119,15 +125,15 @@ function creation(pod: PodRecord): CallList {
  * Mounts a /dev/shm of 64 MiB, as container engines do. A pod that needs more without requesting it
  * must fail here as it would elsewhere.
  */
-function mountSharedMemory(list: CallList, pod: PodRecord): void {
+function mountSharedMemory(list: SyscallList, pod: PodRecord): void {
   const [type, place] = [list.text('tmpfs'), list.text(podSharedMemory(pod))];
   const flags = MOUNT.NOSUID | MOUNT.NODEV | MOUNT.NOEXEC;
   const failure = "cannot mount the pod's shared memory";
   list.call('mount', [type, place, type, flags, list.text('mode=1777,size=64m')], { failure });
 }
 
-function removal(pod: PodRecord): CallList {
-  const list = new CallList({ errors: 2 });
+function removal(pod: PodRecord): SyscallList {
+  const list = new SyscallList({ errors: 2 });
   list.call('umount2', [list.text(podSharedMemory(pod)), MNT_DETACH], { onError: 'continue' });
   const users = pod.config.ownUsers ? [`${podDir(pod)}/user`] : [];
   for (const file of [...Object.values(ownNamespaces(pod)), ...users]) {

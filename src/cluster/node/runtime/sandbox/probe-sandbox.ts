@@ -11,7 +11,7 @@ import { commandRunner, missingTools, type CommandRunner } from '../command-runn
 import type { RuntimeAbilities } from '../runtime.ts';
 import { ownCapabilities } from './capabilities.ts';
 import { probeCgroups, type CgroupAbility } from './cgroup.ts';
-import type { RootLevel } from './root-draft.ts';
+import type { RootFsMode } from './root-draft.ts';
 
 export interface SandboxAbilities {
   /** Why the sandbox can't be used at all, in one sentence; undefined when it can. */
@@ -23,7 +23,7 @@ export interface SandboxAbilities {
    * create no new user namespace.
    */
   readonly keepsUsers?: boolean;
-  readonly rootLevel: RootLevel;
+  readonly rootLevel: RootFsMode;
   /**
    * Where writable layers are kept. They cannot be on an overlay, such as an outer container's
    * disk.
@@ -230,7 +230,7 @@ function abilities({ refusal, rootless, missing, steps }: Findings): SandboxAbil
   return { ...facts, runtime };
 }
 
-function rootLevelOf(rootless: boolean, works: (step: string) => boolean): RootLevel {
+function rootLevelOf(rootless: boolean, works: (step: string) => boolean): RootFsMode {
   if (!rootless && works('overlay')) return 'overlay';
   if (!rootless && works('single')) return 'single-overlay';
   return works('directories') ? 'directories' : 'read-only';

@@ -14,14 +14,14 @@ import { bindEntry, lockedOptions, type FstabEntry, type HostMount } from './fst
  * kernel stacks at most two. `directories`: one overlay for each top-level directory. `read-only`:
  * no overlay at all.
  */
-export type RootLevel = 'overlay' | 'single-overlay' | 'directories' | 'read-only';
+export type RootFsMode = 'overlay' | 'single-overlay' | 'directories' | 'read-only';
 
 export interface ContainerRootOptions {
   /** The container's directory. */
   readonly dir: string;
   /** The directory for writable layers: `dir`, or a tmpfs path without special characters. */
   readonly changes: string;
-  readonly level: RootLevel;
+  readonly level: RootFsMode;
   readonly rootless: boolean;
   readonly config: ContainerConfig;
   /** Returns the host's mounts, which may be slightly stale. */
@@ -40,7 +40,7 @@ export interface ContainerRootOptions {
   readonly ownRoot: number | undefined;
 }
 
-export interface RootDraft {
+export interface RootFsBuilder {
   readonly options: ContainerRootOptions;
   /** Where the root is mounted. */
   readonly root: string;
@@ -53,7 +53,7 @@ export interface RootDraft {
 export const EMPTY_DIRECTORY = '/run/ordinal/empty';
 
 /** Device files work in /dev only, unless a container is privileged. */
-const deviceOptions = ({ options }: RootDraft): readonly string[] =>
+const deviceOptions = ({ options }: RootFsBuilder): readonly string[] =>
   options.config.privileged || options.rootless ? [] : ['nodev'];
 
 /**
@@ -62,7 +62,7 @@ const deviceOptions = ({ options }: RootDraft): readonly string[] =>
  * path need no escaping.
  */
 export function overlayOptions(
-  draft: RootDraft,
+  draft: RootFsBuilder,
   layer: {
     readonly lowers: readonly string[];
     readonly name: string;
@@ -93,7 +93,7 @@ export function upperDirectory({ changes }: ContainerRootOptions, name: string):
 
 /** Adds an ID-mapped mount of `source` at `place`, by default over `source` itself. */
 export function addIdMappedMount(
-  { options, entries }: RootDraft,
+  { options, entries }: RootFsBuilder,
   source: string,
   place?: string,
 ): void {
@@ -114,7 +114,7 @@ export interface BindSource {
 
 /** Binds host path `source` at container path `at`, which has no links. */
 export function addBind(
-  draft: RootDraft,
+  draft: RootFsBuilder,
   at: string,
   { source, readOnly, propagation, isTranslated = false }: BindSource,
 ): void {

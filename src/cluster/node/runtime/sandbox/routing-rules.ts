@@ -1,7 +1,7 @@
 // The priorities of routing rules in the cluster namespace. Rules for partitioned nodes
 // (cut-off.ts) come before all of these.
 
-export const RULES = {
+export const ROUTING_RULE_PRIORITIES = {
   /** The first priority after the partition rules. */
   usual: 100,
   /**
@@ -18,7 +18,7 @@ export const RULES = {
  * Moves the kernel's `local` rule behind ours, from priority 0 or from where earlier releases put
  * it. Input for `ip -force -batch`. Idempotent.
  */
-export const REORDER_LOCAL_RULE = `rule add pref ${RULES.local} lookup local
-rule add pref ${RULES.usual} nop
+export const REORDER_LOCAL_RULE = `rule add pref ${ROUTING_RULE_PRIORITIES.local} lookup local
+rule add pref ${ROUTING_RULE_PRIORITIES.usual} nop
 rule del pref 0
-rule del pref ${RULES.usual} lookup local`;
+rule del pref ${ROUTING_RULE_PRIORITIES.usual} lookup local`;

@@ -7,7 +7,7 @@ import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
 import { addressPool } from '../address-pool.ts';
 import { BRIDGE_NAME, POD_NETWORK_PREFIX_LENGTH } from '../cluster-network.ts';
 import { canExecute, installSyscallRunner } from '../caller-file.ts';
-import type { CallList } from '../calls/call-list.ts';
+import type { SyscallList } from '../calls/call-list.ts';
 import { CLONE, OPEN } from '../calls/linux-calls.ts';
 import { close, open, writeText } from '../calls/processes.ts';
 import { commandRunner, runOrThrow, type CommandRunner } from '../command-runner.ts';
@@ -51,7 +51,7 @@ import {
   podNamespaces,
   podSharedMemory,
   removePodNamespaces,
-  type PodTools,
+  type SyscallRunnerContext,
 } from './pod-network.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
 import { pauseProcess, pidNamespaceFor, startPause } from './process-space.ts';
@@ -171,7 +171,7 @@ function nodeNetworkOf(
 
 async function setUpPod(
   { abilities, stateDir, clock }: SandboxRuntimeOptions,
-  tools: PodTools,
+  tools: SyscallRunnerContext,
   pod: PodRecord,
 ): Promise<void> {
   await createPodNamespaces(tools, pod);
@@ -271,12 +271,12 @@ function environment(pod: PodRecord, config: ContainerConfig, view: RootView): s
   return environmentOf(config, { passwd, added: { HOSTNAME: pod.config.hostname } });
 }
 
-function joinGroups(list: CallList, dirs: readonly string[]): void {
+function joinGroups(list: SyscallList, dirs: readonly string[]): void {
   for (const dir of dirs) writeText(list, join(dir, 'cgroup.procs'), { text: '0' });
 }
 
 /** Best effort: lowering the score needs a capability that even root may lack. */
-function setOomScore(list: CallList, { oomScoreAdj }: ContainerConfig): void {
+function setOomScore(list: SyscallList, { oomScoreAdj }: ContainerConfig): void {
   if (oomScoreAdj === undefined) return;
   writeText(list, '/proc/self/oom_score_adj', { text: `${oomScoreAdj}`, optional: true });
 }
@@ -285,7 +285,7 @@ function setOomScore(list: CallList, { oomScoreAdj }: ContainerConfig): void {
  * Keeps the mount namespace open for the shim, which uses it to identify the container's processes
  * in a shared PID namespace.
  */
-function keepMountNamespace(list: CallList): void {
+function keepMountNamespace(list: SyscallList): void {
   const namespace = open(list, '/proc/self/ns/mnt', OPEN.RDONLY);
   list.call('dup3', [namespace, MOUNTS_DESCRIPTOR, 0]);
   close(list, namespace);

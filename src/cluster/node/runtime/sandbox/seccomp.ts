@@ -1,6 +1,6 @@
 // Seccomp filters for containers, in classic BPF. Unprivileged containers cannot create device
 // nodes, which would give access to the host.
-import type { CallList } from '../calls/call-list.ts';
+import type { SyscallList } from '../calls/call-list.ts';
 import { PRCTL, SECCOMP_MODE_FILTER } from '../calls/linux-calls.ts';
 
 /** `RuntimeDefault` also blocks what the default profile of other runtimes blocks. */
@@ -90,8 +90,8 @@ const COMPATIBLE: Partial<Record<NodeJS.Architecture, Refusals>> = {
 };
 
 /** Loads the filter of `profile` for this process and its descendants. */
-export function filterCalls(
-  list: CallList,
+export function loadSeccompFilter(
+  list: SyscallList,
   profile: SeccompProfile,
   architecture: NodeJS.Architecture = process.arch,
 ): void {

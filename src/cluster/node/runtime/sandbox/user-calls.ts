@@ -1,13 +1,13 @@
 // The system calls that switch from the namespace's root to the container's user, and drop the
 // privileges that the container would not have in other runtimes.
 import { readTextOrEmpty } from '../../../../core/base/read-or-empty.ts';
-import type { CallList } from '../calls/call-list.ts';
+import type { SyscallList } from '../calls/call-list.ts';
 import { CLONE, PRCTL, RLIMIT_NOFILE, SIGKILL } from '../calls/linux-calls.ts';
 import { setIdentity, writeText } from '../calls/processes.ts';
 import type { ContainerConfig } from '../runtime.ts';
 import { CAPABILITY_NAMES, containerCapabilities } from './capabilities.ts';
 import type { SandboxAbilities } from './probe-sandbox.ts';
-import { filterCalls } from './seccomp.ts';
+import { loadSeccompFilter } from './seccomp.ts';
 
 export interface UserCallsOptions {
   readonly config: ContainerConfig;
@@ -37,7 +37,7 @@ export function needsUserNamespace(
 }
 
 /** Adds the calls that set the container's user, groups, capabilities and privileges. */
-export function becomeUser(list: CallList, options: UserCallsOptions): void {
+export function becomeUser(list: SyscallList, options: UserCallsOptions): void {
   const { config, abilities, available, entry } = options;
   const { user, privileged, allowPrivilegeEscalation } = config;
   const nested = needsUserNamespace(config, abilities);
@@ -46,7 +46,7 @@ export function becomeUser(list: CallList, options: UserCallsOptions): void {
   limitFiles(list);
   if (!privileged) {
     dropCapabilities(list, containerCapabilities(config.capabilities, available));
-    filterCalls(list, config.seccomp ?? 'Unconfined');
+    loadSeccompFilter(list, config.seccomp ?? 'Unconfined');
   }
   if (!abilities.rootless || (config.layers && abilities.ids === 'all')) setIdentity(list, user);
   if (!privileged && !allowPrivilegeEscalation) {
@@ -57,7 +57,7 @@ export function becomeUser(list: CallList, options: UserCallsOptions): void {
 }
 
 /** Creates a user namespace that maps our single ID to the container's UID and GID. */
-function mapOnlyUser(list: CallList, { uid, gid }: ContainerConfig['user']): void {
+function mapOnlyUser(list: SyscallList, { uid, gid }: ContainerConfig['user']): void {
   list.call('unshare', [CLONE.NEWUSER], { failure: 'user namespaces are not permitted' });
   writeText(list, '/proc/self/setgroups', { text: 'deny' });
   writeText(list, '/proc/self/uid_map', { text: `${uid} 0 1` });
@@ -65,7 +65,7 @@ function mapOnlyUser(list: CallList, { uid, gid }: ContainerConfig['user']): voi
 }
 
 /** Clears the inheritable capabilities. */
-function inheritNothing(list: CallList): void {
+function inheritNothing(list: SyscallList): void {
   const header = Buffer.alloc(8);
   header.writeUInt32LE(CAPABILITY_VERSION);
   const address = list.bytes(header);
@@ -81,7 +81,7 @@ function inheritNothing(list: CallList): void {
  * Drops all capabilities except `kept`. It also drops capabilities that we lack, because a new user
  * namespace grants them again.
  */
-function dropCapabilities(list: CallList, kept: readonly string[]): void {
+function dropCapabilities(list: SyscallList, kept: readonly string[]): void {
   const last = Number(readTextOrEmpty('/proc/sys/kernel/cap_last_cap'));
   CAPABILITY_NAMES.slice(0, last + 1).forEach((name, number) => {
     if (kept.includes(name)) return;
@@ -94,7 +94,7 @@ function dropCapabilities(list: CallList, kept: readonly string[]): void {
 /** The usual limit in containers. The host's limit caps it. */
 const OPEN_FILES = 1_048_576;
 
-function limitFiles(list: CallList): void {
+function limitFiles(list: SyscallList): void {
   const own = /^Max open files +\d+ +(\d+)/m.exec(readTextOrEmpty('/proc/self/limits'))?.[1];
   const limit = (files: number) => {
     const numbers = Buffer.alloc(16);

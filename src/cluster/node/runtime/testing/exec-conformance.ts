@@ -8,7 +8,7 @@ import {
   execOutput,
   logText,
   runToEnd,
-  SERVER,
+  LONG_RUNNING_SCRIPT,
   shellContainer,
   waitFor,
   type RuntimeTestContext,
@@ -25,7 +25,7 @@ function collected({ stdout, stderr }: ExecSession): { stdout: string; stderr: s
 /** Tests of exec and attach. */
 export function execTests(context: RuntimeTestContext): void {
   const running = async (overrides = {}) => {
-    const config = shellContainer(context.harness.dir, SERVER, overrides);
+    const config = shellContainer(context.harness.dir, LONG_RUNNING_SCRIPT, overrides);
     const status = await context.runtime.startContainer(context.pod.id, config);
     await waitFor('the program', () => logText(config.logPath, 'stdout').includes('up'));
     return status.id;

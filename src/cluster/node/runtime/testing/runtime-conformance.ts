@@ -15,7 +15,7 @@ import {
   shellContainer,
   untilExited,
   waitFor,
-  SERVER,
+  LONG_RUNNING_SCRIPT,
   type RuntimeHarness,
   type RuntimeTestContext,
 } from './runtime-test-kit.ts';
@@ -127,7 +127,7 @@ function lifeTests(context: RuntimeTestContext): void {
 function stopTests(context: RuntimeTestContext): void {
   test('SIGTERM first: a program that handles it ends in its own way', async () => {
     const { runtime, pod, harness } = context;
-    const config = shellContainer(harness.dir, SERVER);
+    const config = shellContainer(harness.dir, LONG_RUNNING_SCRIPT);
     const { id } = await runtime.startContainer(pod.id, config);
     await waitFor('the program', () => logText(config.logPath, 'stdout') === 'up\n');
     await runtime.stopContainer(id, 30);
@@ -248,7 +248,7 @@ function adoptionTests(context: RuntimeTestContext): void {
 
   test('finds pods and running containers again, same pid, and sees them end', async () => {
     const { pod, harness } = context;
-    const config = shellContainer(harness.dir, SERVER);
+    const config = shellContainer(harness.dir, LONG_RUNNING_SCRIPT);
     const before = await context.runtime.startContainer(pod.id, config);
     await waitFor('the program', () => logText(config.logPath, 'stdout') === 'up\n');
     await restart();
@@ -334,19 +334,22 @@ function podTests(context: RuntimeTestContext): void {
 
   test('a stopped pod is not ready, runs nothing and starts nothing', async () => {
     const { runtime, pod, harness } = context;
-    const { id } = await runtime.startContainer(pod.id, shellContainer(harness.dir, SERVER));
+    const { id } = await runtime.startContainer(
+      pod.id,
+      shellContainer(harness.dir, LONG_RUNNING_SCRIPT),
+    );
     await runtime.stopPodSandbox(pod.id);
     await runtime.stopPodSandbox(pod.id);
     expect(containerStatus(runtime, id)).toMatchObject({ state: 'exited', exitCode: 137 });
     expect(runtime.listPodSandboxes()[0]?.ready).toBe(false);
     await expect(
-      runtime.startContainer(pod.id, shellContainer(harness.dir, SERVER)),
+      runtime.startContainer(pod.id, shellContainer(harness.dir, LONG_RUNNING_SCRIPT)),
     ).rejects.toThrow('not ready');
   });
 
   test('removal leaves no file, no process and no listing; logs stay', async () => {
     const { runtime, pod, harness } = context;
-    const config = shellContainer(harness.dir, SERVER);
+    const config = shellContainer(harness.dir, LONG_RUNNING_SCRIPT);
     const { pid } = await runtime.startContainer(pod.id, config);
     await runtime.removePodSandbox(pod.id);
     await runtime.removePodSandbox(pod.id);

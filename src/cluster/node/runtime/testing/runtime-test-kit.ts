@@ -38,7 +38,8 @@ export interface RuntimeTestContext {
 }
 
 /** Runs forever and exits cleanly on SIGTERM. */
-export const SERVER = 'trap "echo bye; exit 3" TERM; echo up; while :; do sleep 0.01; done';
+export const LONG_RUNNING_SCRIPT =
+  'trap "echo bye; exit 3" TERM; echo up; while :; do sleep 0.01; done';
 
 export function temporaryDirectory(): string {
   return mkdtempSync(join(tmpdir(), 'ord-'));

@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
 import type { NetworkPolicy } from '../../../../core/api/generated/types.ts';
-import type { Member } from '../../../../cluster/net/policy/plan/plan-policies.ts';
-import { DNS, MEMBERS, testPolicy } from '../../../../cluster/net/policy/plan/policies.fixture.ts';
+import type { PolicyPod } from '../../../../cluster/net/policy/plan/plan-policies.ts';
+import {
+  DNS,
+  POLICY_PODS,
+  testPolicy,
+} from '../../../../cluster/net/policy/plan/policies.fixture.ts';
 import { NOT_ENFORCED_ANNOTATION } from '../../../../cluster/net/policy/plan/policy-meaning.ts';
 import { explainConnection } from './explain-connection.ts';
 
-const [client, ...others] = MEMBERS.slice(0, 3) as [Member, Member, Member];
-const explain = (policies: NetworkPolicy[], behind: Member[] = others) => {
+const [client, ...others] = POLICY_PODS.slice(0, 3) as [PolicyPod, PolicyPod, PolicyPod];
+const explain = (policies: NetworkPolicy[], behind: PolicyPod[] = others) => {
   const servers = behind.map((party) => ({ party, port: 80 }));
   return explainConnection({ from: client, servers, protocol: 'TCP', policies, dns: DNS });
 };

@@ -15,10 +15,10 @@ import {
   ClusterState,
   SCHEDULER_NAME,
 } from '../../../../cluster/controllers/scheduler/plan/cluster-state.ts';
-import type { NodeFacts } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import type { SchedulerNodeInfo } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
 import {
-  podFacts,
-  type PodFacts,
+  schedulerPodInfo,
+  type SchedulerPodInfo,
 } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import { hasMovedGate } from '../../../../core/api/ordinal/move-record.ts';
 import {
@@ -157,10 +157,10 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
   const condition = findCondition(pod.status?.conditions, 'PodScheduled');
   const since = condition?.lastTransitionTime ?? pod.metadata.creationTimestamp;
   const view = viewOf(pod, facts);
-  const decision = view && chooseNode(podFacts(pod), view);
+  const decision = view && chooseNode(schedulerPodInfo(pod), view);
   const said = condition?.status === 'False' ? (condition.message ?? '') : '';
   if (view && decision && !decision.node) {
-    const own = podFacts(pod);
+    const own = schedulerPodInfo(pod);
     if (decision.unfit.length > 0)
       return explainRefusal(own, lastingCauses(pod, decision.unfit, view), since);
     return makeReason('NoNodeFits', {
@@ -199,7 +199,7 @@ function explainNodes(pod: Pod, facts: Facts): Reason {
  */
 function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView): UnfitNode[] {
   const spec = { containers: [], ...pod.spec, tolerations: [{ operator: 'Exists' }] };
-  const tolerant = podFacts({ ...pod, spec });
+  const tolerant = schedulerPodInfo({ ...pod, spec });
   const [same, others]: [UnfitNode[], UnfitNode[]] = [[], []];
   for (const one of unfit) {
     const decision = one.reasons.some((reason) => TOLERABLE_REASONS.includes(reason))
@@ -213,7 +213,7 @@ function lastingCauses(pod: Pod, unfit: readonly UnfitNode[], view: ClusterView)
 }
 
 function explainRefusal(
-  facts: PodFacts,
+  facts: SchedulerPodInfo,
   unfit: readonly UnfitNode[],
   since: string | undefined,
 ): Reason {
@@ -294,9 +294,9 @@ export function createPlacement(facts: Facts): Placement {
   const place = (pod: Pod, nodeName?: string, on = state): Reason | undefined => {
     const whole = viewOf(pod, facts, on);
     if (!whole) return undefined;
-    const isOpen = ({ name }: NodeFacts) => nodeName === undefined || name === nodeName;
+    const isOpen = ({ name }: SchedulerNodeInfo) => nodeName === undefined || name === nodeName;
     const view = { ...whole, nodes: whole.nodes.filter(isOpen) };
-    const own = podFacts(pod);
+    const own = schedulerPodInfo(pod);
     // PVCs that are created with the pod get their volumes wherever it is scheduled.
     const decision = chooseNode({ ...own, claims: own.claims.filter(isThere) }, view);
     if (!decision.node) {

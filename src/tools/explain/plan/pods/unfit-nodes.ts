@@ -5,14 +5,14 @@ import {
   wholeQuantity,
 } from '../../../../core/api/meta/quantity.ts';
 import type { UnfitNode } from '../../../../cluster/controllers/scheduler/plan/choose-node.ts';
-import type { NodeFacts } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
-import type { PodFacts } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
+import type { SchedulerNodeInfo } from '../../../../cluster/controllers/scheduler/plan/node-facts.ts';
+import type { SchedulerPodInfo } from '../../../../cluster/controllers/scheduler/plan/pod-facts.ts';
 import {
   AFFINITY_MISMATCH,
   ANTI_AFFINITY_MISMATCH,
   EXISTING_ANTI_AFFINITY,
 } from '../../../../cluster/controllers/scheduler/plan/pod-affinity.ts';
-import { UNREACHABLE } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
+import { VOLUME_NODE_AFFINITY_MISMATCH } from '../../../../cluster/controllers/scheduler/plan/pod-volumes.ts';
 import { forbiddingTaint } from '../../../../core/workload/plan/taints.ts';
 import { type Command, plainKubectl } from '../command.ts';
 
@@ -28,7 +28,7 @@ const TAINTED = 'node(s) had untolerated taint(s)';
 const NOT_SELECTED = "node(s) didn't match Pod's node affinity/selector";
 
 export const TOLERABLE_REASONS: readonly string[] = [CORDONED, TAINTED];
-export const PERMANENT_REASONS: readonly string[] = [NOT_SELECTED, UNREACHABLE];
+export const PERMANENT_REASONS: readonly string[] = [NOT_SELECTED, VOLUME_NODE_AFFINITY_MISMATCH];
 
 /**
  * Matches labels that state a fact about a node, such as its name or zone. Users must not be
@@ -39,13 +39,16 @@ const OWN_LABEL = /^((topology|node|beta)\.)?kubernetes\.io\//;
 /** Whether the only obstacle is a cordon on the node with the pod's volume, as after a drain. */
 export function isOnlyCordoned(unfit: readonly UnfitNode[]): boolean {
   const reasons = new Set(unfit.flatMap((one) => one.reasons));
-  reasons.delete(UNREACHABLE);
+  reasons.delete(VOLUME_NODE_AFFINITY_MISMATCH);
   return reasons.size === 1 && reasons.has(CORDONED);
 }
 
 /** One part for each reason, the most frequent first. */
-export function explainUnfitNodes(pod: PodFacts, unfit: readonly UnfitNode[]): UnfitNodesReason[] {
-  const groups = new Map<string, NodeFacts[]>();
+export function explainUnfitNodes(
+  pod: SchedulerPodInfo,
+  unfit: readonly UnfitNode[],
+): UnfitNodesReason[] {
+  const groups = new Map<string, SchedulerNodeInfo[]>();
   for (const { node, reasons } of unfit) {
     for (const reason of reasons) groups.set(reason, [...(groups.get(reason) ?? []), node]);
   }
@@ -55,9 +58,9 @@ export function explainUnfitNodes(pod: PodFacts, unfit: readonly UnfitNode[]): U
 }
 
 function explainGroup(
-  pod: PodFacts,
+  pod: SchedulerPodInfo,
   reason: string,
-  nodes: readonly NodeFacts[],
+  nodes: readonly SchedulerNodeInfo[],
 ): UnfitNodesReason {
   const count = nodes.length;
   const names = namesOf(nodes);
@@ -94,7 +97,7 @@ function explainGroup(
         text: `no pod on ${names} satisfies the pod affinity`,
         remedy: 'start the pods that the affinity requires first',
       };
-    case UNREACHABLE:
+    case VOLUME_NODE_AFFINITY_MISMATCH:
       return {
         text: `${names} cannot access its volume, which is on another node`,
         remedy:
@@ -109,19 +112,22 @@ function explainGroup(
 /**
  * Returns a hint on how to add nodes if this is an Ordinal cluster, and an empty string otherwise.
  */
-function optionFor([first]: readonly NodeFacts[]): string {
+function optionFor([first]: readonly SchedulerNodeInfo[]): string {
   const isOurs = first?.node.status?.nodeInfo?.kubeletVersion.includes('+ordinal') === true;
   return isOurs ? ' (ordinal up --nodes N)' : '';
 }
 
 /** The labels of the pod's node selector that the node lacks or has with another value. */
-function missingLabels({ pod }: PodFacts, { node }: NodeFacts): [string, string][] {
+function missingLabels({ pod }: SchedulerPodInfo, { node }: SchedulerNodeInfo): [string, string][] {
   const has = node.metadata.labels ?? {};
   return Object.entries(pod.spec?.nodeSelector ?? {}).filter(([key, value]) => has[key] !== value);
 }
 
 /** Suggests labelling a node, for node selectors and for affinities that labels can satisfy. */
-function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?: Command } {
+function labelCommand(
+  pod: SchedulerPodInfo,
+  [first]: readonly SchedulerNodeInfo[],
+): { command?: Command } {
   if (!first) return {};
   const missing = missingLabels(pod, first);
   const labels = missing.length > 0 ? missing : affinityLabels(pod, first);
@@ -132,12 +138,12 @@ function labelCommand(pod: PodFacts, [first]: readonly NodeFacts[]): { command?:
   return { command: plainKubectl('label', 'node', ...flag, first.name, ...words) };
 }
 
-const termsOf = ({ pod }: PodFacts) =>
+const termsOf = ({ pod }: SchedulerPodInfo) =>
   pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
     ?.nodeSelectorTerms ?? [];
 
 /** The labels that would make the node match the first affinity term, with one value per key. */
-function affinityLabels(pod: PodFacts, { node }: NodeFacts): [string, string][] {
+function affinityLabels(pod: SchedulerPodInfo, { node }: SchedulerNodeInfo): [string, string][] {
   const has = node.metadata.labels ?? {};
   const [first] = termsOf(pod);
   const wishes = first?.matchExpressions ?? [];
@@ -152,15 +158,15 @@ function affinityLabels(pod: PodFacts, { node }: NodeFacts): [string, string][] 
 const NAMES_MAX = 3;
 
 /** Lists a few nodes by name, or else gives their count. */
-function namesOf(nodes: readonly NodeFacts[]): string {
+function namesOf(nodes: readonly SchedulerNodeInfo[]): string {
   if (nodes.length > NAMES_MAX) return `${nodes.length} nodes`;
   return nodes.map(({ name }) => name).join(', ');
 }
 
 function explainShortage(
-  { requests }: PodFacts,
+  { requests }: SchedulerPodInfo,
   resource: string,
-  nodes: readonly NodeFacts[],
+  nodes: readonly SchedulerNodeInfo[],
 ): UnfitNodesReason {
   const free = nodes.map(
     ({ allocatable, requested }) =>
@@ -191,7 +197,10 @@ function amountText(resource: string, amount: number): string {
   );
 }
 
-function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitNodesReason {
+function explainTaint(
+  { pod }: SchedulerPodInfo,
+  nodes: readonly SchedulerNodeInfo[],
+): UnfitNodesReason {
   const taints = nodes.flatMap(({ node }) => forbiddingTaint(pod, node) ?? []);
   const texts = taints.map(
     ({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`,
@@ -218,7 +227,7 @@ function explainTaint({ pod }: PodFacts, nodes: readonly NodeFacts[]): UnfitNode
  * Formats the pod's selector labels or affinity terms that the nodes do not satisfy, as a message
  * suffix such as `: disk=ssd`.
  */
-function wishesOf(pod: PodFacts, nodes: readonly NodeFacts[]): string {
+function wishesOf(pod: SchedulerPodInfo, nodes: readonly SchedulerNodeInfo[]): string {
   const missing = nodes.flatMap((node) => missingLabels(pod, node));
   const ofSelector = missing.map(([key, value]) => `${key}=${value}`);
   const ofAffinity = termsOf(pod).map(({ matchExpressions = [] }) =>

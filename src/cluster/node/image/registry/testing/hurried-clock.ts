@@ -1,7 +1,7 @@
 // A clock that records every wait and ends it immediately.
 import type { Clock } from '../../../../../core/base/clock.ts';
 
-export class HurriedClock implements Clock {
+export class FastForwardClock implements Clock {
   /** Milliseconds of all waits so far. */
   readonly waits: number[] = [];
   #nowMs = Date.UTC(2026, 0, 1);

@@ -15,7 +15,7 @@ export interface SeenRequest {
 /**
  * A request hook. Returns true if it handles the request, which suppresses the default response.
  */
-export type Behaviour = (
+export type RequestHook = (
   request: SeenRequest,
   response: ServerResponse,
 ) => boolean | Promise<boolean>;
@@ -29,7 +29,7 @@ export interface MockRegistry {
   /** `GET /v2/…` of all requests so far. */
   lines(): string[];
   /** Sets a hook that runs before the default response. */
-  behave(behaviour: Behaviour | undefined): void;
+  behave(behaviour: RequestHook | undefined): void;
   /** Makes it a blob and returns its descriptor. */
   addBlob(content: Buffer | string, mediaType: string): TestDescriptor;
   /** Stores a manifest under its digest and the tags. */
@@ -59,7 +59,7 @@ export async function startMockRegistry(tls?: {
 }): Promise<MockRegistry> {
   const stored = new Map<string, Stored>();
   const requests: SeenRequest[] = [];
-  let behaviour: Behaviour | undefined;
+  let behaviour: RequestHook | undefined;
 
   const answer = async (incoming: IncomingMessage, response: ServerResponse) => {
     const { method = '', url = '', headers } = incoming;

@@ -9,7 +9,7 @@ import {
 } from '../client.ts';
 import type { Connections } from '../connections.ts';
 import type { Credential, Keyring } from '../credentials.ts';
-import { HurriedClock } from './hurried-clock.ts';
+import { FastForwardClock } from './hurried-clock.ts';
 
 /** `routes`: host → URL of a server on loopback. The server sees the host as `x-host`. */
 function connectionsTo(routes: Readonly<Record<string, string>>): Connections {
@@ -42,7 +42,7 @@ export interface TestClientOptions extends Partial<RegistryClientOptions> {
 
 export function createTestClient({ routes = {}, ...options }: TestClientOptions): RegistryClient {
   return createRegistryClient({
-    clock: new HurriedClock(),
+    clock: new FastForwardClock(),
     env: {},
     userAgent: 'test/1',
     keyring: keyringOf({}),

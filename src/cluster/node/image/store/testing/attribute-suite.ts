@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandRunner } from '../../../runtime/command-runner.ts';
 import { hardLink } from './archive-builder.ts';
-import { namesOfImage, runInImage, type LayerBench } from './overlay-test-kit.ts';
+import { namesOfImage, runInImage, type TestImageStore } from './overlay-test-kit.ts';
 
 /** The number of owners that a non-root user has in a namespace with subordinate IDs. */
 const RANGE = 65_536;
 
-export function attributeSuite(bench: LayerBench): void {
+export function attributeSuite(bench: TestImageStore): void {
   /** The expected owner on disk of a file that the archive assigns to `id`. */
   const owner = (id: number) => {
     if (bench.ids === 'single') return 0;

@@ -1,7 +1,7 @@
 // Tests of how layers merge in the kernel's overlay.
 import { expect, test } from 'vitest';
 import { hardLink, type Layer } from './archive-builder.ts';
-import { namesOfImage, type LayerBench } from './overlay-test-kit.ts';
+import { namesOfImage, type TestImageStore } from './overlay-test-kit.ts';
 
 interface Merge {
   readonly rule: string;
@@ -148,7 +148,7 @@ const merges: readonly Merge[] = [
   },
 ];
 
-export function mergeSuite(bench: LayerBench): void {
+export function mergeSuite(bench: TestImageStore): void {
   test.each(merges)('$rule', async ({ layers, shows }) => {
     expect(await namesOfImage(bench, await bench.imageOf(...layers))).toEqual(shows);
   });

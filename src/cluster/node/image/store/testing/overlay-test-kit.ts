@@ -28,7 +28,7 @@ async function ownNamespace(): Promise<Namespace> {
   return exitCode === 0 ? SINGLE_USER : { ids: 'single', prefix: [] };
 }
 
-export interface LayerBench extends Namespace {
+export interface TestImageStore extends Namespace {
   readonly directory: string;
   readonly store: ImageStore;
   imageOf(...layers: readonly Layer[]): Promise<StoredImage>;
@@ -39,11 +39,11 @@ export interface LayerBench extends Namespace {
  * Creates an image store for tests. `onEnd` registers its removal, which by default happens after
  * the file's tests.
  */
-export async function layerBench(
+export async function createTestImageStore(
   namespace: Namespace,
   options: Partial<ImageStoreOptions> = {},
   onEnd: (remove: () => Promise<void>) => void = afterAll,
-): Promise<LayerBench> {
+): Promise<TestImageStore> {
   const directory = mkdtempSync(join(tmpdir(), 'ordinal-layers-'));
   onEnd(async () => {
     await commandRunner(namespace.prefix).run(['rm', '-rf', directory]);
@@ -67,7 +67,7 @@ export async function layerBench(
 }
 
 /** Why overlays can't be tried here, if so. */
-export async function overlayRefusal(bench: LayerBench): Promise<string | undefined> {
+export async function overlayRefusal(bench: TestImageStore): Promise<string | undefined> {
   try {
     if (noGnuPrograms) throw new Error(noGnuPrograms);
     await runInImage(bench, await bench.imageOf(['a']), ['true']);
@@ -84,7 +84,7 @@ export async function overlayRefusal(bench: LayerBench): Promise<string | undefi
  */
 export async function overlayTest(): Promise<typeof test> {
   const ended: (() => Promise<void>)[] = [];
-  const bench = await layerBench(OWN_NAMESPACE, {}, (remove) => ended.push(remove));
+  const bench = await createTestImageStore(OWN_NAMESPACE, {}, (remove) => ended.push(remove));
   const refusal = await overlayRefusal(bench);
   for (const remove of ended) await remove();
   const isSkipped = refusal !== undefined && process.env['NOTHING_MISSING'] !== 'true';
@@ -106,7 +106,7 @@ exec "$@"`;
 
 /** Runs a command in the root of an image and returns its output. */
 export async function runInImage(
-  { directory, prefix }: Pick<LayerBench, 'directory' | 'prefix'>,
+  { directory, prefix }: Pick<TestImageStore, 'directory' | 'prefix'>,
   image: Pick<StoredImage, 'lowerDirectories'>,
   argv: readonly string[],
 ): Promise<string> {
@@ -121,7 +121,7 @@ export async function runInImage(
 
 /** All names in an image, sorted; directories end with a slash, links show their targets. */
 export async function namesOfImage(
-  bench: Pick<LayerBench, 'directory' | 'prefix'>,
+  bench: Pick<TestImageStore, 'directory' | 'prefix'>,
   image: Pick<StoredImage, 'lowerDirectories'>,
 ): Promise<string[]> {
   const format = ['(', '-type', 'd', '-printf', '%P/\\n', ')', '-o', '(', '-type', 'l'];

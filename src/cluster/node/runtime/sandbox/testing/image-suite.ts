@@ -18,7 +18,7 @@ import {
   shellContainer,
   waitFor,
 } from '../../testing/runtime-test-kit.ts';
-import { output, type Context } from './suite-context.ts';
+import { scriptOutput, type SandboxTestContext } from './suite-context.ts';
 
 /** A layer with `programs` of this machine in /bin, and what they are linked with. */
 function programLayer(dir: string, programs: readonly string[]): string {
@@ -40,7 +40,7 @@ function copy(from: string, to: string): void {
   chmodSync(to, 0o755);
 }
 
-export function imageTests(context: Context): void {
+export function imageTests(context: SandboxTestContext): void {
   const layers = () => {
     const dir = join(context.harness.dir, 'layers');
     const base = programLayer(join(dir, 'base'), ['sh', 'cat', 'ls', 'id', 'sleep', 'mkdir']);
@@ -58,7 +58,7 @@ export function imageTests(context: Context): void {
 
   test('a container sees its image, volumes and nothing else', async () => {
     const script = 'ls /; cat /etc/motd /etc/hostname; ls /etc; echo $HOME';
-    expect(await output(context, script, { layers: layers() })).toBe(
+    expect(await scriptOutput(context, script, { layers: layers() })).toBe(
       'bin\ndev\netc\nlib\nlib64\nproc\nsys\nvar\ntop\nweb-0\n' +
         'hostname\nhosts\nmotd\npasswd\nresolv.conf\n/\n',
     );
@@ -66,8 +66,8 @@ export function imageTests(context: Context): void {
 
   test('changes stay in the container', async () => {
     const script = 'echo mine >/etc/motd; cat /etc/motd';
-    expect(await output(context, script, { layers: layers() })).toBe('mine\n');
-    expect(await output(context, 'cat /etc/motd', { layers: layers() })).toBe('top\n');
+    expect(await scriptOutput(context, script, { layers: layers() })).toBe('mine\n');
+    expect(await scriptOutput(context, 'cat /etc/motd', { layers: layers() })).toBe('top\n');
   });
 
   test("exec runs as a user that the image names, and mounts follow the image's symlinks", async () => {
@@ -89,7 +89,7 @@ export function imageTests(context: Context): void {
   test('a read-only root: what the image declares as volumes is writable', async () => {
     const config = { layers: layers(), imageVolumes: ['/etc', '/data'] };
     const script = 'echo x >/etc/x && echo x >/data/x && ls /etc/motd /data; echo x >/x';
-    const text = await output(context, script, { ...config, readOnlyRootFilesystem: true });
+    const text = await scriptOutput(context, script, { ...config, readOnlyRootFilesystem: true });
     expect(text).toMatch(/^\/etc\/motd\n\n\/data:\nx\n.*\/x: Read-only file system\n$/s);
   });
 
@@ -107,17 +107,17 @@ export function imageTests(context: Context): void {
     };
     const script = 'cd /db; echo *; echo data/*; echo >kept; echo >data/written';
     const anonymous = { ...config, anonymousVolumes: true };
-    expect(await output(context, script, anonymous)).toBe('data\ndata/seed\n');
-    expect(await output(context, script, anonymous)).toBe('data kept\ndata/seed\n');
-    await output(context, script, config);
-    expect(await output(context, script, config)).toBe('data kept\ndata/written\n');
+    expect(await scriptOutput(context, script, anonymous)).toBe('data\ndata/seed\n');
+    expect(await scriptOutput(context, script, anonymous)).toBe('data kept\ndata/seed\n');
+    await scriptOutput(context, script, config);
+    expect(await scriptOutput(context, script, config)).toBe('data kept\ndata/written\n');
   });
 
   test('an image can be mounted as a read-only volume', async () => {
     const [hostPath, containerPath] = ['', '/image'];
     const mounts = [{ hostPath, containerPath, layers: layers(), readOnly: true }];
     const script = 'cat /image/etc/motd; ls /image/bin/id; echo x >/image/x';
-    expect(await output(context, script, { layers: layers(), mounts })).toMatch(
+    expect(await scriptOutput(context, script, { layers: layers(), mounts })).toMatch(
       /^top\n\/image\/bin\/id\n.*Read-only file system\n$/s,
     );
   });

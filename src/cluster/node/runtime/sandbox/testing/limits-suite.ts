@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ContainerLimits } from '../../runtime.ts';
 import { runToEnd, shellContainer, waitFor } from '../../testing/runtime-test-kit.ts';
-import { output, type Context } from './suite-context.ts';
+import { scriptOutput, type SandboxTestContext } from './suite-context.ts';
 
-export function limitsTests(context: Context): void {
+export function limitsTests(context: SandboxTestContext): void {
   test('a memory limit ends the container as OOMKilled', async ({ skip }) => {
     const { runtime, pod, harness } = context;
     skip(!runtime.abilities.memoryLimit, 'no memory cgroup can be created here');
@@ -28,7 +28,7 @@ export function limitsTests(context: Context): void {
     const limits = { memoryBytes: 64 * 1024 * 1024, cpuMillis: 1500 };
     const script = `cd /sys/fs/cgroup; grep -hE ':(|memory|cpu.*):' /proc/self/cgroup | cut -d: -f3
       cat memory.max cpu.max 2>/dev/null || cat memory/memory.limit_in_bytes cpu*/cpu.cfs_quota_us`;
-    const lines = (await output(context, script, { limits })).trim().split('\n');
+    const lines = (await scriptOutput(context, script, { limits })).trim().split('\n');
     expect(new Set(lines.splice(0, lines.length - 2))).toEqual(new Set(['/']));
     expect(lines.map(Number.parseFloat)).toEqual([limits.memoryBytes, 150_000]);
   });
@@ -77,7 +77,7 @@ export function limitsTests(context: Context): void {
     const script =
       'df -k --output=size /dev/shm | tail -1; cat /proc/sys/net/ipv4/ping_group_range';
     const user = { uid: gid, gid, supplementalGroups: [] };
-    const text = await output(context, script, { user });
+    const text = await scriptOutput(context, script, { user });
     const [size, first, last] = text.trim().split(/\s+/).map(Number);
     expect(size).toBe(64 * 1024);
     expect(first).toBeLessThanOrEqual(gid);

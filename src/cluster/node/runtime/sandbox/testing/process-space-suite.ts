@@ -12,7 +12,7 @@ import {
   untilExited,
   waitFor,
 } from '../../testing/runtime-test-kit.ts';
-import type { Context } from './suite-context.ts';
+import type { SandboxTestContext } from './suite-context.ts';
 
 const NAMES = 'for p in /proc/[0-9]*; do tr "\\0" " " <$p/cmdline; echo; done';
 
@@ -20,7 +20,7 @@ const NAMES = 'for p in /proc/[0-9]*; do tr "\\0" " " <$p/cmdline; echo; done';
  * Starts a container whose command line contains its name, waits until it runs, and returns its ID.
  */
 async function running(
-  { runtime, harness }: Context,
+  { runtime, harness }: SandboxTestContext,
   podId: string,
   overrides: Partial<ContainerConfig> & { name: string },
 ): Promise<string> {
@@ -32,7 +32,7 @@ async function running(
   return id;
 }
 
-export function processSpaceTests(context: Context): void {
+export function processSpaceTests(context: SandboxTestContext): void {
   const sharingPod = () => context.runtime.runPodSandbox(podConfig({ processes: 'pod' }));
 
   test('shareProcessNamespace: containers see each other, below a process of the pod', async () => {

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ContainerMount, MountPropagation } from '../../runtime.ts';
 import { execOutput, shellContainer } from '../../testing/runtime-test-kit.ts';
-import type { Context } from './suite-context.ts';
+import type { SandboxTestContext } from './suite-context.ts';
 
 const LOOK = 'cat /shared/place/file 2>/dev/null || echo nothing';
 
-export function propagationTests(context: Context): void {
+export function propagationTests(context: SandboxTestContext): void {
   const start = async (name: string, hostPath: string, propagation?: MountPropagation) => {
     const { runtime, pod, harness } = context;
     const mounts: ContainerMount[] = [

@@ -40,13 +40,13 @@ import { probeSandbox } from '../probe-sandbox.ts';
 import { processSpaceTests } from './process-space-suite.ts';
 import { propagationTests } from './propagation-suite.ts';
 import { createSandboxRuntime } from '../sandbox-runtime.ts';
-import { output, type Context, type SandboxHarness } from './suite-context.ts';
+import { scriptOutput, type SandboxTestContext, type SandboxHarness } from './suite-context.ts';
 
 /** The conformance suite and the sandbox's own tests, if `abilities` allow them. */
 export function sandboxSuite(prepare: () => void): void {
   runtimeConformance(() => openHarness(prepare));
   describe('sandbox', () => {
-    const context = {} as Context;
+    const context = {} as SandboxTestContext;
     beforeAll(async () => {
       context.harness = await openHarness(prepare);
     });
@@ -111,13 +111,13 @@ async function openHarness(prepare: () => void): Promise<SandboxHarness> {
   };
 }
 
-function identityTests(context: Context): void {
+function identityTests(context: SandboxTestContext): void {
   test('pitfall 4: host name, hosts file and resolv.conf are the pod’s', async () => {
     const { pod } = context;
-    expect(await output(context, 'hostname; hostname -f; cat /etc/hostname; uname -n')).toBe(
+    expect(await scriptOutput(context, 'hostname; hostname -f; cat /etc/hostname; uname -n')).toBe(
       'web-0\nweb-0.nginx.default.svc.cluster.local\nweb-0\nweb-0\n',
     );
-    expect(await output(context, 'tail -1 /etc/hosts; cat /etc/resolv.conf')).toBe(
+    expect(await scriptOutput(context, 'tail -1 /etc/hosts; cat /etc/resolv.conf')).toBe(
       `${pod.ip}\tweb-0.nginx.default.svc.cluster.local\tweb-0\n` +
         'search default.svc.cluster.local svc.cluster.local\nnameserver 10.96.0.10\n' +
         'options ndots:5\n',
@@ -125,7 +125,7 @@ function identityTests(context: Context): void {
   });
 
   test('pitfall 3: the container’s program is process 1 and sees only its own', async () => {
-    expect(await output(context, 'echo $$ /proc/[0-9]*')).toBe('1 /proc/1\n');
+    expect(await scriptOutput(context, 'echo $$ /proc/[0-9]*')).toBe('1 /proc/1\n');
   });
 
   test('pitfall 6: process 1 ignores signals that it does not handle', async () => {
@@ -139,7 +139,7 @@ function identityTests(context: Context): void {
 
   test('pitfall 9: any user has a name', async () => {
     const user = { uid: 70707, gid: 70708, supplementalGroups: [] };
-    expect(await output(context, 'id -un; id -gn; echo ~; echo $HOME', { user })).toBe(
+    expect(await scriptOutput(context, 'id -un; id -gn; echo ~; echo $HOME', { user })).toBe(
       'u70707\ng70708\n/\n/\n',
     );
   });
@@ -170,11 +170,11 @@ function identityTests(context: Context): void {
     const first = shellContainer(harness.dir, 'echo there >/dev/shm/x; exec sleep 1000');
     await runtime.startContainer(pod.id, { ...first, logPath: join(harness.dir, 'first.log') });
     const script = 'until cat /dev/shm/x 2>/dev/null; do sleep 0.01; done; hostname -I';
-    expect(await output(context, script)).toBe(`there\n${pod.ip} \n`);
+    expect(await scriptOutput(context, script)).toBe(`there\n${pod.ip} \n`);
   });
 }
 
-function networkTests(context: Context): void {
+function networkTests(context: SandboxTestContext): void {
   test('pods reach each other; a container restart keeps the address', async () => {
     const { runtime, pod, harness } = context;
     const listen = "require('net').createServer(s => s.end('hi')).listen(80)";
@@ -273,29 +273,29 @@ function networkTests(context: Context): void {
     ];
     const pod = await context.runtime.runPodSandbox(podConfig({ name: 'set', sysctls }));
     const script = 'cd /proc/sys; cat kernel/shm_rmid_forced net/ipv4/ip_local_port_range';
-    expect(await output({ ...context, pod }, script)).toBe('1\n1024\t2048\n');
-    expect(await output(context, script)).toMatch(/^0\n/);
+    expect(await scriptOutput({ ...context, pod }, script)).toBe('1\n1024\t2048\n');
+    expect(await scriptOutput(context, script)).toMatch(/^0\n/);
   });
 }
 
-function fileSystemTests(context: Context): void {
+function fileSystemTests(context: SandboxTestContext): void {
   test("the host's programs are visible copy-on-write, and its private directories are empty", async () => {
     const { harness } = context;
     const name = `ordinal-test-${harness.dir.split('-').at(-1)}`;
     const script = `touch /usr/${name} /etc/${name}; ls /usr/${name}
       ls -A /run /tmp /home /root`;
-    expect(await output(context, script)).toBe(
+    expect(await scriptOutput(context, script)).toBe(
       `/usr/${name}\n/home:\n\n/root:\n\n/run:\n\n/tmp:\n`,
     );
     expect(existsSync(`/usr/${name}`) || existsSync(`/etc/${name}`)).toBe(false);
-    expect(await output(context, `test -e /usr/${name} || echo fresh`)).toBe('fresh\n');
+    expect(await scriptOutput(context, `test -e /usr/${name} || echo fresh`)).toBe('fresh\n');
   });
 
   test('/tmp is for everyone, /dev has the usual devices', async () => {
     const user = { uid: 1234, gid: 1234, supplementalGroups: [] };
     const script = `touch /tmp/x && echo x >/dev/null && head -c 4 /dev/urandom | wc -c
       ls /dev | wc -l; echo secret >/dev/mine || stat -c %a /tmp /dev/shm`;
-    expect(await output(context, script, { user })).toMatch(
+    expect(await scriptOutput(context, script, { user })).toMatch(
       /^4\n14\n1777\n1777\n.*mine: Read-only file system/s,
     );
   });
@@ -314,7 +314,7 @@ function fileSystemTests(context: Context): void {
     ];
     const script = `cat /data/sub/token /run/secrets/x/token /etc/my/token; echo 1 >/data/made
       echo 2 >/data/sub/no; echo 3 >/run/secrets/x/no; stat -c %a /etc /data/sub`;
-    const text = await output(context, script, { mounts });
+    const text = await scriptOutput(context, script, { mounts });
     expect(text.startsWith('T\nT\nT\n755\n755\n')).toBe(true);
     expect(text.match(/Read-only file system/g)).toHaveLength(2);
     expect(readdirSync(outer ?? '').sort()).toEqual(['made', 'sub']);
@@ -358,7 +358,7 @@ function fileSystemTests(context: Context): void {
     }));
     const places = ['/', '/etc', '/tmp', '/usr', '/var', '/run', ...at].join(' ');
     const script = `for d in ${places}; do touch $d/x 2>/dev/null && echo $d; done`;
-    const text = await output(context, script, { mounts, readOnlyRootFilesystem: true });
+    const text = await scriptOutput(context, script, { mounts, readOnlyRootFilesystem: true });
     expect(text.trim().split('\n')).toEqual(at);
   });
 
@@ -366,7 +366,7 @@ function fileSystemTests(context: Context): void {
     const hostPath = join(context.harness.dir, 'message');
     writeFileSync(hostPath, '');
     const mounts = [{ hostPath, containerPath: '/dev/termination-custom', readOnly: false }];
-    await output(context, 'echo done >/dev/termination-custom', { mounts });
+    await scriptOutput(context, 'echo done >/dev/termination-custom', { mounts });
     expect(readFileSync(hostPath, 'utf8')).toBe('done\n');
   });
 
@@ -381,33 +381,37 @@ function fileSystemTests(context: Context): void {
     const user = { uid: 70707, gid: 70707, supplementalGroups: [] };
     const script = `id -un; hostname -f; tail -1 /etc/resolv.conf; touch /tmp/x && ls /tmp /data
       tail -1 /etc/hosts | cut -f1; touch /usr/x`;
-    const text = await output(context, script, { mounts, user });
+    const text = await scriptOutput(context, script, { mounts, user });
     expect(text).toBe(
       'u70707\nweb-0.nginx.default.svc.cluster.local\noptions ndots:5\n/data:\nx\n\n/tmp:\nx\n' +
         `${pod.ip}\ntouch: cannot touch '/usr/x': Read-only file system\n`,
     );
     const inUsr = [{ hostPath: volume, containerPath: '/usr/no/such', readOnly: false }];
-    await expect(output(context, ':', { mounts: inUsr })).rejects.toThrow('/usr is read-only');
+    await expect(scriptOutput(context, ':', { mounts: inUsr })).rejects.toThrow(
+      '/usr is read-only',
+    );
   });
 
   test('pitfall 10: a working directory that is missing is made', async () => {
-    expect(await output(context, 'pwd', { workingDir: '/app/x' })).toBe('/app/x\n');
+    expect(await scriptOutput(context, 'pwd', { workingDir: '/app/x' })).toBe('/app/x\n');
   });
 }
 
-function rightsTests(context: Context): void {
+function rightsTests(context: SandboxTestContext): void {
   test('a container has the default capabilities, changed by add, drop and privileged', async () => {
     const none = { capabilities: { add: [], drop: ['ALL'] } };
     const mask = (text: string) => BigInt(`0x${/([0-9a-f]{16})/.exec(text)?.[1]}`);
     const bounding = async (overrides: Partial<ContainerConfig>) =>
-      mask(await output(context, 'grep CapBnd /proc/self/status', overrides));
+      mask(await scriptOutput(context, 'grep CapBnd /proc/self/status', overrides));
     expect((await bounding({})).toString(16)).toBe('a80425fb');
     expect(await bounding(none)).toBe(0n);
     const added = { capabilities: { add: ['NET_ADMIN'], drop: ['ALL'] } };
     expect(await bounding(added)).toBe(1n << 12n);
     expect(await bounding({ privileged: true })).toBeGreaterThan(1n << 36n);
     const unknown = { capabilities: { add: ['NO_SUCH'], drop: [] } };
-    await expect(output(context, ':', unknown)).rejects.toThrow('unknown capability "NO_SUCH"');
+    await expect(scriptOutput(context, ':', unknown)).rejects.toThrow(
+      'unknown capability "NO_SUCH"',
+    );
   });
 
   test('allowPrivilegeEscalation: false sets no_new_privs, in exec as well', async () => {
@@ -425,34 +429,37 @@ function rightsTests(context: Context): void {
 
   test('a container can’t change the machine through /proc/sys', async () => {
     expect(
-      await output(context, 'echo 0 >/proc/sys/kernel/printk; cat /proc/sys/vm/overcommit_memory'),
+      await scriptOutput(
+        context,
+        'echo 0 >/proc/sys/kernel/printk; cat /proc/sys/vm/overcommit_memory',
+      ),
     ).toMatch(/^\d\n.*printk: (Read-only file system|Permission denied)/s);
   });
 
   test('root sees no more of the machine than any user; devices can’t be made', async () => {
     // Readable for root only, on every Linux.
-    const text = await output(context, 'id -u; cat /etc/shadow');
+    const text = await scriptOutput(context, 'id -u; cat /etc/shadow');
     expect(text).toMatch(/^0\ncat: .*(Permission denied|No such file or directory)\n$/);
     const script = 'mknod /tmp/disk b 8 0 || mknod /dev/shm/null c 1 3 || mkfifo /tmp/f && echo f';
-    expect(await output(context, script)).toMatch(/^f\n.*not permitted\n.*not permitted\n$/s);
+    expect(await scriptOutput(context, script)).toMatch(/^f\n.*not permitted\n.*not permitted\n$/s);
   });
 
   test('/proc/timer_list and /sys/firmware are masked by default', async () => {
     const script = 'cat /proc/timer_list | wc -c; ls /sys/firmware | wc -l';
-    expect(await output(context, script)).toBe('0\n0\n');
+    expect(await scriptOutput(context, script)).toBe('0\n0\n');
   });
 
   test('the seccomp profile RuntimeDefault refuses unshare', async () => {
     const script = 'grep Seccomp: /proc/self/status; unshare --user true && echo made';
-    expect(await output(context, script)).toBe('Seccomp:\t2\nmade\n');
-    const refused = await output(context, script, { seccomp: 'RuntimeDefault' });
+    expect(await scriptOutput(context, script)).toBe('Seccomp:\t2\nmade\n');
+    const refused = await scriptOutput(context, script, { seccomp: 'RuntimeDefault' });
     expect(refused).toMatch(/^Seccomp:\t2\nunshare: .*not permitted\n$/);
   });
 
   test('a container has its supplementary groups', async ({ skip }) => {
     skip(context.harness.abilities.rootless, 'an ordinary user has no other groups to give');
     const user = { uid: 1234, gid: 1235, supplementalGroups: [3000, 4000] };
-    expect(await output(context, 'id -G', { user })).toBe('1235 3000 4000\n');
+    expect(await scriptOutput(context, 'id -G', { user })).toBe('1235 3000 4000\n');
   });
 
   test('pitfall 2: a lost shim takes a container of another user with it', async () => {

@@ -11,15 +11,15 @@ export interface SandboxHarness extends RuntimeHarness {
 }
 
 /** What the tests of the suite share. */
-export interface Context {
+export interface SandboxTestContext {
   harness: SandboxHarness;
   runtime: ContainerRuntime;
   pod: PodSandbox;
 }
 
 /** Runs `script` in a container of the pod; its output, with errors after it. */
-export async function output(
-  { runtime, pod, harness }: Context,
+export async function scriptOutput(
+  { runtime, pod, harness }: SandboxTestContext,
   script: string,
   overrides: Partial<ContainerConfig> = {},
 ): Promise<string> {
