@@ -37,14 +37,14 @@ export async function df(options: DfOptions): Promise<void> {
   const { client, namespace } = openCluster(options);
   const place = options.allNamespaces ? {} : { namespace };
   const { items: claims } = await client.resource(persistentVolumeClaims).list(place);
-  const fills = claimUsagesOf(claims, await summaries(client));
+  const fills = claimUsagesOf(claims, await readNodeSummaries(client));
   if (options.output === 'json') process.stdout.write(`${JSON.stringify(fills, null, 2)}\n`);
   else
     process.stdout.write(fills.length === 0 ? 'no PersistentVolumeClaims found\n' : table(fills));
 }
 
 /** A node that does not answer is reported, and does not affect the results of the others. */
-export async function summaries(client: Client): Promise<NodeSummary[]> {
+export async function readNodeSummaries(client: Client): Promise<NodeSummary[]> {
   const { items } = await client.resource(nodes).list();
   const answers = items.map(async (node) => {
     try {

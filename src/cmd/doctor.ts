@@ -9,7 +9,7 @@ import type { RuntimeAbilities } from '../cluster/node/runtime/runtime.ts';
 import { doctorFindings } from '../cluster/host/machine/doctor-findings.ts';
 import { readMachineFacts } from '../cluster/host/machine/machine-facts.ts';
 import { isInPath } from '../core/shell/is-in-path.ts';
-import { WITHOUT_KUBECTL } from './without-kubectl.ts';
+import { KUBECTL_MISSING_HINT } from './without-kubectl.ts';
 
 const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
   ['podAddress', 'every pod has its own IP address'],
@@ -25,7 +25,7 @@ const WORDS: readonly [keyof Omit<RuntimeAbilities, 'notes'>, string][] = [
 
 const SYSTEM = `Node.js ${process.versions.node} on ${process.platform}/${process.arch}`;
 
-const kubectlLines = () => (isInPath('kubectl') ? [] : ['', ...WITHOUT_KUBECTL]);
+const kubectlLines = () => (isInPath('kubectl') ? [] : ['', ...KUBECTL_MISSING_HINT]);
 
 export async function doctor(): Promise<void> {
   if (process.platform !== 'linux') return await withoutLinux();

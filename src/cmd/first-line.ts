@@ -3,6 +3,6 @@
 import { terminalLine } from '../core/base/terminal-text.ts';
 
 /** Writes to standard error, because scripts parse the result on standard output. */
-export function printFirstLine(activity: string): void {
+export function printStartMessage(activity: string): void {
   process.stderr.write(`${terminalLine(activity)}\n`);
 }

@@ -182,7 +182,7 @@ export function gatesOption(): Option {
  * Reads a boolean option. Commander treats any value of its environment variable as true, even
  * `false`.
  */
-export function isOn(command: Command, name: string): boolean {
+export function isFlagEnabled(command: Command, name: string): boolean {
   const option = command.options.find((candidate) => candidate.attributeName() === name);
   const isByVariable = command.getOptionValueSource(name) === 'env';
   const text = isByVariable ? (process.env[option?.envVar ?? ''] ?? '') : 'true';

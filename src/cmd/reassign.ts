@@ -4,7 +4,7 @@ import { OrdinalError } from '../core/base/errors.ts';
 import type { ClusterOptions } from '../core/client/open-cluster.ts';
 import { openCluster } from '../cluster/host/connection/open-cluster.ts';
 import { claimNameOf, reassignVolume } from '../tools/reassign/reassign-volume.ts';
-import { printFirstLine } from './first-line.ts';
+import { printStartMessage } from './first-line.ts';
 import { warn } from './until-interrupted.ts';
 
 export interface ReassignFlags extends ClusterOptions {
@@ -19,7 +19,7 @@ export async function reassign(source: string, flags: ReassignFlags): Promise<vo
   const [, named] = /^(?:pv|persistentvolumes?)\/([a-z0-9][a-z0-9.-]*)$/i.exec(source) ?? [];
   const [given, to] = [named ?? claimName(source), claimName(flags.to)];
   const { client, namespace } = openCluster(flags);
-  printFirstLine(
+  printStartMessage(
     `reassigning ${named ? 'PersistentVolume' : 'the volume of PVC'} ${given} to PVC ${to}`,
   );
   const from = named ? await claimNameOf(client, named, namespace) : given;

@@ -11,7 +11,7 @@ import {
   refuseRemoteTarget,
   refuseObjectAsTarget,
 } from '../../tools/backup/storage/mistaken-target.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { printJson, type OutputOption } from '../print-untrusted.ts';
 import { progressLine } from '../progress-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
@@ -50,7 +50,7 @@ export async function backupTo(
     !!(await findCustomKind(openCluster(options).client, type));
   await refuseObjectAsTarget({ target: to, set }, isCustomKind);
   checkScope(set, options);
-  printFirstLine(`backing up ${set ?? 'the cluster'}`);
+  printStartMessage(`backing up ${set ?? 'the cluster'}`);
   const work = {
     signal: untilInterrupted(),
     warn,

@@ -5,7 +5,7 @@ import { hasRules } from '../../tools/backup/retention/retention.ts';
 import { abort } from './abort.ts';
 import { extract, printFiles, type FileOptions } from './backup-files.ts';
 import { printBackups, type ListOptions } from './list-backups.ts';
-import { release } from './prune.ts';
+import { releaseHeldBackup } from './prune.ts';
 import { type RestoreCommandOptions, restoreFrom } from './restore.ts';
 import { verify, type VerifyCommandOptions } from './verify.ts';
 
@@ -27,7 +27,8 @@ export function restoreActionFor(options: LegacyRestoreOptions) {
   if (options.list) return printBackups;
   // This spelling has always ignored -n.
   if (options.releaseHold)
-    return (from: string) => release(from, undefined, { ...options, namespace: undefined });
+    return (from: string) =>
+      releaseHeldBackup(from, undefined, { ...options, namespace: undefined });
   if (options.verify) return verify;
   if (options.listFiles) return printFiles;
   if (to) return (from: string, set: string | undefined) => extract(from, set, { ...options, to });

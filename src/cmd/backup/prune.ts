@@ -49,7 +49,7 @@ export async function prune(
   throw new OrdinalError('ORD_S3', `${listOf(result.refused)} could not be deleted`, { action });
 }
 
-export async function release(
+export async function releaseHeldBackup(
   from: string,
   _set: unknown,
   { output, namespace }: OutputOption & Pick<PruneOptions, 'namespace'>,

@@ -15,7 +15,7 @@ import type { OpenCluster } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 import { errorText } from '../command-line.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
 import { printJson, printUntrusted as print, type OutputOption } from '../print-untrusted.ts';
 import { textTable } from '../text-table.ts';
@@ -51,7 +51,7 @@ export async function restoreFrom(
   if (options.previousTo) refuseRemoteTarget(options.previousTo, warn);
   const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
   if (options.dryRun) return await printPlan(cluster, wanted);
-  printFirstLine(`restoring ${set ?? 'the backup'}`);
+  printStartMessage(`restoring ${set ?? 'the backup'}`);
   let replaced: { source: string; undo: readonly string[] } | undefined;
   const onReplaced = ({ source, undo }: ReplacedData) => {
     const commands = undo.map((args) => ({ program: 'ordinal', args }) as const);

@@ -13,7 +13,7 @@ import {
   verifyBackup,
   type VerifyResult,
 } from '../../tools/backup/verify/verify.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { outputWritten, printJson, printUntrusted as print } from '../print-untrusted.ts';
 import { warn } from '../until-interrupted.ts';
 import { withSource, type SourceOptions } from './source-options.ts';
@@ -33,7 +33,7 @@ export async function verify(
   options: VerifyCommandOptions,
 ): Promise<void> {
   const [cluster, wanted] = [openCluster(options), withSource(from, set, options)];
-  printFirstLine('verifying the backup');
+  printStartMessage('verifying the backup');
   const printing = options.output === 'json' ? { onResult: printJson } : { onMember, onResult };
   try {
     await (options.allNamespaces ? verifyNextNamespace : verifyBackup)(cluster, {

@@ -6,7 +6,7 @@ import { inputError, type ToolsWithFolder } from '../../tools/lint/render/applic
 import type { Sources } from '../../tools/lint/render/resolve-sources.ts';
 import { IS_LINUX } from '../../cluster/host/process/known-process.ts';
 import type { CheckFlags } from './check-flags.ts';
-import { ownCluster } from './own-cluster.ts';
+import { userClusterSource } from './own-cluster.ts';
 
 /**
  * An application that takes longer than this to start may need the whole machine, so it gets only
@@ -23,7 +23,7 @@ export async function clusterSourceOf(
 ): Promise<ClusterSource> {
   const { context } = flags;
   if (context !== undefined)
-    return await ownCluster(
+    return await userClusterSource(
       { ...flags, context },
       [current, ...(previous ? [previous] : [])],
       tools,

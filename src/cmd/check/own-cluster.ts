@@ -30,7 +30,7 @@ import type { CheckFlags } from './check-flags.ts';
 const DELETION_MS_MAX = 300_000;
 const KUBECONFIG_MIB_MAX = 16;
 
-export async function ownCluster(
+export async function userClusterSource(
   flags: CheckFlags & { readonly context: string },
   versions: readonly ApplicationSource[],
   tools: ToolsWithFolder,

@@ -5,7 +5,7 @@ import { duration, durationOption, nonEmpty, repeatable } from '../options.ts';
 
 export const SOURCE_HELP =
   'a target of `ordinal backup`, for its latest backup, or one backup in it';
-export const SUBJECTS =
+export const BACKUP_SUBJECT_EXAMPLES =
   'sts/web, oset/web, mongodb/shop, deploy/web, release/shop (Helm) or namespace/shop';
 
 export const identityOption = () =>

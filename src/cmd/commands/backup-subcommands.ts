@@ -19,7 +19,7 @@ import {
   maxAgeOption,
   addVerificationOptions,
   SOURCE_HELP,
-  SUBJECTS,
+  BACKUP_SUBJECT_EXAMPLES,
   minReadyOption,
   identityOption,
   addRetentionChecks,
@@ -47,7 +47,7 @@ const SUBCOMMANDS: Readonly<Record<BackupVerb, (command: Command) => Command>> =
     addVerificationOptions(addHelperOptions(addClusterOptions(command)))
       .description('test a backup by starting a copy of the application in a scratch namespace')
       .argument('<source>', SOURCE_HELP)
-      .argument('[set]', `${SUBJECTS} (default: what was backed up)`)
+      .argument('[set]', `${BACKUP_SUBJECT_EXAMPLES} (default: what was backed up)`)
       .option('--new-namespace <name>', 'use this scratch namespace instead of a temporary one')
       .option(
         '-A, --all-namespaces',
@@ -119,7 +119,7 @@ export function folderNamedLikeVerb(words: readonly string[]): BackupVerb | unde
 const addSelection = (command: Command, source: string) =>
   command
     .argument('<source>', source)
-    .argument('[set]', `${SUBJECTS} (default: all)`)
+    .argument('[set]', `${BACKUP_SUBJECT_EXAMPLES} (default: all)`)
     .option('-n, --namespace <name>', 'only the backups of this namespace');
 
 const addFileSelection = (command: Command) =>

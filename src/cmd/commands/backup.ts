@@ -9,7 +9,7 @@ import {
   outputOption,
 } from '../options.ts';
 import {
-  SUBJECTS,
+  BACKUP_SUBJECT_EXAMPLES,
   addRetentionOptions,
   allowDowntimeOption,
   shareCredentialsOption,
@@ -23,7 +23,7 @@ export function backupCommand(words: readonly string[] = []): Command {
     .description('back up an application or the whole cluster, with the data of its PVCs')
     .usage('[options] <target> [set]\n       ordinal backup <command> [options] <source> [set]')
     .argument('<target>', 'a file, a folder, s3://bucket/prefix, or restic:REPOSITORY')
-    .argument('[set]', `${SUBJECTS} (default: the whole cluster)`);
+    .argument('[set]', `${BACKUP_SUBJECT_EXAMPLES} (default: the whole cluster)`);
   addSubcommands(command, folderNamedLikeVerb(words));
   addHelperOptions(addClusterOptions(command))
     .option('-A, --all-namespaces', 'back up the whole cluster, with the Secrets of all namespaces')

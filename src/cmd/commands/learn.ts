@@ -1,8 +1,8 @@
 // Declares the arguments and options of `ordinal learn`.
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { LearnOptions } from '../learn/in-terminal.ts';
-import type { PageOptions } from '../dashboard/serve-dashboard.ts';
-import { addPageOptions } from './ui.ts';
+import type { DashboardServerOptions } from '../dashboard/serve-dashboard.ts';
+import { addDashboardOptions } from './ui.ts';
 
 function stepNumber(text: string): number {
   if (/^[1-7]$/.test(text)) return Number(text);
@@ -23,8 +23,8 @@ export function learnCommand(): Command {
         .default('auto')
         .env('ORDINAL_RUNTIME'),
     );
-  return addPageOptions(command).action(
-    async (options: LearnOptions & PageOptions & { terminal?: true }) => {
+  return addDashboardOptions(command).action(
+    async (options: LearnOptions & DashboardServerOptions & { terminal?: true }) => {
       if (!options.terminal) {
         await (await import('../learn/on-page.ts')).learnOnPage(options);
         process.exit();

@@ -4,7 +4,7 @@ import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty, outputOption } from '../options.ts';
 import { warn } from '../until-interrupted.ts';
 import { upCommand } from './up.ts';
@@ -17,7 +17,7 @@ export function resetCommand(): Command {
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(async (options: ClusterLocationOptions & { to: string; output: string }) => {
-      if (options.output !== 'json') printFirstLine(`resetting the cluster to ${options.to}`);
+      if (options.output !== 'json') printStartMessage(`resetting the cluster to ${options.to}`);
       const { resetCluster } = await import('../../cluster/checkpoint/reset.ts');
       const { kubeconfig } = await resetCluster(options.to, {
         ...resolveClusterLocation(options),

@@ -13,7 +13,7 @@ import {
 } from '../options.ts';
 import {
   SOURCE_HELP,
-  SUBJECTS,
+  BACKUP_SUBJECT_EXAMPLES,
   identityOption,
   allowFailedOption,
   minReadyOption,
@@ -47,7 +47,7 @@ export function restoreCommand(): Command {
       'restore missing objects and volumes from a backup, or the data of a running application',
     )
     .argument('[source]', SOURCE_HELP)
-    .argument('[set]', `pvc/data, ${SUBJECTS} (default: everything in the backup)`);
+    .argument('[set]', `pvc/data, ${BACKUP_SUBJECT_EXAMPLES} (default: everything in the backup)`);
   addRestoreOptions(addHelperOptions(addClusterOptions(command)));
   command.option(
     '-A, --all-namespaces',

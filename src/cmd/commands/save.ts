@@ -7,7 +7,7 @@ import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { dataDirOption, nameOption, nonEmpty } from '../options.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 
@@ -25,7 +25,7 @@ export function saveCommand(): Command {
     .action(async (file: string, options: ClusterLocationOptions & { images: boolean }) => {
       const { saveCheckpoint } = await import('../../cluster/checkpoint/save.ts');
       const { dataDir } = resolveClusterLocation(options);
-      printFirstLine(`saving the cluster to ${file}`);
+      printStartMessage(`saving the cluster to ${file}`);
       const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };
       const { bytes, volumes, imageNames, includedImages } = await saveCheckpoint(file, how);
       const images = options.images ? ` and ${counted(includedImages, 'image')}` : '';

@@ -9,14 +9,14 @@ export function uiCommand(): Command {
   const namespace = command.options.find(({ long }) => long === '--namespace');
   if (namespace)
     namespace.description = 'show only this namespace (default: all that you may read)';
-  return addPageOptions(command).action(async (options: UiOptions) => {
+  return addDashboardOptions(command).action(async (options: UiOptions) => {
     const { servePage } = await import('../dashboard/serve-dashboard.ts');
     await servePage(options);
     process.exit();
   });
 }
 
-export function addPageOptions(command: Command): Command {
+export function addDashboardOptions(command: Command): Command {
   return command
     .option(
       '--port <n>',

@@ -14,7 +14,7 @@ import {
   engineOption,
   durationOption,
   gatesOption,
-  isOn,
+  isFlagEnabled,
   logLevelOption,
   nameOption,
   nonEmpty,
@@ -26,9 +26,9 @@ import {
   resolveClusterLocation,
   type ClusterLocationOptions,
 } from '../../cluster/host/lifecycle/cluster-location.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { warn } from '../until-interrupted.ts';
-import { announce } from '../up/announce.ts';
+import { printClusterReady } from '../up/announce.ts';
 
 type TypedOptions = UpOptions & ClusterLocationOptions & { config?: string; from?: string };
 
@@ -54,10 +54,21 @@ export function upCommand(): Command {
       config &&
       (await import('../../cluster/host/config/config-file.ts')).optionsOfFile(config, given);
     const options = { ...typed, ...filed };
-    const [detach, takeOver] = [isOn(command, 'detach'), isOn(command, 'takeOver')];
-    const atLogin = given.has('atLogin') ? { atLogin: isOn(command, 'atLogin') } : {};
+    const [detach, takeOver] = [
+      isFlagEnabled(command, 'detach'),
+      isFlagEnabled(command, 'takeOver'),
+    ];
+    const atLogin = given.has('atLogin') ? { atLogin: isFlagEnabled(command, 'atLogin') } : {};
     const place = resolveClusterLocation(options);
-    const asked = { ...options, ...place, ...atLogin, detach, takeOver, given, announce };
+    const asked = {
+      ...options,
+      ...place,
+      ...atLogin,
+      detach,
+      takeOver,
+      given,
+      announce: printClusterReady,
+    };
     const { wantsContainer } = await import('../../cluster/host/container/wants-container.ts');
     if (typed.from !== undefined) await seedFrom(typed.from, asked);
     if (wantsContainer(asked)) {
@@ -70,7 +81,7 @@ export function upCommand(): Command {
 }
 
 async function seedFrom(file: string, asked: UpOptions): Promise<void> {
-  if (asked.output !== 'json') printFirstLine(`unpacking the checkpoint ${file}`);
+  if (asked.output !== 'json') printStartMessage(`unpacking the checkpoint ${file}`);
   const { loadCheckpoint } = await import('../../cluster/checkpoint/load.ts');
   await loadCheckpoint(file, { ...asked, warn });
 }

@@ -15,18 +15,18 @@ import { stepWriter } from '../../tools/explain/write-step.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
 import { clusterPrograms } from '../../tools/dashboard/host/cluster-programs.ts';
 
-export interface PageOptions {
+export interface DashboardServerOptions {
   readonly port: number;
   readonly open: boolean;
 }
 
-export interface UiOptions extends ClusterOptions, PageOptions {}
+export interface UiOptions extends ClusterOptions, DashboardServerOptions {}
 
 /**
  * Serves the dashboard until it is interrupted. `place` is the route that the printed links open.
  * Throws OrdinalError, or StatusError if the cluster does not know the user.
  */
-export async function servePage(
+export async function serveDashboard(
   options: UiOptions,
   { lesson, place = '' }: { lesson?: LessonOnPage; place?: string } = {},
 ): Promise<void> {

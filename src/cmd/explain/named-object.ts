@@ -16,7 +16,7 @@ const kindNamed = (type: string) =>
   KINDS.find((kind) => namesResource(EXPLAINED_KINDS[kind], type.toLowerCase()));
 
 /** A single word is returned as a string, to be resolved against the cluster. */
-export function objectOf(words: readonly string[]): WhyOptions['object'] | string {
+export function parseObjectArgument(words: readonly string[]): WhyOptions['object'] | string {
   if (words.length === 0) return undefined;
   const parts = words.flatMap((word) => word.split('/'));
   const [name = '', type] = parts.toReversed();
@@ -54,7 +54,7 @@ export async function customResourceOf(
 }
 
 /** False also if the kind is not served, or if the user may not read the object. */
-export async function exists(
+export async function objectExists(
   client: Client,
   kind: ExplainedKind,
   { namespace, name }: { namespace: string; name: string },
@@ -75,7 +75,7 @@ export async function findObject(
   name: string,
   namespace: string,
 ): Promise<NonNullable<WhyOptions['object']>> {
-  const isThere = (kind: ExplainedKind) => exists(client, kind, { namespace, name });
+  const isThere = (kind: ExplainedKind) => objectExists(client, kind, { namespace, name });
   if (await isThere('StatefulSet')) return { kind: 'StatefulSet', name };
   const all = kindNamed(name);
   if (all) return { kind: all };

@@ -8,7 +8,7 @@ import { watch as follow } from '../../tools/explain/watch.ts';
 import type { WhyOptions } from '../../tools/explain/why.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { untilInterrupted } from '../until-interrupted.ts';
-import { findObject, objectOf } from './named-object.ts';
+import { findObject, parseObjectArgument } from './named-object.ts';
 
 export interface WatchCommandOptions extends ClusterOptions {
   readonly allNamespaces: boolean;
@@ -17,7 +17,7 @@ export interface WatchCommandOptions extends ClusterOptions {
 
 /** Takes the arguments of `ordinal why`. The named object need not exist yet. */
 export async function watch(words: readonly string[], options: WatchCommandOptions): Promise<void> {
-  const named = objectOf(words);
+  const named = parseObjectArgument(words);
   const { client, namespace } = openCluster(options);
   const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
   const { allNamespaces } = options;

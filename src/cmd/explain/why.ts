@@ -13,7 +13,7 @@ import type { Explanation } from '../../tools/explain/written.ts';
 import { explanationText } from '../../tools/explain/explanation-text.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
-import { customResourceOf, exists, findObject, objectOf } from './named-object.ts';
+import { customResourceOf, objectExists, findObject, parseObjectArgument } from './named-object.ts';
 import { connectionText, destinationOf } from './why-to.ts';
 import { stepWriter } from '../../tools/explain/write-step.ts';
 
@@ -31,7 +31,7 @@ export interface WhyCommandOptions extends ClusterOptions {
  */
 export async function why(words: readonly string[], options: WhyCommandOptions): Promise<void> {
   const custom = await customResourceOf(words, () => openCluster(options).client);
-  const named = custom ? undefined : objectOf(words);
+  const named = custom ? undefined : parseObjectArgument(words);
   if ((options.to ?? options.toNamespace) !== undefined) return await whyTo(named, options);
   const { client, namespace } = openCluster(options);
   const object = typeof named === 'string' ? await findObject(client, named, namespace) : named;
@@ -90,13 +90,13 @@ async function withOtherKind(
   const isSet = kind === 'StatefulSet' || kind === 'OrdinalSet';
   if (!isNotFound(error) || !isSet || name === undefined || namespace === undefined) throw error;
   const other = OTHER_KINDS[kind];
-  if (!(await exists(client, other.kind, { namespace, name }))) throw error;
+  if (!(await objectExists(client, other.kind, { namespace, name }))) throw error;
   const action = `${other.noun} has this name; use ${other.short}/${name}`;
   throw new OrdinalError('ORD_WHY_WHAT', errorMessage(error), { action, cause: error });
 }
 
 async function whyTo(
-  named: ReturnType<typeof objectOf>,
+  named: ReturnType<typeof parseObjectArgument>,
   options: WhyCommandOptions,
 ): Promise<void> {
   const { kind, name } = typeof named === 'string' ? { kind: 'Pod', name: named } : (named ?? {});

@@ -8,7 +8,7 @@ import {
 } from '../../cluster/host/image/load-source.ts';
 import { familiarReference, parseImageReference } from '../../cluster/node/image/reference.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { printFirstLine } from '../first-line.ts';
+import { printStartMessage } from '../first-line.ts';
 import { shortId } from './image-list.ts';
 import { interruptible } from './image-pull.ts';
 import { openImages } from '../../cluster/host/image/place-images.ts';
@@ -27,7 +27,7 @@ export async function loadImages({ dataDir, sources, tag }: LoadImagesOptions): 
   return await interruptible(async (signal) => {
     const { store } = await openImages(dataDirectory(dataDir));
     for (const source of sources) {
-      printFirstLine(`loading ${source === '-' ? 'standard input' : source}`);
+      printStartMessage(`loading ${source === '-' ? 'standard input' : source}`);
       for (const image of await loadImagesFromSource(store, source, { signal, name }))
         report(image);
     }

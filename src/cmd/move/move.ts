@@ -18,8 +18,8 @@ import { helperPodOperations } from '../../tools/move/helper-pod-operations.ts';
 import { preview } from '../../tools/move/preview.ts';
 import { readSideView, type MoveCluster } from '../../tools/move/site.ts';
 import type { MoveRequest } from '../../tools/move/situation.ts';
-import { claimUsagesOf, summaries } from '../df.ts';
-import { printFirstLine } from '../first-line.ts';
+import { claimUsagesOf, readNodeSummaries } from '../df.ts';
+import { printStartMessage } from '../first-line.ts';
 import { untilInterrupted, warn } from '../until-interrupted.ts';
 import { finishedMoveText, ASSUMED_BYTES_PER_SECOND, eventText, planText } from './move-text.ts';
 import { withRequestTimeout } from '../../tools/move/answering-client.ts';
@@ -54,7 +54,7 @@ export async function moveSet(words: string, options: MoveCommandOptions): Promi
   const other = { context: options.to, ...(kubeconfig ? { kubeconfig } : {}) };
   const there = open(other, options.to);
   if (!options.dryRun)
-    printFirstLine(`moving ${words} ${options.back ? 'back from' : 'to'} ${options.to}`);
+    printStartMessage(`moving ${words} ${options.back ? 'back from' : 'to'} ${options.to}`);
   const name = await readSetName(words, here).catch((error: unknown) => {
     if (!(error instanceof OrdinalError) || error.code !== 'ORD_BACKUP_WHAT') throw error;
   });
@@ -127,7 +127,7 @@ async function printPlan(
   // Without permission to query nodes, the PVCs' sizes are used.
   const fills = claimUsagesOf(
     seen.side.claims,
-    await summaries(request.from.client).catch(() => []),
+    await readNodeSummaries(request.from.client).catch(() => []),
   );
   const usedBytes = new Map(
     fills.flatMap(({ claim, usedBytes: used }) => (used === undefined ? [] : [[claim, used]])),

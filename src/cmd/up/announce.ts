@@ -2,9 +2,9 @@
 import type { ReadyAnnouncement } from '../../cluster/host/lifecycle/announcement.ts';
 import { ordinalCommand, shell } from '../../core/shell/printed-commands.ts';
 import { isInPath } from '../../core/shell/is-in-path.ts';
-import { WITHOUT_KUBECTL } from '../without-kubectl.ts';
+import { KUBECTL_MISSING_HINT } from '../without-kubectl.ts';
 
-export function announce(announcement: ReadyAnnouncement): void {
+export function printClusterReady(announcement: ReadyAnnouncement): void {
   const { ready, directory, context, output, isOld } = announcement;
   const { server, pid, dnsPort, runtime, nodes, engine, container } = ready;
   // The printed kubeconfig must select this server, even if the requested file has another current
@@ -43,7 +43,7 @@ function describeNodes({ ready }: ReadyAnnouncement): string {
  */
 function describeAccess({ context }: ReadyAnnouncement, setKubeconfig: string): string[] {
   const hasKubectl = isInPath('kubectl');
-  const missing = hasKubectl ? [] : WITHOUT_KUBECTL.map((line) => `  ${line}`);
+  const missing = hasKubectl ? [] : KUBECTL_MISSING_HINT.map((line) => `  ${line}`);
   if (!context) return [...missing, `Next: ${setKubeconfig}`];
   const forScripts = `  Optional, for scripts: ${setKubeconfig}`;
   const other = context.isCurrent ? [] : ['--context', context.name];
