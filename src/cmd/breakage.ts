@@ -1,6 +1,6 @@
 // `ordinal break` and `ordinal heal`: print the faults that were injected or removed.
 import {
-  BROKEN_TEXT,
+  FAULT_DESCRIPTIONS,
   selectedBreakages,
   type BreakageFlags,
 } from '../core/api/ordinal/breakage.ts';
@@ -46,7 +46,7 @@ export async function breakObjects(words: readonly string[], options: BreakOptio
   }
   const targets = targetsOf(words, namespace);
   await injectFaults(client, targets, wanted);
-  const what = wanted.map((breakage) => BROKEN_TEXT[breakage]).join(' and ');
+  const what = wanted.map((breakage) => FAULT_DESCRIPTIONS[breakage]).join(' and ');
   const lasts = wanted.some((breakage) => breakage !== 'kill');
   for (const target of targets) {
     const cure = lasts ? `; to heal it, run: ${healCommandOf(target, options)}` : '';

@@ -1,6 +1,6 @@
 // Finding, suspending and resuming the owners of an application.
 import { beforeAll, expect, test } from 'vitest';
-import { define } from '../../src/core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../src/core/api/define-resource.ts';
 import type { KubernetesObject } from '../../src/core/api/meta/object.ts';
 import { horizontalPodAutoscalers } from '../../src/core/api/other-resources.ts';
 import { deployments, namespaces, statefulSets } from '../../src/core/api/resources.ts';
@@ -14,7 +14,7 @@ import { claimOf, useCluster } from './control-plane.ts';
 
 const cluster = useCluster({ controllers: 'serviceaccount' });
 const GROUP = 'kustomize.toolkit.fluxcd.io';
-const kustomizations = define(`${GROUP}/v1`, ['kustomizations', 'Kustomization']);
+const kustomizations = defineBuiltinResource(`${GROUP}/v1`, ['kustomizations', 'Kustomization']);
 const clientOf = () => openCluster({ kubeconfig: cluster.kubeconfig }).client;
 const marks = (name: string) => ({ [`${GROUP}/name`]: name, [`${GROUP}/namespace`]: 'default' });
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { define } from '../../src/core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../src/core/api/define-resource.ts';
 import { controllerReference } from '../../src/core/api/meta/object.ts';
 import type { ResourceDefinition } from '../../src/core/api/resource-definition.ts';
 import { persistentVolumeClaims } from '../../src/core/api/resources.ts';
@@ -12,10 +12,10 @@ import { previewRestore } from '../../src/tools/backup/restore/restore-preview.t
 import { useCluster } from './control-plane.ts';
 import { until } from '../e2e/support/until.ts';
 
-const kafkas = define('kafka.strimzi.io/v1', ['kafkas', 'Kafka']);
-const pools = define('kafka.strimzi.io/v1', ['kafkanodepools', 'KafkaNodePool']);
-const clusters = define('postgresql.cnpg.io/v1', ['clusters', 'Cluster']);
-const restores = define('example.com/v1', ['restores', 'Restore']);
+const kafkas = defineBuiltinResource('kafka.strimzi.io/v1', ['kafkas', 'Kafka']);
+const pools = defineBuiltinResource('kafka.strimzi.io/v1', ['kafkanodepools', 'KafkaNodePool']);
+const clusters = defineBuiltinResource('postgresql.cnpg.io/v1', ['clusters', 'Cluster']);
+const restores = defineBuiltinResource('example.com/v1', ['restores', 'Restore']);
 
 const cluster = useCluster({});
 const folder = mkdtempSync(join(tmpdir(), 'ordinal-operators-'));

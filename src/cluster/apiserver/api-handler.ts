@@ -2,7 +2,7 @@
 // (sub)resource.
 import { DEFAULT_VERSION } from '../../core/api/emulated-version.ts';
 import { isCustom } from '../../core/api/resource-definition.ts';
-import { formConversion } from '../../core/api/other-forms.ts';
+import { storedVersionConversion } from '../../core/api/other-forms.ts';
 import { rulesFor } from './served-kinds.ts';
 import type { RuleContext } from '../../core/api/kind-rules.ts';
 import { goQuote } from '../../core/api/meta/go-quote.ts';
@@ -23,7 +23,7 @@ import {
 import { resourcePath } from '../../core/api/resource-definition.ts';
 import { builtinResources } from '../../core/api/resources.ts';
 import type { ResourceDefinition, Verb } from '../../core/api/resource-definition.ts';
-import { assert, present } from '../../core/base/pure/assert.ts';
+import { assert, assertDefined } from '../../core/base/pure/assert.ts';
 import type { Clock } from '../../core/base/clock.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import type { Random } from '../../core/base/random.ts';
@@ -223,7 +223,7 @@ async function handle(
   const resource = findResource(info, table);
   if (needsEngines(resource, info)) await loadSchemaCompilers();
   requireName(info);
-  const rules = present(rulesFor(resource), `rules of ${resource.resource}`);
+  const rules = assertDefined(rulesFor(resource), `rules of ${resource.resource}`);
   const target: ResourceRequest = { request, info, resource, rules };
   const handler = handlerOf(target);
   const admitted = admitConnect(context, target);
@@ -268,7 +268,7 @@ async function runHandler(
   const { store, customResources, webhooks: client, random } = context;
   const { resource, info } = target;
   if (!isCustom(resource)) {
-    const conversion = formConversion(resource);
+    const conversion = storedVersionConversion(resource);
     if (!conversion) return handler(context, target);
     const form = createConvertingStore(store, resource, conversion);
     return handler({ ...context, store: form }, target);

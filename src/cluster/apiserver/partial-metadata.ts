@@ -1,6 +1,6 @@
 // Reduces objects and lists to their metadata (API-105).
 import { TEMPLATE_GENERATION } from '../../core/api/apps/daemonset-rules.ts';
-import { formConversion } from '../../core/api/other-forms.ts';
+import { storedVersionConversion } from '../../core/api/other-forms.ts';
 import type { ObjectMeta } from '../../core/api/generated/types.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import { statusError, type StatusError } from '../../core/api/meta/status-error.ts';
@@ -45,7 +45,7 @@ export function partialMetadataList(
 /** Upstream's name of a Go type, such as `*core.ConfigMap`. */
 function goType(resource: ResourceDefinition, suffix = ''): string {
   if (resource.custom) return `*unstructured.Unstructured${suffix}`;
-  const { group, kind } = formConversion(resource)?.stored ?? resource;
+  const { group, kind } = storedVersionConversion(resource)?.stored ?? resource;
   return `*${group === '' ? 'core' : group.split('.', 1)[0]}.${kind}${suffix}`;
 }
 

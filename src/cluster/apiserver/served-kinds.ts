@@ -17,7 +17,7 @@ import { replicaSetRules } from '../../core/api/apps/replicaset-rules.ts';
 import { statefulSetRules } from '../../core/api/apps/statefulset-rules.ts';
 import { reviewRules } from '../../core/api/authorization/review-rules.ts';
 import { horizontalPodAutoscalerRules } from '../../core/api/autoscaling/horizontal-pod-autoscaler-rules.ts';
-import { oldAutoscalerRules } from '../../core/api/autoscaling/version-1-rules.ts';
+import { autoscalerV1Rules } from '../../core/api/autoscaling/version-1-rules.ts';
 import { cronJobRules } from '../../core/api/batch/cron-job-rules.ts';
 import { jobRules } from '../../core/api/batch/job-rules.ts';
 import { signingRequestRules } from '../../core/api/certificates/signing-request-rules.ts';
@@ -42,7 +42,7 @@ import { secretRules } from '../../core/api/core/secret-rules.ts';
 import { serviceAccountRules } from '../../core/api/core/service-account-rules.ts';
 import { serviceRules } from '../../core/api/core/service/service-rules.ts';
 import { endpointSliceRules } from '../../core/api/discovery/endpoint-slice-rules.ts';
-import { newEventRules } from '../../core/api/events/event-rules.ts';
+import { eventsV1EventRules } from '../../core/api/events/event-rules.ts';
 import { flowSchemaRules, priorityLevelRules } from '../../core/api/flowcontrol/flow-rules.ts';
 import type { KindRules } from '../../core/api/kind-rules.ts';
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
@@ -203,7 +203,7 @@ export const servedKinds: readonly ServedKind[] = [
   kind(others.horizontalPodAutoscalers, horizontalPodAutoscalerRules, {
     table: policy.horizontalPodAutoscalerTable,
   }),
-  kind(others.oldAutoscalers, oldAutoscalerRules),
+  kind(others.oldAutoscalers, autoscalerV1Rules),
   kind(others.ingresses, ingressRules, { table: ingress.ingressTable }),
   kind(others.ingressClasses, ingressClassRules, { table: ingress.ingressClassTable }),
   kind(others.networkPolicies, networkPolicyRules, { table: ingress.networkPolicyTable }),
@@ -225,7 +225,7 @@ export const servedKinds: readonly ServedKind[] = [
     table: driver.volumeAttributesClassTable,
     returnsDeleted: true,
   }),
-  kind(others.newEvents, newEventRules, { deletion: { collectsGarbage: false } }),
+  kind(others.newEvents, eventsV1EventRules, { deletion: { collectsGarbage: false } }),
   kind(others.certificateSigningRequests, signingRequestRules, {
     table: policy.signingRequestTable,
   }),

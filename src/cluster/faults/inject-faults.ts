@@ -18,7 +18,7 @@ import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { nodes, persistentVolumeClaims, pods } from '../../core/api/resources.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
-import { objectsOf, type NamedObject } from '../../core/client/object-words.ts';
+import { parseObjectArguments, type NamedObject } from '../../core/client/object-words.ts';
 import { poll } from '../../core/client/until-seen.ts';
 
 const RESOURCES = [nodes, pods, persistentVolumeClaims] as unknown as readonly ResourceDefinition[];
@@ -48,7 +48,7 @@ export class FaultRefused extends OrdinalError {
 
 /** Parses targets such as `pod/web-1`, `node ordinal-1`. Throws OrdinalError `ORD_OBJECT`. */
 export function targetsOf(words: readonly string[], namespace: string): FaultTarget[] {
-  return objectsOf(words, RESOURCES).map((object) => placed(object, namespace));
+  return parseObjectArguments(words, RESOURCES).map((object) => placed(object, namespace));
 }
 
 /**

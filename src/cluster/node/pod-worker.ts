@@ -1,7 +1,7 @@
 // Syncs one pod after each change, one sync at a time: takes a snapshot, plans, and carries out the
 // actions. Stops and hooks run in the background, and report back.
 import { claimNameOf } from '../../core/api/core/volume/claims-of-pod.ts';
-import { isEndedByNode, SHUTDOWN } from '../../core/api/core/node/node-shutdown.ts';
+import { isEndedByNode, NODE_SHUTDOWN_POD_STATUS } from '../../core/api/core/node/node-shutdown.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { keyOf, uidOf } from '../../core/api/meta/object.ts';
 import { steadyMs, type Clock, type Timer } from '../../core/base/clock.ts';
@@ -93,7 +93,7 @@ export class PodWorker {
     // A pod that is marked as shut down but still runs is not failed: the server was killed before
     // it could stop the pod.
     const runs = this.#state.containers(uidOf(pod)).some(({ state }) => state === 'running');
-    return isEndedByNode(pod) && !runs ? SHUTDOWN : undefined;
+    return isEndedByNode(pod) && !runs ? NODE_SHUTDOWN_POD_STATUS : undefined;
   }
 
   /** The pod, with the resources that the node has granted it. */

@@ -1,7 +1,7 @@
 // Copies a disk store, for checkpoints.
 import { copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { systemRandom } from '../../core/base/random.ts';
 import { encodeLog } from './open-log.ts';
 import { readLog, segmentPath } from './read-log.ts';
@@ -25,7 +25,7 @@ export function copyStore(from: string, to: string): void {
  * placed at `importedLogPath`. The file has no history, so deleted objects cannot be read from it.
  */
 export function exportLog(directory: string): Iterable<Buffer> {
-  const { head, kept } = present(readLog(directory), 'the log');
+  const { head, kept } = assertDefined(readLog(directory), 'the log');
   const records = neededRecords(replay({ head, records: kept.sorted() }).entries, []);
   const compacted = { ...head, compactedRevision: head.revision, recordCount: records.length };
   return encodeLog({ head: compacted, records }, systemRandom);

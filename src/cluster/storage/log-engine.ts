@@ -3,7 +3,7 @@
 // compaction.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { OrdinalError, systemErrorCode } from '../../core/base/errors.ts';
 import { systemRandom, type Random } from '../../core/base/random.ts';
 import type { DirectoryLock, LockOptions } from './directory-lock.ts';
@@ -68,11 +68,11 @@ class LogEngine implements StoreEngine {
   }
 
   commit(group: CommitGroup): Promise<void> {
-    return present(this.#writer, 'the open log').append(group);
+    return assertDefined(this.#writer, 'the open log').append(group);
   }
 
   read(): StoreContents {
-    const { head, kept } = present(readLog(this.#options.directory), 'the log');
+    const { head, kept } = assertDefined(readLog(this.#options.directory), 'the log');
     return { head, records: kept.sorted() };
   }
 

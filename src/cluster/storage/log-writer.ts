@@ -3,7 +3,7 @@
 // the log's size, and lets it reuse its own files on a full disk.
 import { closeSync, fstatSync, ftruncate, openSync, writev } from 'node:fs';
 import { promisify } from 'node:util';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import { DURABLE_FLAGS, flushFile, flushDirectoryEntry, flushWritten } from './flush.ts';
 import type { LiveRecords, Segment } from './kept-records.ts';
@@ -169,7 +169,7 @@ export class LogWriter {
   }
 
   get #segment(): Segment {
-    return present(this.#segments.at(-1), 'the current segment');
+    return assertDefined(this.#segments.at(-1), 'the current segment');
   }
 
   /**
@@ -323,7 +323,7 @@ export class LogWriter {
    * Rewrites the live records of the oldest segment at the end of the log, which frees that file.
    */
   async #emptyOldest(): Promise<void> {
-    const oldest = present(this.#segments[0], 'the oldest segment');
+    const oldest = assertDefined(this.#segments[0], 'the oldest segment');
     if (oldest === this.#segment) await this.#startSegment();
     this.#kept.rewind();
     while (oldest.records > 0) {
@@ -351,7 +351,7 @@ export class LogWriter {
 
   #releaseOldest(): void {
     while (this.#segments.length > 1 && this.#segments[0]?.records === 0) {
-      const { number } = present(this.#segments.shift(), 'the oldest segment');
+      const { number } = assertDefined(this.#segments.shift(), 'the oldest segment');
       this.#reserve.give(segmentPath(this.#options.directory, number));
     }
   }

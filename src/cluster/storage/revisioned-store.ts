@@ -2,7 +2,7 @@
 // history and watches. A write is first checked against the pending state, then committed by the
 // engine as part of a group, then published to memory and to watches, and finally its promise
 // resolves.
-import { assert, present } from '../../core/base/pure/assert.ts';
+import { assert, assertDefined } from '../../core/base/pure/assert.ts';
 import { systemErrorCode } from '../../core/base/errors.ts';
 import type { Logger } from '../../core/base/logger.ts';
 import { silentLogger } from '../../core/base/logger.ts';
@@ -270,7 +270,7 @@ export class RevisionedStore implements Store {
       after,
       appended: events,
       forgetRevision,
-    } = present(this.#committing, 'the committed group');
+    } = assertDefined(this.#committing, 'the committed group');
     this.#committing = undefined;
     this.#head = after;
     for (const event of events) this.#apply(event);

@@ -1,5 +1,5 @@
 // `ordinal backup files` and `extract`, which need no cluster.
-import { counted } from '../../core/base/pure/text.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
 import { openFiles, visitSelected } from '../../tools/backup/files/backup-files.ts';
 import type { StoredEntry } from '../../tools/backup/files/visit-archive.ts';
 import { extractFiles } from '../../tools/backup/files/extract-files.ts';
@@ -35,7 +35,7 @@ export async function extract(
 ) {
   const { backup, files } = await extractFiles(sourceOf(from, set, options), to, newWork());
   if (options.output === 'json') printJson({ backup, files, to });
-  else print(`extracted ${counted(files, 'file')} of ${backup} to ${to}\n`);
+  else print(`extracted ${countWithNoun(files, 'file')} of ${backup} to ${to}\n`);
 }
 
 /** Prints the files of a backup as they are read, because a volume may have millions. */

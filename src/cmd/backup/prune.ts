@@ -1,6 +1,6 @@
 // `ordinal backup prune` and `release`, which need no cluster.
 import { OrdinalError } from '../../core/base/errors.ts';
-import { counted } from '../../core/base/pure/text.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { operationContextOf } from '../../core/volume-copy/operation-context.ts';
 import { repairAdvice } from '../../tools/backup/restic/damage-marks.ts';
@@ -24,7 +24,7 @@ export async function prune(
   const { dryRun = false } = options;
   if (options.output === 'json') printJson({ dryRun, ...result });
   else {
-    const [deleted, kept] = [counted(result.deleted.length, 'backup'), result.kept.length];
+    const [deleted, kept] = [countWithNoun(result.deleted.length, 'backup'), result.kept.length];
     print(
       dryRun
         ? `would delete ${deleted} and keep ${kept}\n`

@@ -1,6 +1,6 @@
 // `ordinal restore`: prints what was restored, or what would be.
 import { keyOf } from '../../core/api/meta/object.ts';
-import { counted } from '../../core/base/pure/text.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
 import { listOf } from '../../core/volume-copy/plan/tar-messages.ts';
 import { namespaceIn, scopeOf } from '../../tools/backup/format/backup-format.ts';
 import type {
@@ -86,8 +86,8 @@ export async function restoreFrom(
   const existing = kept === 0 ? '' : `; ${kept} already existed`;
   const what =
     member === undefined
-      ? `${counted(made, 'object')} and ${counted(volumes, 'volume')}`
-      : `the data of ${member}${made === 0 ? '' : ` and ${counted(made, 'missing object')}`}`;
+      ? `${countWithNoun(made, 'object')} and ${countWithNoun(volumes, 'volume')}`
+      : `the data of ${member}${made === 0 ? '' : ` and ${countWithNoun(made, 'missing object')}`}`;
   print(`restored ${what} from backup ${backup}${older}${existing}\n${undoText()}`);
   if (result.isolation) print(isolationText(result.isolation, options));
   if (member === undefined) print(readinessText(backup, options));
@@ -150,9 +150,10 @@ async function printPlan(
   if (objects.some(({ action }) => action === 'conflict')) {
     print(`\nA restore of ${backup} would be refused, because it never overwrites a PVC.\n`);
   } else if (options.ordinal !== undefined || options.inPlace) {
-    const volumes = counted(objects.length - created.length, 'volume');
+    const volumes = countWithNoun(objects.length - created.length, 'volume');
     print(`\nA restore of ${backup} would overwrite ${volumes}.\n`);
-  } else print(`\nA restore of ${backup} would create ${counted(created.length, 'object')}.\n`);
+  } else
+    print(`\nA restore of ${backup} would create ${countWithNoun(created.length, 'object')}.\n`);
   if (wide.length === 0) return;
   print('These are cluster-scoped, and affect the whole cluster:\n');
   for (const { object } of wide) print(`  ${object.kind} ${keyOf(object)}\n`);

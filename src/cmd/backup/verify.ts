@@ -1,7 +1,7 @@
 // `ordinal backup verify`: prints the result of a verification.
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
 import { nameOf } from '../../core/api/meta/object.ts';
-import { counted } from '../../core/base/pure/text.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import { isUp } from '../../core/workload/plan/working-pods.ts';
 import type { ObservedPod } from '../../tools/backup/verify/plan/server-crash.ts';
@@ -57,7 +57,7 @@ function onMember({ member, exitCode, failure, output }: MemberResult): void {
 
 function onResult({ backup, result, members, volumes, notExamined }: VerifyResult): void {
   for (const clause of notExamined) warn(terminalLine(clause));
-  const restored = `${counted(members.length, 'member')} and ${counted(volumes, 'volume')}`;
+  const restored = `${countWithNoun(members.length, 'member')} and ${countWithNoun(volumes, 'volume')}`;
   if (result === 'passed') print(`verified ${backup}: ${restored}; the copy was deleted\n`);
   if (result === 'inconclusive' && backup)
     warn(`the verification is inconclusive, and does not count against ${backup}`);

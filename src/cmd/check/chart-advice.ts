@@ -8,7 +8,7 @@ import {
 import type { EvidenceGap } from '../../tools/check/plan/unverified.ts';
 import type { ApplicationSource, Tools } from '../../tools/lint/render/application-source.ts';
 import { findSettings } from '../../tools/lint/render/find-settings.ts';
-import { word } from '../../core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { showMilestone, showProgress } from './progress.ts';
 
 /**
@@ -36,7 +36,7 @@ export async function printEvidenceGaps(
     tools,
   );
   for (const { store, cause, nextStep = '', wanted } of gaps) {
-    const step = withSettings(nextStep, wanted && settings[keyOfChange(wanted)], word);
+    const step = withSettings(nextStep, wanted && settings[keyOfChange(wanted)], quoteForUserShell);
     showMilestone(
       `The check cannot pass: no data of ${store} can be verified, because ${cause}. ${step}`,
     );

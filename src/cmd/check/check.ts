@@ -37,7 +37,7 @@ import { secretTextsOf } from '../../tools/lint/render/secret-texts.ts';
 import { writeFindings } from '../../tools/lint/render/write-findings.ts';
 import { selfDeletingFolder } from '../../cluster/host/lifecycle/tied-folder.ts';
 import { unreadDeclarations } from '../../tools/lint/repository/unread-declarations.ts';
-import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import type { Acceptance } from '../../tools/lint/plan/finding.ts';
 import type { LintReport } from '../../tools/lint/report/report.ts';
 import { lintText } from '../../tools/lint/report/text.ts';
@@ -123,7 +123,7 @@ function judgeAgain(path: string, flags: CheckFlags, limits: Limits): number {
     { ...record, histories },
     (name) => `ordinal check … --only ${name} --keep`,
   );
-  const advised = withChartSettings(report, record.settings ?? {}, word);
+  const advised = withChartSettings(report, record.settings ?? {}, quoteForUserShell);
   printReport(advised, flags, { isComplete: true });
   return exitCodeOf(report);
 }
@@ -163,7 +163,7 @@ async function run(invocation: Invocation): Promise<number> {
     const report = reportOf(record, rerunOf(invocation, record));
     const settings = await chartSettingsFor(sources.current, wantedChangesOf(report), tools);
     showProgress('');
-    printReport(withChartSettings(report, settings, word), flags, {
+    printReport(withChartSettings(report, settings, quoteForUserShell), flags, {
       applications,
       isComplete,
     });

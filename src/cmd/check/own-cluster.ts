@@ -23,7 +23,7 @@ import {
 } from '../../tools/lint/render/application-source.ts';
 import { renderSource } from '../../tools/lint/render/render-source.ts';
 import { readYamlMapping } from '../../core/user-files/user-file.ts';
-import { word } from '../../core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { warn } from '../until-interrupted.ts';
 import type { CheckFlags } from './check-flags.ts';
 
@@ -59,7 +59,7 @@ export async function userClusterSource(
     await client
       .resource(namespaces)
       .create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
-    const removal = `kubectl${kubeconfig ? ` --kubeconfig ${word(kubeconfig)}` : ''} --context ${word(context)} delete namespace ${namespace}`;
+    const removal = `kubectl${kubeconfig ? ` --kubeconfig ${quoteForUserShell(kubeconfig)}` : ''} --context ${quoteForUserShell(context)} delete namespace ${namespace}`;
     return {
       client,
       connection,

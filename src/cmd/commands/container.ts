@@ -4,7 +4,7 @@ import { VERSION } from '../../core/base/version.ts';
 import type { EngineCommand } from '../../cluster/host/container/engine.ts';
 import { dataDirectory } from '../../cluster/host/directory/data-directory.ts';
 import { baseImageOption, engineOption, nonEmpty } from '../options.ts';
-import { ROOT } from '../../core/shell/printed-commands.ts';
+import { PACKAGE_ROOT } from '../../core/shell/printed-commands.ts';
 
 export function containerCommand(): Command {
   return new Command('container')
@@ -25,7 +25,7 @@ function build(): Command {
       const { findEngine } = await import('../../cluster/host/container/engine.ts');
       const { buildImage } = await import('../../cluster/host/container/own-image.ts');
       const engine = await findEngine(options.in && [options.in]);
-      await buildImage(engine, { root: ROOT, baseImage: options.baseImage }, options.tag);
+      await buildImage(engine, { root: PACKAGE_ROOT, baseImage: options.baseImage }, options.tag);
       process.stdout.write(`${options.tag}\n`, () => process.exit());
     });
 }

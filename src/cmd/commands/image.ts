@@ -11,7 +11,7 @@ import {
   nonEmpty,
   outputOption,
 } from '../options.ts';
-import { ROOT } from '../../core/shell/printed-commands.ts';
+import { PACKAGE_ROOT } from '../../core/shell/printed-commands.ts';
 import {
   resolveClusterLocation,
   type ClusterLocationOptions,
@@ -123,7 +123,7 @@ function controller(): Command {
     )
     .action(async (options: ControllerImageOptions) => {
       const { writeControllerImage } = await import('../../cluster/host/image/controller-image.ts');
-      const { bytes, platform: built } = await writeControllerImage(ROOT, options);
+      const { bytes, platform: built } = await writeControllerImage(PACKAGE_ROOT, options);
       const line = `${options.output}: ${options.tag}, ${built}, ${formatBytes(bytes)}\n`;
       process.stdout.write(line, () => process.exit());
     });

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { nonEmpty } from '../options.ts';
-import { ROOT, word } from '../../core/shell/printed-commands.ts';
+import { PACKAGE_ROOT, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { backupScheduleCommand } from './integration-backup.ts';
 
 export function integrationCommand(): Command {
@@ -29,7 +29,7 @@ function kustomize(): Command {
       const { kustomizeComponent } = await import('../../operator/integrations/kustomize.ts');
       await write(folder, await kustomizeComponent());
       print(
-        `Add ${word(folder)} to \`components\` in the kustomization that has the OrdinalSet.\n`,
+        `Add ${quoteForUserShell(folder)} to \`components\` in the kustomization that has the OrdinalSet.\n`,
       );
     });
 }
@@ -40,9 +40,9 @@ function helm(): Command {
     .argument('<dir>', 'folder to create', nonEmpty)
     .action(async (folder: string) => {
       const { helmPlugin } = await import('../../operator/integrations/helm.ts');
-      await write(folder, helmPlugin(join(ROOT, 'bin/ordinal.js')));
+      await write(folder, helmPlugin(join(PACKAGE_ROOT, 'bin/ordinal.js')));
       process.stderr.write('Wrote the plugin. Install it with:\n');
-      print(`helm plugin install ${word(folder)}\n`);
+      print(`helm plugin install ${quoteForUserShell(folder)}\n`);
     });
 }
 

@@ -1,7 +1,7 @@
 // Declares the arguments and options of `ordinal save`, and prints its result.
 import { Command } from 'commander';
 import { formatBytes } from '../../core/api/meta/byte-size.ts';
-import { counted } from '../../core/base/pure/text.ts';
+import { countWithNoun } from '../../core/base/pure/text.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
 import {
   resolveClusterLocation,
@@ -28,9 +28,9 @@ export function saveCommand(): Command {
       printStartMessage(`saving the cluster to ${file}`);
       const how = { dataDir, withImages: options.images, signal: untilInterrupted(), warn };
       const { bytes, volumes, imageNames, includedImages } = await saveCheckpoint(file, how);
-      const images = options.images ? ` and ${counted(includedImages, 'image')}` : '';
+      const images = options.images ? ` and ${countWithNoun(includedImages, 'image')}` : '';
       const lines = [
-        `saved the cluster with ${counted(volumes, 'volume')}${images} to ${file} (${formatBytes(bytes)})`,
+        `saved the cluster with ${countWithNoun(volumes, 'volume')}${images} to ${file} (${formatBytes(bytes)})`,
       ];
       if (!options.images && imageNames.length > 0) {
         lines.push(

@@ -10,7 +10,7 @@ import type { MemberForecast } from '../../tools/move/plan/forecast.ts';
 import type { SideView } from '../../tools/move/plan/view.ts';
 import {
   annotationOf,
-  COPY_OF,
+  COPY_OF_ANNOTATION,
   MOVED_GATE,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../core/api/ordinal/move-record.ts';
@@ -64,7 +64,7 @@ export function finishedMoveText(
   if (!left) return arrived;
   const [original] = annotationOf(left.set, PLACEHOLDER_FOR_ANNOTATION)?.split(' ') ?? [];
   const claims = left.claims.filter(
-    (claim) => annotationOf(claim, COPY_OF) === original && !isUnexamined(claim),
+    (claim) => annotationOf(claim, COPY_OF_ANNOTATION) === original && !isUnexamined(claim),
   );
   const objects = [
     `${name.kind.toLowerCase()}/${name.name}`,

@@ -7,7 +7,7 @@ import { statefulSets } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { terminalLine } from '../../core/base/terminal-text.ts';
-import { objectsOf } from '../../core/client/object-words.ts';
+import { parseObjectArguments } from '../../core/client/object-words.ts';
 import type { ClusterOptions } from '../../core/client/open-cluster.ts';
 import { templateAtRevision } from '../../statefulset/controller/plan/revisions.ts';
 import { openCluster } from '../../cluster/host/connection/open-cluster.ts';
@@ -79,7 +79,7 @@ export async function rollout(
 }
 
 function targetOf(words: readonly string[], options: RolloutOptions): RolloutTarget {
-  const [named, ...others] = objectsOf(words, [statefulSets, ordinalSets]);
+  const [named, ...others] = parseObjectArguments(words, [statefulSets, ordinalSets]);
   if (!named || others.length > 0) {
     throw new OrdinalError('ORD_OBJECT', 'name exactly one set, such as sts/web or oset/db');
   }

@@ -13,7 +13,7 @@ import {
   type ForwardedPorts,
 } from '../../cluster/host/container/port-carrier.ts';
 import type { DataDirectory } from '../../cluster/host/directory/data-directory.ts';
-import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { countLines } from './status-lines.ts';
 
@@ -33,11 +33,11 @@ export async function statusInContainer(
   if (!inner?.running) {
     const left = record.isStopped ? '' : ` (${why}; run \`${up}\` to resume)`;
     const json = { running: false, killed: !record.isStopped };
-    print(json, `ordinal is not running in ${word(directory.root)}${left}`);
+    print(json, `ordinal is not running in ${quoteForUserShell(directory.root)}${left}`);
     return 3;
   }
   if (inner.stopping) {
-    print(inner, `ordinal is stopping in ${word(directory.root)}`);
+    print(inner, `ordinal is stopping in ${quoteForUserShell(directory.root)}`);
     return 0;
   }
   const { pid: _, ...known } = inner;

@@ -15,7 +15,7 @@ import { readOwnerIfAny } from '../../cluster/host/directory/directory-owner.ts'
 import { isRemoteOwner } from '../../cluster/host/directory/owner-record.ts';
 import { statusInContainer } from './container-status.ts';
 import { countLines } from './status-lines.ts';
-import { ordinalCommand, word } from '../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { formatHttpStatus, httpStatus } from '../../cluster/host/lifecycle/machine-ports.ts';
 import { clusterLocationArguments } from '../../cluster/host/lifecycle/cluster-location.ts';
 import { sudoCommand } from '../../cluster/host/lifecycle/root-cluster.ts';
@@ -87,7 +87,7 @@ function reportStopping(
 ): void {
   if (output === 'json') return void printJson({ running: true, dataDir: root, stopping: left });
   const waits = left.length === 0 ? '' : `: ${describeWaiting(left)}`;
-  process.stdout.write(`ordinal is stopping in ${word(root)}${waits}\n`);
+  process.stdout.write(`ordinal is stopping in ${quoteForUserShell(root)}${waits}\n`);
 }
 
 function reportNone(
@@ -109,7 +109,7 @@ function reportNone(
     : wasKilled
       ? ` (the last server was killed; run \`${up}\` to resume)`
       : '';
-  process.stdout.write(`ordinal is not running in ${word(root)}${left}\n`);
+  process.stdout.write(`ordinal is not running in ${quoteForUserShell(root)}${left}\n`);
 }
 
 async function countObjects({ kubeconfig }: DataDirectory, record: ServerRecord) {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { beforeAll, describe, test } from 'vitest';
 import { loadSchemaCompilers } from '../../cluster/apiserver/custom-resources/load-engines.ts';
-import { present } from '../base/pure/assert.ts';
+import { assertDefined } from '../base/pure/assert.ts';
 import { objectOf } from './any-object.fixture.ts';
 import { NOW, ruleContext } from './kind-rules.fixture.ts';
 import { rulesFor } from '../../cluster/apiserver/served-kinds.ts';
@@ -30,7 +30,7 @@ function decoded(value: Json, model: string): KubernetesObject | undefined {
 describe('updates of any object of any kind', () => {
   const kinds = builtinResources.map((resource) => [resource.kind, resource] as const);
   test.each(kinds)('updating a random %s never throws', (_, resource) => {
-    const rules = present(rulesFor(resource), resource.kind);
+    const rules = assertDefined(rulesFor(resource), resource.kind);
     const context = ruleContext();
     const property = fc.property(
       objectOf(resource.model),

@@ -21,7 +21,7 @@ export interface ResourceExtras {
 }
 
 /** A resource of `groupVersion` by its plural and its kind. */
-export function define<T extends KubernetesObject>(
+export function defineBuiltinResource<T extends KubernetesObject>(
   groupVersion: string,
   [resource, kind]: readonly [string, string],
   extra: ResourceExtras = {},
@@ -67,7 +67,11 @@ export function defineResource<T extends KubernetesObject>(
   }
   const subresources = ['status', 'scale'];
   const extra = { cluster: scope === 'Cluster', subresources };
-  return define<T>(group === '' ? version : `${group}/${version}`, [plural, kind], extra);
+  return defineBuiltinResource<T>(
+    group === '' ? version : `${group}/${version}`,
+    [plural, kind],
+    extra,
+  );
 }
 
 /** Defines a review resource, whose objects are answered but never stored. */
@@ -76,5 +80,9 @@ export function defineReview<T extends KubernetesObject>(
   names: readonly [string, string],
   extra: ResourceExtras = {},
 ): ResourceDefinition<T> {
-  return define<T>(groupVersion, names, { cluster: true, verbs: ['create'], ...extra });
+  return defineBuiltinResource<T>(groupVersion, names, {
+    cluster: true,
+    verbs: ['create'],
+    ...extra,
+  });
 }

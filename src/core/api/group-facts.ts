@@ -19,14 +19,14 @@ export interface TypeFacts {
   /** The Go name, if it differs. */
   readonly goName?: string;
   /** An embedded Go struct, which has the listed fields or all `except` the listed ones. */
-  readonly embeds?: Embedding;
+  readonly embeds?: EmbeddedGoStruct;
   /** Server-side apply treats the struct as one unit with a single ownership entry. */
   readonly structType?: 'atomic';
   /** The fields that have metadata, in struct order. `always` fields are added in this order. */
   readonly fields?: Readonly<Record<string, FieldFacts>>;
 }
 
-export interface Embedding {
+export interface EmbeddedGoStruct {
   readonly struct: string;
   readonly only?: readonly string[];
   readonly except?: readonly string[];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import * as api from './index.ts';
-import { bindings, componentStatuses, newEvents, oldAutoscalers } from './other-resources.ts';
+import { bindings, componentStatuses, eventsV1Events, autoscalersV1 } from './other-resources.ts';
 import { builtinResources } from './resources.ts';
 
 const owner = { apiVersion: 'example.com/v1', kind: 'Cache', metadata: { name: 'a', uid: '1' } };
@@ -13,7 +13,7 @@ const child = (ownerReferences: api.OwnerReference[]) => ({
 describe('ordinalset/api', () => {
   it('exports every resource under the plural of its kind', () => {
     /** These are never stored, or are another version of a listed kind. */
-    const others = [bindings, componentStatuses, newEvents, oldAutoscalers] as const;
+    const others = [bindings, componentStatuses, eventsV1Events, autoscalersV1] as const;
     const missing = builtinResources
       .filter((resource) => !(others as readonly object[]).includes(resource))
       .filter((resource) => {

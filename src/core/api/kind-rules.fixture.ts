@@ -1,5 +1,5 @@
 // For tests: takes objects through the rules in the order the API server does.
-import { assert, present } from '../base/pure/assert.ts';
+import { assert, assertDefined } from '../base/pure/assert.ts';
 import { servedKinds } from '../../cluster/apiserver/served-kinds.ts';
 import type { KindRules, RuleContext } from './kind-rules.ts';
 import { decodeObject } from './meta/decode.ts';
@@ -27,13 +27,13 @@ export const rulesByName: ReadonlyMap<string, KindRules> = new Map(
 );
 
 export function rulesOf(resource: string): KindRules {
-  return present(rulesByName.get(resource), `rules of ${resource}`);
+  return assertDefined(rulesByName.get(resource), `rules of ${resource}`);
 }
 
 /** A decoded, named object in namespace `ns` (unless the kind has no namespace). */
 export function decoded<T extends KubernetesObject>(resource: string, body: JsonObject): T {
   const [plural = '', ...group] = resource.split('.');
-  const definition = present(
+  const definition = assertDefined(
     builtinResources.find((r) => r.resource === plural && r.group === group.join('.')),
     resource,
   );

@@ -1,18 +1,18 @@
 // Conversions for resources that are stored in another group or version.
 import { autoscalerConversion } from './autoscaling/version-conversion.ts';
 import { eventConversion } from './events/event-conversion.ts';
-import type { FormConversion } from './form-conversion.ts';
+import type { StoredVersionConversion } from './form-conversion.ts';
 import type { ResourceDefinition } from './resource-definition.ts';
 
-const conversions: ReadonlyMap<string, FormConversion> = new Map([
+const conversions: ReadonlyMap<string, StoredVersionConversion> = new Map([
   ['autoscaling/v1/horizontalpodautoscalers', autoscalerConversion],
   ['events.k8s.io/v1/events', eventConversion],
 ]);
 
-export function formConversion({
+export function storedVersionConversion({
   group,
   version,
   resource,
-}: ResourceDefinition): FormConversion | undefined {
+}: ResourceDefinition): StoredVersionConversion | undefined {
   return conversions.get(`${group}/${version}/${resource}`);
 }

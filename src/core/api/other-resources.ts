@@ -1,6 +1,6 @@
 // Resources that none of our components reads. They are stored, validated and served for
 // third-party controllers. The other built-in resources are in resources.ts.
-import { define, type ResourceExtras } from './define-resource.ts';
+import { defineBuiltinResource, type ResourceExtras } from './define-resource.ts';
 import type * as types from './generated/types.ts';
 import type { ResourceDefinition } from './resource-definition.ts';
 
@@ -15,9 +15,11 @@ const FLOW = 'flowcontrol.apiserver.k8s.io/v1';
 const webhooks: ResourceExtras = { cluster: true, categories: ['api-extensions'] };
 
 /** Binds a pod to a node, as the pod's own subresource does. */
-export const bindings = define<types.Binding>('v1', ['bindings', 'Binding'], { verbs: ['create'] });
+export const bindings = defineBuiltinResource<types.Binding>('v1', ['bindings', 'Binding'], {
+  verbs: ['create'],
+});
 /** The health of the control plane, computed on request. */
-export const componentStatuses = define<types.ComponentStatus>(
+export const componentStatuses = defineBuiltinResource<types.ComponentStatus>(
   'v1',
   ['componentstatuses', 'ComponentStatus'],
   {
@@ -27,41 +29,52 @@ export const componentStatuses = define<types.ComponentStatus>(
     deprecation: 'v1 ComponentStatus is deprecated in v1.19+',
   },
 );
-export const resourceQuotas = define<types.ResourceQuota>(
+export const resourceQuotas = defineBuiltinResource<types.ResourceQuota>(
   'v1',
   ['resourcequotas', 'ResourceQuota'],
   { shortNames: ['quota'], subresources: status },
 );
-export const limitRanges = define<types.LimitRange>('v1', ['limitranges', 'LimitRange'], {
-  shortNames: ['limits'],
-});
-export const replicationControllers = define<types.ReplicationController>(
+export const limitRanges = defineBuiltinResource<types.LimitRange>(
+  'v1',
+  ['limitranges', 'LimitRange'],
+  {
+    shortNames: ['limits'],
+  },
+);
+export const replicationControllers = defineBuiltinResource<types.ReplicationController>(
   'v1',
   ['replicationcontrollers', 'ReplicationController'],
   { shortNames: ['rc'], categories: all, subresources: ['status', 'scale'] },
 );
-export const podTemplates = define<types.PodTemplate>('v1', ['podtemplates', 'PodTemplate']);
-export const daemonSets = define<types.DaemonSet>('apps/v1', ['daemonsets', 'DaemonSet'], {
-  shortNames: ['ds'],
+export const podTemplates = defineBuiltinResource<types.PodTemplate>('v1', [
+  'podtemplates',
+  'PodTemplate',
+]);
+export const daemonSets = defineBuiltinResource<types.DaemonSet>(
+  'apps/v1',
+  ['daemonsets', 'DaemonSet'],
+  {
+    shortNames: ['ds'],
+    categories: all,
+    subresources: status,
+  },
+);
+export const jobs = defineBuiltinResource<types.Job>('batch/v1', ['jobs', 'Job'], {
   categories: all,
   subresources: status,
 });
-export const jobs = define<types.Job>('batch/v1', ['jobs', 'Job'], {
-  categories: all,
-  subresources: status,
-});
-export const cronJobs = define<types.CronJob>('batch/v1', ['cronjobs', 'CronJob'], {
+export const cronJobs = defineBuiltinResource<types.CronJob>('batch/v1', ['cronjobs', 'CronJob'], {
   shortNames: ['cj'],
   categories: all,
   subresources: status,
 });
-export const horizontalPodAutoscalers = define<types.HorizontalPodAutoscaler>(
+export const horizontalPodAutoscalers = defineBuiltinResource<types.HorizontalPodAutoscaler>(
   'autoscaling/v2',
   ['horizontalpodautoscalers', 'HorizontalPodAutoscaler'],
   { shortNames: ['hpa'], categories: all, subresources: status },
 );
 /** Stored as autoscaling/v2 (form-conversion.ts). */
-export const oldAutoscalers = define<types.HorizontalPodAutoscalerV1>(
+export const autoscalersV1 = defineBuiltinResource<types.HorizontalPodAutoscalerV1>(
   'autoscaling/v1',
   ['horizontalpodautoscalers', 'HorizontalPodAutoscaler'],
   {
@@ -71,128 +84,157 @@ export const oldAutoscalers = define<types.HorizontalPodAutoscalerV1>(
     model: 'HorizontalPodAutoscalerV1',
   },
 );
-export const ingresses = define<types.Ingress>(NETWORKING, ['ingresses', 'Ingress'], {
-  shortNames: ['ing'],
-  subresources: status,
-});
-export const ingressClasses = define<types.IngressClass>(
+export const ingresses = defineBuiltinResource<types.Ingress>(
+  NETWORKING,
+  ['ingresses', 'Ingress'],
+  {
+    shortNames: ['ing'],
+    subresources: status,
+  },
+);
+export const ingressClasses = defineBuiltinResource<types.IngressClass>(
   NETWORKING,
   ['ingressclasses', 'IngressClass'],
   cluster,
 );
-export const networkPolicies = define<types.NetworkPolicy>(
+export const networkPolicies = defineBuiltinResource<types.NetworkPolicy>(
   NETWORKING,
   ['networkpolicies', 'NetworkPolicy'],
   { shortNames: ['netpol'] },
 );
-export const ipAddresses = define<types.IPAddress>(NETWORKING, ['ipaddresses', 'IPAddress'], {
-  cluster: true,
-  shortNames: ['ip'],
-});
-export const serviceCidrs = define<types.ServiceCIDR>(NETWORKING, ['servicecidrs', 'ServiceCIDR'], {
-  cluster: true,
-  subresources: status,
-});
-export const priorityClasses = define<types.PriorityClass>(
+export const ipAddresses = defineBuiltinResource<types.IPAddress>(
+  NETWORKING,
+  ['ipaddresses', 'IPAddress'],
+  {
+    cluster: true,
+    shortNames: ['ip'],
+  },
+);
+export const serviceCidrs = defineBuiltinResource<types.ServiceCIDR>(
+  NETWORKING,
+  ['servicecidrs', 'ServiceCIDR'],
+  {
+    cluster: true,
+    subresources: status,
+  },
+);
+export const priorityClasses = defineBuiltinResource<types.PriorityClass>(
   'scheduling.k8s.io/v1',
   ['priorityclasses', 'PriorityClass'],
   { cluster: true, shortNames: ['pc'] },
 );
-export const runtimeClasses = define<types.RuntimeClass>(
+export const runtimeClasses = defineBuiltinResource<types.RuntimeClass>(
   'node.k8s.io/v1',
   ['runtimeclasses', 'RuntimeClass'],
   cluster,
 );
-export const csiDrivers = define<types.CSIDriver>(STORAGE, ['csidrivers', 'CSIDriver'], cluster);
-export const csiNodes = define<types.CSINode>(STORAGE, ['csinodes', 'CSINode'], cluster);
-export const csiStorageCapacities = define<types.CSIStorageCapacity>(STORAGE, [
+export const csiDrivers = defineBuiltinResource<types.CSIDriver>(
+  STORAGE,
+  ['csidrivers', 'CSIDriver'],
+  cluster,
+);
+export const csiNodes = defineBuiltinResource<types.CSINode>(
+  STORAGE,
+  ['csinodes', 'CSINode'],
+  cluster,
+);
+export const csiStorageCapacities = defineBuiltinResource<types.CSIStorageCapacity>(STORAGE, [
   'csistoragecapacities',
   'CSIStorageCapacity',
 ]);
-export const volumeAttachments = define<types.VolumeAttachment>(
+export const volumeAttachments = defineBuiltinResource<types.VolumeAttachment>(
   STORAGE,
   ['volumeattachments', 'VolumeAttachment'],
   { cluster: true, subresources: status },
 );
-export const volumeAttributesClasses = define<types.VolumeAttributesClass>(
+export const volumeAttributesClasses = defineBuiltinResource<types.VolumeAttributesClass>(
   STORAGE,
   ['volumeattributesclasses', 'VolumeAttributesClass'],
   { cluster: true, shortNames: ['vac'] },
 );
 /** Stored as core Events (form-conversion.ts). */
-export const newEvents = define<types.EventsV1Event>('events.k8s.io/v1', ['events', 'Event'], {
-  shortNames: ['ev'],
-  model: 'EventsV1Event',
-});
-export const certificateSigningRequests = define<types.CertificateSigningRequest>(
+export const eventsV1Events = defineBuiltinResource<types.EventsV1Event>(
+  'events.k8s.io/v1',
+  ['events', 'Event'],
+  {
+    shortNames: ['ev'],
+    model: 'EventsV1Event',
+  },
+);
+export const certificateSigningRequests = defineBuiltinResource<types.CertificateSigningRequest>(
   'certificates.k8s.io/v1',
   ['certificatesigningrequests', 'CertificateSigningRequest'],
   { cluster: true, shortNames: ['csr'], subresources: ['status', 'approval'] },
 );
-export const flowSchemas = define<types.FlowSchema>(FLOW, ['flowschemas', 'FlowSchema'], {
-  cluster: true,
-  subresources: status,
-});
-export const priorityLevels = define<types.PriorityLevelConfiguration>(
+export const flowSchemas = defineBuiltinResource<types.FlowSchema>(
+  FLOW,
+  ['flowschemas', 'FlowSchema'],
+  {
+    cluster: true,
+    subresources: status,
+  },
+);
+export const priorityLevels = defineBuiltinResource<types.PriorityLevelConfiguration>(
   FLOW,
   ['prioritylevelconfigurations', 'PriorityLevelConfiguration'],
   { cluster: true, subresources: status },
 );
-export const deviceClasses = define<types.DeviceClass>(
+export const deviceClasses = defineBuiltinResource<types.DeviceClass>(
   DEVICES,
   ['deviceclasses', 'DeviceClass'],
   cluster,
 );
-export const resourceClaims = define<types.ResourceClaim>(
+export const resourceClaims = defineBuiltinResource<types.ResourceClaim>(
   DEVICES,
   ['resourceclaims', 'ResourceClaim'],
   { subresources: status },
 );
-export const resourceClaimTemplates = define<types.ResourceClaimTemplate>(DEVICES, [
+export const resourceClaimTemplates = defineBuiltinResource<types.ResourceClaimTemplate>(DEVICES, [
   'resourceclaimtemplates',
   'ResourceClaimTemplate',
 ]);
-export const resourceSlices = define<types.ResourceSlice>(
+export const resourceSlices = defineBuiltinResource<types.ResourceSlice>(
   DEVICES,
   ['resourceslices', 'ResourceSlice'],
   cluster,
 );
-export const customResourceDefinitions = define<types.CustomResourceDefinition>(
+export const customResourceDefinitions = defineBuiltinResource<types.CustomResourceDefinition>(
   'apiextensions.k8s.io/v1',
   ['customresourcedefinitions', 'CustomResourceDefinition'],
   { ...webhooks, shortNames: ['crd', 'crds'], subresources: status },
 );
-export const apiServices = define<types.APIService>(
+export const apiServices = defineBuiltinResource<types.APIService>(
   'apiregistration.k8s.io/v1',
   ['apiservices', 'APIService'],
   { ...webhooks, subresources: status },
 );
-export const mutatingWebhooks = define<types.MutatingWebhookConfiguration>(
+export const mutatingWebhooks = defineBuiltinResource<types.MutatingWebhookConfiguration>(
   ADMISSION,
   ['mutatingwebhookconfigurations', 'MutatingWebhookConfiguration'],
   webhooks,
 );
-export const validatingWebhooks = define<types.ValidatingWebhookConfiguration>(
+export const validatingWebhooks = defineBuiltinResource<types.ValidatingWebhookConfiguration>(
   ADMISSION,
   ['validatingwebhookconfigurations', 'ValidatingWebhookConfiguration'],
   webhooks,
 );
-export const validatingPolicies = define<types.ValidatingAdmissionPolicy>(
+export const validatingPolicies = defineBuiltinResource<types.ValidatingAdmissionPolicy>(
   ADMISSION,
   ['validatingadmissionpolicies', 'ValidatingAdmissionPolicy'],
   { ...webhooks, subresources: status },
 );
-export const validatingPolicyBindings = define<types.ValidatingAdmissionPolicyBinding>(
-  ADMISSION,
-  ['validatingadmissionpolicybindings', 'ValidatingAdmissionPolicyBinding'],
-  webhooks,
-);
-export const mutatingPolicies = define<types.MutatingAdmissionPolicy>(
+export const validatingPolicyBindings =
+  defineBuiltinResource<types.ValidatingAdmissionPolicyBinding>(
+    ADMISSION,
+    ['validatingadmissionpolicybindings', 'ValidatingAdmissionPolicyBinding'],
+    webhooks,
+  );
+export const mutatingPolicies = defineBuiltinResource<types.MutatingAdmissionPolicy>(
   ADMISSION,
   ['mutatingadmissionpolicies', 'MutatingAdmissionPolicy'],
   webhooks,
 );
-export const mutatingPolicyBindings = define<types.MutatingAdmissionPolicyBinding>(
+export const mutatingPolicyBindings = defineBuiltinResource<types.MutatingAdmissionPolicyBinding>(
   ADMISSION,
   ['mutatingadmissionpolicybindings', 'MutatingAdmissionPolicyBinding'],
   webhooks,
@@ -209,7 +251,7 @@ export const otherResources: readonly ResourceDefinition[] = [
   jobs,
   cronJobs,
   horizontalPodAutoscalers,
-  oldAutoscalers,
+  autoscalersV1,
   ingresses,
   ingressClasses,
   networkPolicies,
@@ -222,7 +264,7 @@ export const otherResources: readonly ResourceDefinition[] = [
   csiStorageCapacities,
   volumeAttachments,
   volumeAttributesClasses,
-  newEvents,
+  eventsV1Events,
   certificateSigningRequests,
   flowSchemas,
   priorityLevels,

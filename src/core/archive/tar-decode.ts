@@ -1,5 +1,11 @@
 // Decodes a tar header block, with its preceding PAX or GNU records, into an entry.
-import { damaged, numberField, textField, type TarEntry, type TarEntryType } from './tar-entry.ts';
+import {
+  damagedArchiveError,
+  numberField,
+  textField,
+  type TarEntry,
+  type TarEntryType,
+} from './tar-entry.ts';
 import type { EntryExtras } from './tar-pax.ts';
 
 const TYPES: Readonly<Record<string, TarEntryType>> = {
@@ -30,10 +36,12 @@ export function decodeEntry(
   // Pre-POSIX archives mark a directory only by a trailing slash.
   const type = block[156] === 0 && name.endsWith('/') ? 'directory' : TYPES[flag];
   if (!type) {
-    throw damaged(`the archive has an entry of unknown type ${JSON.stringify(flag)}: ${name}`);
+    throw damagedArchiveError(
+      `the archive has an entry of unknown type ${JSON.stringify(flag)}: ${name}`,
+    );
   }
   const size = extras.size ?? numberField(block, 124, 12);
-  if (size < 0) throw damaged('the archive is damaged: a size is negative');
+  if (size < 0) throw damagedArchiveError('the archive is damaged: a size is negative');
   const sparse = flag === 'S' ? sparseMap(block, sparseBlocks) : extras.sparse;
   return {
     name,

@@ -41,7 +41,7 @@ export interface TarEntry {
 }
 
 /** Thrown for whatever is wrong with an archive. */
-export function damaged(message: string): OrdinalError {
+export function damagedArchiveError(message: string): OrdinalError {
   return new OrdinalError('ORD_IMAGE_LAYER', message, {
     action:
       'Build or pull the image again; if the error persists, report it to the author of the image.',
@@ -72,7 +72,8 @@ export function numberField(block: Buffer, offset: number, length: number): numb
     if (digit < 0 || digit > 7) break;
     value = value * 8 + digit;
   }
-  for (; at < end && block[at] !== 0; at++) if (block[at] !== SPACE) throw damaged(WRONG_HEADER);
+  for (; at < end && block[at] !== 0; at++)
+    if (block[at] !== SPACE) throw damagedArchiveError(WRONG_HEADER);
   return value;
 }
 
@@ -83,7 +84,8 @@ function binaryNumber(block: Buffer, offset: number, length: number): number {
     value = (value << 8n) | BigInt(byte);
   }
   const number = Number(value);
-  if (!Number.isSafeInteger(number)) throw damaged('the archive is damaged: a number is too large');
+  if (!Number.isSafeInteger(number))
+    throw damagedArchiveError('the archive is damaged: a number is too large');
   return number;
 }
 

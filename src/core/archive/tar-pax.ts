@@ -1,6 +1,6 @@
 // Reads and writes PAX records, which hold the values that do not fit in a tar header. Each is a
 // line "<length> <key>=<value>\n".
-import { damaged } from './tar-entry.ts';
+import { damagedArchiveError } from './tar-entry.ts';
 
 /** The values from PAX and GNU extension headers that apply to the next file. */
 export interface EntryExtras {
@@ -27,7 +27,8 @@ export function addPaxRecords(extras: EntryExtras, data: Buffer): void {
     const record = data.toString('latin1', space + 1, at + length - 1);
     const equals = record.indexOf('=');
     const isWhole = length > 0 && at + length <= data.length && data[at + length - 1] === 0x0a;
-    if (!isWhole || equals <= 0) throw damaged('the archive is damaged: a PAX record is broken');
+    if (!isWhole || equals <= 0)
+      throw damagedArchiveError('the archive is damaged: a PAX record is broken');
     addRecord(extras, record.slice(0, equals), record.slice(equals + 1));
     at += length;
   }
@@ -58,7 +59,7 @@ function addRecord(extras: EntryExtras, key: string, value: string): void {
 }
 
 function addText(extras: EntryExtras, key: 'path' | 'linkpath', value: string): void {
-  if (value.includes('\0')) throw damaged('the archive is damaged: a name has a NUL');
+  if (value.includes('\0')) throw damagedArchiveError('the archive is damaged: a name has a NUL');
   if (value === '') delete extras[key];
   else extras[key] = value;
 }
@@ -75,5 +76,7 @@ function addSparse(extras: EntryExtras, key: string, value: string): void {
 function wholeNumber(value: string): number {
   const number = Number(value);
   if (/^\d+$/.test(value) && Number.isSafeInteger(number)) return number;
-  throw damaged(`the archive is damaged: ${JSON.stringify(value.slice(0, 50))} is not a number`);
+  throw damagedArchiveError(
+    `the archive is damaged: ${JSON.stringify(value.slice(0, 50))} is not a number`,
+  );
 }

@@ -2,7 +2,7 @@
 import { decodeEntry, typeFlagOf } from './tar-decode.ts';
 import {
   BLOCK_BYTES,
-  damaged,
+  damagedArchiveError,
   isChecksumRight,
   numberField,
   paddingOf,
@@ -92,7 +92,7 @@ export class TarReader {
   end(): void {
     const isBetweenEntries =
       this.#dataLeft === 0 && this.#missing === BLOCK_BYTES && this.#extrasBytes === 0;
-    if (!this.#ended && !isBetweenEntries) throw damaged('the archive is truncated');
+    if (!this.#ended && !isBetweenEntries) throw damagedArchiveError('the archive is truncated');
   }
 
   #data(part: Buffer): void {
@@ -128,7 +128,7 @@ export class TarReader {
       return;
     }
     if (this.#sawZeroBlock || !isChecksumRight(block)) {
-      throw damaged(WRONG_HEADER);
+      throw damagedArchiveError(WRONG_HEADER);
     }
     const flag = typeFlagOf(block);
     const isExtra = flag === 'x' || flag in LONG_NAMES || IGNORED.includes(flag);
@@ -153,7 +153,9 @@ export class TarReader {
   #countExtra(bytes: number): void {
     this.#extrasBytes += bytes;
     if (bytes >= 0 && this.#extrasBytes <= EXTRAS_BYTES_MAX) return;
-    throw damaged('the archive has an entry with more than 1 MiB of names and attributes');
+    throw damagedArchiveError(
+      'the archive has an entry with more than 1 MiB of names and attributes',
+    );
   }
 
   /** The map of a sparse file (GNU) may continue in blocks after the header. */

@@ -1,7 +1,7 @@
 // The store of an informer: objects by key, namespace and index. The informer calls the handlers.
 import type { KubernetesObject } from '../api/meta/object.ts';
 import { keyOf, namespaceOf } from '../api/meta/object.ts';
-import { assert, present } from '../base/pure/assert.ts';
+import { assert, assertDefined } from '../base/pure/assert.ts';
 import type { Lister } from './informer.ts';
 
 type Values<T> = (object: T) => readonly string[];
@@ -27,7 +27,8 @@ export class ObjectCache<T extends KubernetesObject> {
       namespace === undefined || namespace === ''
         ? [...this.#objects.values()]
         : bucket(this.#byNamespace, namespace),
-    byIndex: (index, value) => bucket(present(this.#indexes.get(index), `index ${index}`), value),
+    byIndex: (index, value) =>
+      bucket(assertDefined(this.#indexes.get(index), `index ${index}`), value),
   };
 
   get(key: string): T | undefined {

@@ -8,7 +8,7 @@ export interface NamedObject {
 }
 
 /** Throws OrdinalError `ORD_OBJECT` for a type that is not in `resources`. */
-export function objectsOf(
+export function parseObjectArguments(
   words: readonly string[],
   resources: readonly ResourceDefinition[],
 ): NamedObject[] {

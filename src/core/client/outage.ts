@@ -23,7 +23,7 @@ export interface OutageOptions {
  * An attempt throws this error to request a retry. When the time limit is reached, its cause is
  * thrown instead.
  */
-export class Unavailable extends Error {
+export class ServerUnavailableError extends Error {
   constructor(cause: unknown) {
     super(errorMessage(cause), { cause });
   }
@@ -60,7 +60,7 @@ export class Outages {
         [this.#sinceMs, this.#isReported] = [undefined, false];
         return result;
       } catch (error) {
-        if (!(error instanceof Unavailable)) throw error;
+        if (!(error instanceof ServerUnavailableError)) throw error;
         this.#sinceMs ??= steadyMs(clock);
         sinceMs ??= this.#sinceMs;
         const waitedMs = steadyMs(clock) - sinceMs;

@@ -11,7 +11,7 @@ import { isNotFound, StatusError } from '../api/meta/status-error.ts';
 import { OrdinalError } from '../base/errors.ts';
 import { createClient } from './create-client.ts';
 import type { OpenCluster } from './open-cluster.ts';
-import { Outages, Unavailable, type OutageOptions } from './outage.ts';
+import { Outages, ServerUnavailableError, type OutageOptions } from './outage.ts';
 import type { Transport, TransportRequest, WatchHandler } from './transport.ts';
 
 /** The timeout of the /readyz probe, so that a server that drops packets does not delay Ctrl-C. */
@@ -53,14 +53,14 @@ class PatientTransport implements Transport {
     const outcome = await this.#outages.outlast(async () => {
       request.signal?.throwIfAborted();
       if (this.#outages.isOngoing && !(await this.#isReady()))
-        throw new Unavailable(this.#lastError);
+        throw new ServerUnavailableError(this.#lastError);
       try {
         const reply = await (++tries > 1 ? this.#repeat(request) : this.#inner.request(request));
         return { reply };
       } catch (error) {
         if (this.#usualReadiness && (await this.#isOfOutage(error))) {
           this.#lastError = error;
-          throw new Unavailable(error);
+          throw new ServerUnavailableError(error);
         }
         if (!(error instanceof StatusError)) throw error;
         return { refusal: error };

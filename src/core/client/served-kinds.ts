@@ -1,5 +1,5 @@
 // The kinds that an API server serves, according to its discovery.
-import { define } from '../api/define-resource.ts';
+import { defineBuiltinResource } from '../api/define-resource.ts';
 import type { ResourceDefinition } from '../api/resource-definition.ts';
 import { builtinResources } from '../api/resources.ts';
 import type { Client } from './client.ts';
@@ -49,7 +49,7 @@ async function kindsOfVersion(client: Client, version: string): Promise<Resource
         !name.includes('/') && verbs.includes('list') && verbs.includes('create'),
     )
     .map(({ name, kind, namespaced, shortNames = [] }) =>
-      define(version, [name, kind], { cluster: !namespaced, shortNames }),
+      defineBuiltinResource(version, [name, kind], { cluster: !namespaced, shortNames }),
     );
 }
 

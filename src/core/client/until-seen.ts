@@ -13,7 +13,7 @@ const POLL_MS_MAX = 1000;
  */
 const STALLED_MS = 30_000;
 
-export interface Polling {
+export interface PollOptions {
   readonly timeoutMs: number;
   readonly clock?: Clock;
   readonly signal?: AbortSignal;
@@ -23,7 +23,7 @@ export interface Polling {
   readonly intervalMs?: number;
 }
 
-export interface Waiting extends Polling {
+export interface WaitOptions extends PollOptions {
   /** The expected state, as a clause: `pod db-0 is running`. */
   readonly what: string;
   /** Returns the current reason for the wait, if known. */
@@ -33,7 +33,7 @@ export interface Waiting extends Polling {
 /** Returns the first answer that is not undefined. Throws OrdinalError `ORD_TIMEOUT`. */
 export async function pollUntilDefined<T>(
   look: () => Promise<T | undefined>,
-  waiting: Waiting,
+  waiting: WaitOptions,
 ): Promise<T> {
   const { last } = await poll(look, (seen) => seen !== undefined, waiting);
   if (last !== undefined) return last;
@@ -49,7 +49,7 @@ export async function pollUntilDefined<T>(
 export async function poll<T>(
   look: () => Promise<T>,
   isDone: (seen: T) => boolean,
-  { timeoutMs, clock = systemClock, signal, isEager, intervalMs }: Polling,
+  { timeoutMs, clock = systemClock, signal, isEager, intervalMs }: PollOptions,
 ): Promise<{ readonly last: T; readonly timedOut: boolean }> {
   const deadlineMs = steadyMs(clock) + timeoutMs;
   let stalledMs = 0;

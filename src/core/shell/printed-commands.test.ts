@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { withLocalInvocation, programInvocation, word } from './printed-commands.ts';
+import { withLocalInvocation, programInvocation, quoteForUserShell } from './printed-commands.ts';
 import {
   clusterLocationArguments,
   resolveClusterLocation,
@@ -20,7 +20,9 @@ afterEach(() => {
 test.each(['/a/b', "it's", 'two words', '$HOME', '*', '~', '', 'a\nb', '-x', '\\', '`id`'])(
   'a shell reads %j back as one word',
   (text) => {
-    const { stdout } = spawnSync('sh', ['-c', `printf %s ${word(text)}`], { encoding: 'utf8' });
+    const { stdout } = spawnSync('sh', ['-c', `printf %s ${quoteForUserShell(text)}`], {
+      encoding: 'utf8',
+    });
     expect(stdout).toBe(text);
   },
 );

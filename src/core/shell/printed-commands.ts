@@ -9,18 +9,18 @@ import { shellOf } from './shell.ts';
 /** The user's shell. */
 export const shell = shellOf(process.env, process.platform);
 
-export const word = (text: string): string => shell.word(text);
+export const quoteForUserShell = (text: string): string => shell.word(text);
 
 /** The root folder of this package. */
-export const ROOT = fileURLToPath(new URL('..', import.meta.url));
+export const PACKAGE_ROOT = fileURLToPath(new URL('..', import.meta.url));
 const PACKAGE = 'ordinalset';
 /** The entry script that shells and login services run. */
-export const PROGRAM = join(ROOT, 'bin/ordinal.js');
+export const ENTRY_SCRIPT_PATH = join(PACKAGE_ROOT, 'bin/ordinal.js');
 
 /** The command by which the user runs this program. `root` is the package directory. */
 export function programInvocation(
   environment: NodeJS.ProcessEnv,
-  { root, cwd }: { root: string; cwd: string } = { root: ROOT, cwd: process.cwd() },
+  { root, cwd }: { root: string; cwd: string } = { root: PACKAGE_ROOT, cwd: process.cwd() },
 ): string {
   const program = join(root, 'bin/ordinal.js');
   const isOurs = (path: string) => isSame(path, program);
@@ -28,12 +28,12 @@ export function programInvocation(
   if (folders.some((folder) => isOurs(linkIn(folder, 'ordinal')))) return 'ordinal';
   const isByNpm = environment['npm_execpath'] !== undefined;
   const fetched = isByNpm ? fetchedPackage(root) : undefined;
-  if (fetched !== undefined) return `npx ${word(fetched)}`;
+  if (fetched !== undefined) return `npx ${quoteForUserShell(fetched)}`;
   const isHere = parents(environment['INIT_CWD'] ?? cwd).some(
     (folder) =>
       isOurs(linkIn(join(folder, 'node_modules', '.bin'), PACKAGE)) || isSame(folder, root),
   );
-  return isByNpm && isHere ? `npx ${PACKAGE}` : `node ${word(program)}`;
+  return isByNpm && isHere ? `npx ${PACKAGE}` : `node ${quoteForUserShell(program)}`;
 }
 
 /**
@@ -96,7 +96,7 @@ function realPath(path: string): string | undefined {
 
 /** Formats a quoted command line for this program, such as `ordinal down --data-dir '/my data'`. */
 export function ordinalCommand(...args: readonly string[]): string {
-  return [programInvocation(process.env), ...args.map(word)].join(' ');
+  return [programInvocation(process.env), ...args.map(quoteForUserShell)].join(' ');
 }
 
 const VERBS =

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Pod } from '../api/generated/types.ts';
 import { statusError } from '../api/meta/status-error.ts';
 import type { Client } from '../client/client.ts';
-import { admitHelper, type Admission } from './admission.ts';
+import { admitHelper, type HelperAdmissionRequest } from './admission.ts';
 
 const cpuOf = ({ spec }: Pick<Pod, 'spec'>) => spec?.containers[0]?.resources?.requests?.['cpu'];
 
@@ -19,7 +19,7 @@ const api = {
   },
 };
 
-const admit = (more: Partial<Admission>) =>
+const admit = (more: Partial<HelperAdmissionRequest>) =>
   admitHelper({ resource: () => api } as unknown as Client, {
     namespace: 'shop',
     name: 'helper',

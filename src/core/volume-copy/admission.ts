@@ -16,7 +16,7 @@ import { helperPod, type HelperPodRequest, type HelperSettings } from './plan/he
 import type { NamespaceLimits } from './plan/helper-resources.ts';
 import { userOf, type UserIds } from './plan/member.ts';
 
-export interface Admission extends HelperPodRequest {
+export interface HelperAdmissionRequest extends HelperPodRequest {
   readonly namespace: string;
   /** The name of the pod in the dry run. */
   readonly name: string;
@@ -51,7 +51,10 @@ const ANTI_AFFINITY_MINIMUM: LimitRange = {
  * read every file and preserve every owner. Where root is forbidden, the pod runs as the member's
  * user. Throws OrdinalError `ORD_HELPER_POD` with the server's reason.
  */
-export async function admitHelper(client: Client, request: Admission): Promise<PodTemplateSpec> {
+export async function admitHelper(
+  client: Client,
+  request: HelperAdmissionRequest,
+): Promise<PodTemplateSpec> {
   const settings = await readSettings(client, request);
   const dryRun = async (user: HelperSettings['user'], ...more: LimitRange[]) => {
     const ranges = [...settings.limitRanges, ...more];
@@ -77,7 +80,7 @@ export async function admitHelper(client: Client, request: Admission): Promise<P
 
 async function memberUser(
   client: Client,
-  { namespace, member, findUser }: Admission,
+  { namespace, member, findUser }: HelperAdmissionRequest,
 ): Promise<UserIds> {
   const known = userOf(member);
   if (known.uid !== undefined && known.gid !== undefined) return known;
@@ -107,7 +110,7 @@ export async function readLimits(client: Client, namespace: string): Promise<Nam
 
 async function readSettings(
   client: Client,
-  { namespace, member, account: wanted }: Admission,
+  { namespace, member, account: wanted }: HelperAdmissionRequest,
 ): Promise<Omit<HelperSettings, 'user'>> {
   const name = member.template.spec?.serviceAccountName || 'default';
   const accountNamed = (one: string) =>
@@ -144,7 +147,7 @@ export async function podAdmissionRefusal(
   }
 }
 
-function refused({ namespace, member }: Admission, cause: Error, action?: string) {
+function refused({ namespace, member }: HelperAdmissionRequest, cause: Error, action?: string) {
   const message = `namespace ${namespace} refuses the helper pod for ${member.name}: ${cause.message}`;
   return new OrdinalError('ORD_HELPER_POD', message, { cause, ...(action && { action }) });
 }

@@ -8,7 +8,7 @@ export type Compression = 'zst' | 'gz';
 /** The files of a volume, or all bytes of a raw block volume. */
 export type DataKind = 'tar' | 'raw';
 
-export interface Packing {
+export interface ArchiveFormat {
   readonly kind: DataKind;
   /** Absent: the stream is not compressed. */
   readonly compression?: Compression | undefined;
@@ -17,17 +17,17 @@ export interface Packing {
 }
 
 /** Lines of standard error that start with these come from the scripts, not from their programs. */
-export const FAILED = 'ordinal-failed:';
-export const DIGEST = 'ordinal-digest:';
+export const FAILURE_LINE_PREFIX = 'ordinal-failed:';
+export const DIGEST_LINE_PREFIX = 'ordinal-digest:';
 /** The digest of an archive before it is compressed. */
-export const CONTENT = 'ordinal-content:';
+export const CONTENT_DIGEST_LINE_PREFIX = 'ordinal-content:';
 /** Printed by `withBoundedInput` when its script has ended. */
-export const ENDED = 'ordinal-ended:';
+export const SCRIPT_END_LINE_PREFIX = 'ordinal-ended:';
 /** Printed each time tar has read another `CHECKPOINT_BYTES`. */
 export const CHECKPOINT = 'ordinal-checkpoint';
 
 /** The directory of a volume in which `restore --ordinal` unpacks the new data. */
-export const STAGING = '.ordinal-restore';
+export const STAGING_DIRECTORY = '.ordinal-restore';
 
 /**
  * tar's record size, in blocks of 512 bytes. With the default of 20, tar spends most of its time in
@@ -56,7 +56,7 @@ export const TAR_EXTRACT =
  * and only root can read it.
  */
 const UNLESS_ROOT = `$([ "$(id -u)" = 0 ] || echo --exclude=./lost+found)`;
-const EXCLUSIONS = `--anchored --exclude=./${STAGING} ${UNLESS_ROOT}`;
+const EXCLUSIONS = `--anchored --exclude=./${STAGING_DIRECTORY} ${UNLESS_ROOT}`;
 
 /**
  * The compression commands. With `--rsyncable`, a change in the input affects only the nearby
@@ -84,7 +84,8 @@ case $(find --version 2>&1) in *'GNU findutils'*) echo GNU find;; esac
 exit 0`;
 
 /** Not every shell has `pipefail`, so each program of a pipe reports its own failure. */
-const step = (name: string, command: string) => `{ ${command} || echo "${FAILED}${name}" >&2; }`;
+const step = (name: string, command: string) =>
+  `{ ${command} || echo "${FAILURE_LINE_PREFIX}${name}" >&2; }`;
 
 /** Copies its input to its output, and reports the digest of what passed. */
 const withDigest = (mark: string) => `{ { ${step('tee', 'tee /dev/fd/3')} 3>&1 >&4 | sha1sum | {
@@ -106,18 +107,21 @@ const decompress = (compression: Compression | undefined) =>
  */
 export function withBoundedInput(script: string, inputBytes: number): string {
   const input = inputBytes === 0 ? ':' : copy(`${inputBytes}`);
-  return `${input} | {\n${script}\n}\ncode=$?; echo ${ENDED} >&2; cat >/dev/null; exit $code`;
+  return `${input} | {\n${script}\n}\ncode=$?; echo ${SCRIPT_END_LINE_PREFIX} >&2; cat >/dev/null; exit $code`;
 }
 
 const copy = (bytes: string) => `dd bs=128K iflag=count_bytes,fullblock status=none count=${bytes}`;
 
 /** Writes the archive of the volume at `path` to standard output. */
-export function packScript(path: string, { kind, compression, excluded = [] }: Packing): string {
+export function packScript(
+  path: string,
+  { kind, compression, excluded = [] }: ArchiveFormat,
+): string {
   const own = excluded.map((one) => ` '--exclude=./${one}'`).join('');
   const options = `${IN_RECORDS} ${WITH_CHECKPOINTS} ${EXCLUSIONS}${own}`;
   const read =
     kind === 'raw' ? `cat ${path}` : `${TAR_CREATE} ${options} --file=- --directory=${path} .`;
-  return pipeline(step(kind, read), compress(compression), withDigest(DIGEST));
+  return pipeline(step(kind, read), compress(compression), withDigest(DIGEST_LINE_PREFIX));
 }
 
 /** The start of an expression of `find .` that skips these paths. */
@@ -126,13 +130,13 @@ export const findPruneExpression = (paths: readonly string[]) =>
 
 /** Prints a record for each file: type, links, inode, ctime, mtime, size and name. */
 export function listScript(path: string, excluded: readonly string[] = []): string {
-  const skipped = `-path ./${STAGING} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
+  const skipped = `-path ./${STAGING_DIRECTORY} $([ "$(id -u)" = 0 ] || echo -o -path ./lost+found)`;
   const find = `find . -xdev \\( ${skipped} \\) -prune -o ${findPruneExpression(excluded)} ! -type s -printf '%y %n %i %C@ %T@ %s %p\\0'`;
-  return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST))}`;
+  return `cd ${path} || exit\n${pipeline(step('find', find), withDigest(DIGEST_LINE_PREFIX))}`;
 }
 
 /** Some files of a volume. The archives of all selections, joined, are one tar archive. */
-export interface Selection {
+export interface FileSelection {
   /** Each name ends with a NUL. */
   readonly names: Buffer;
   /** Only the last archive has the zeros that end a tar archive. */
@@ -153,7 +157,7 @@ export interface SelectionOutput {
  */
 export function packSelection(
   path: string,
-  { names, isLast }: Selection,
+  { names, isLast }: FileSelection,
   { compression, withContentDigest }: SelectionOutput,
 ): { script: string; input: Buffer } {
   const tar = `${TAR_CREATE} --no-recursion --no-unquote --null`;
@@ -162,13 +166,13 @@ export function packSelection(
 size=\${size##*Total bytes written: }
 root=$(LC_ALL=C ${tar} --file=- . 2>/dev/null | ${copy('512')} | sha1sum)`;
   const cut = `{ ${copy('$((${size%% *} - 1024))')} && [ "$(${copy('512')} | sha1sum)" = "$root" ] || {
-  echo 'files changed while they were being read' >&2; echo "${FAILED}cut" >&2; }; cat >/dev/null; }`;
+  echo 'files changed while they were being read' >&2; echo "${FAILURE_LINE_PREFIX}cut" >&2; }; cat >/dev/null; }`;
   const script = pipeline(
     step('tar', `${tar} ${IN_RECORDS} ${WITH_CHECKPOINTS} --file=- --files-from=-`),
     !isLast && cut,
-    withContentDigest && withDigest(CONTENT),
+    withContentDigest && withDigest(CONTENT_DIGEST_LINE_PREFIX),
     compress(compression) ?? 'cat >/dev/null',
-    withDigest(DIGEST),
+    withDigest(DIGEST_LINE_PREFIX),
     // Combine the output into larger writes with dd, because tee writes 8 KiB at a time and each
     // write may become a separate message through the API server.
     step('dd', 'dd bs=256K iflag=fullblock status=none'),
@@ -199,25 +203,26 @@ kill $! 2>/dev/null`;
 /** Fills an empty volume with the archive on standard input, and flushes it. */
 export function unpackScript(
   path: WritablePath,
-  { kind, compression, flushesEarly }: Packing & { readonly flushesEarly: boolean },
+  { kind, compression, flushesEarly }: ArchiveFormat & { readonly flushesEarly: boolean },
 ): string {
   const write =
     kind === 'raw'
       ? step(kind, `dd bs=1M iflag=fullblock conv=sparse,notrunc status=none of=${path}`)
       : drained(step(kind, `${TAR_EXTRACT} ${FROM_INPUT} --directory=${path}`));
-  const unpack = pipeline(withDigest(DIGEST), decompress(compression), write);
+  const unpack = pipeline(withDigest(DIGEST_LINE_PREFIX), decompress(compression), write);
   const flush = step('sync', kind === 'raw' ? `sync ${path}` : `sync -f ${path}`);
   return `${flushesEarly ? whileFlushing(flush, unpack) : unpack}\n${flush}\nwait`;
 }
 
 /** Reads the archive on standard input, and prints its entries or, for a raw volume, its size. */
-export function inspectScript({ kind, compression }: Packing): string {
+export function inspectScript({ kind, compression }: ArchiveFormat): string {
   const list = `tar --list --verbose --block-number --numeric-owner ${FROM_INPUT}`;
   const inspect = kind === 'raw' ? step(kind, 'wc -c') : drained(step(kind, list));
-  return pipeline(withDigest(DIGEST), decompress(compression), inspect);
+  return pipeline(withDigest(DIGEST_LINE_PREFIX), decompress(compression), inspect);
 }
 
-export const topLevelFindExpression = (path: string) => `${dataEntries(path)} ! -name ${STAGING}`;
+export const topLevelFindExpression = (path: string) =>
+  `${dataEntries(path)} ! -name ${STAGING_DIRECTORY}`;
 
 /** Empties a volume. The script also works with the `rm` of BusyBox, which has fewer options. */
 export function emptyScript(path: WritablePath, kind: DataKind): string {

@@ -11,7 +11,7 @@ const find = (path: string) => `find ${path} -mindepth 1 -path ${path}/lost+foun
 const topLevel = (path: string) => `find ${path} -mindepth 1 -maxdepth 1 ! -name lost+found`;
 
 /** Fails if a program is missing, or if /old has a file that this user cannot read. */
-export const CHECK_COPY = `for tool in find cp rm sync id ls chown head; do
+export const COPY_PREFLIGHT_SCRIPT = `for tool in find cp rm sync id ls chown head; do
   command -v $tool >/dev/null || { echo "the image has no $tool"; exit 1; }
 done
 [ -d /old ] && [ "$(id -u)" != 0 ] || exit 0

@@ -15,7 +15,7 @@ import {
 } from '../volume-guard/plan/look.ts';
 import { emptinessIfUnbound } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
-import { type DataKind, STAGING } from './archive-scripts.ts';
+import { type DataKind, STAGING_DIRECTORY } from './archive-scripts.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import {
   type Shell,
@@ -23,7 +23,7 @@ import {
   mountPathOf,
   mountAll,
   type HelperRequest,
-  type HelperNeeds,
+  type HelperPodRequirements,
   outputOf,
 } from './helper-job.ts';
 import { withoutPlacement } from './plan/placement.ts';
@@ -42,7 +42,8 @@ export async function examineVolumeAt(
 }
 
 /** What a helper pod needs to be admitted. */
-export type ExaminerNeeds = HelperNeeds & Pick<HelperRequest, 'member' | 'findUser'>;
+export type EmptinessCheckPodSettings = HelperPodRequirements &
+  Pick<HelperRequest, 'member' | 'findUser'>;
 
 /**
  * Examines a PVC that no helper pod has mounted yet. Starts a helper pod for this, unless the PVC
@@ -50,7 +51,10 @@ export type ExaminerNeeds = HelperNeeds & Pick<HelperRequest, 'member' | 'findUs
  */
 export async function examineClaim(
   cluster: OpenCluster,
-  { claim, examiner }: { readonly claim: PersistentVolumeClaim; readonly examiner: ExaminerNeeds },
+  {
+    claim,
+    examiner,
+  }: { readonly claim: PersistentVolumeClaim; readonly examiner: EmptinessCheckPodSettings },
   work: OperationContext,
 ): Promise<EmptinessResult> {
   // Kubernetes records a binding on the PersistentVolume first, so a PVC that looks unbound may
@@ -76,7 +80,7 @@ const GET_EMPTY_VOLUME =
   'choose another class with --storage-class, or reserve an empty PersistentVolume with';
 
 /** The error for a volume that already has data. `advice` names another remedy. */
-export class NotEmpty extends OrdinalError {
+export class VolumeNotEmptyError extends OrdinalError {
   constructor(claim: PersistentVolumeClaim, look: NonEmptyVolume, advice = '') {
     const action = `remove those files if nobody needs them, ${GET_EMPTY_VOLUME} \`${reserveCommand(claim)}\`; then run the command again${advice}`;
     super('ORD_VOLUME_NOT_EMPTY', notEmptyText(claim, look), { action });
@@ -103,7 +107,7 @@ export async function reportStorageEntries(
   return found;
 }
 
-const PROBE = `${STAGING}-probe`;
+const PROBE = `${STAGING_DIRECTORY}-probe`;
 
 /**
  * Prints the directories that this pod could not empty. It first creates and removes a probe file,

@@ -10,7 +10,7 @@ import type { ExecOutcome } from '../client/exec.ts';
 import { isOrdinalCluster } from '../client/is-ordinal-cluster.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
 import { poll, pollUntilDefined } from '../client/until-seen.ts';
-import { admitHelper, type Admission } from './admission.ts';
+import { admitHelper, type HelperAdmissionRequest } from './admission.ts';
 import { awaitHelper, CLAIMS_GATE } from './await-start.ts';
 import { repeatIfBroken } from './broken-script.ts';
 import { HELPER_CONTAINER, HelperShell, type Streams } from './helper-shell.ts';
@@ -20,7 +20,7 @@ import { DEFAULT_HELPER_IMAGE, type HelperVolume } from './plan/helper-pod.ts';
 import type { OperationContext } from './operation-context.ts';
 import { refusalOfJob } from './job-refusal.ts';
 
-export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
+export interface HelperRequest extends Omit<HelperAdmissionRequest, 'name' | 'container'> {
   /** The name of the Job. Default: a generated one. */
   readonly name?: string;
   readonly owner?: OwnerReference;
@@ -33,7 +33,7 @@ export interface HelperRequest extends Omit<Admission, 'name' | 'container'> {
 }
 
 /** The helper pod settings that a program other than tar may need. */
-export type HelperNeeds = Pick<
+export type HelperPodRequirements = Pick<
   HelperRequest,
   'image' | 'defaultImage' | 'memoryLimit' | 'labels' | 'account'
 >;

@@ -7,7 +7,7 @@ import { systemRandom } from '../base/random.ts';
 import { ExecFailure, StreamFailure } from '../client/exec-stream.ts';
 import { execInPod, type ExecCommand, type ExecOutcome } from '../client/exec.ts';
 import type { OpenCluster } from '../client/open-cluster.ts';
-import { Outages, Unavailable } from '../client/outage.ts';
+import { Outages, ServerUnavailableError } from '../client/outage.ts';
 import { BrokenScript, markedCommand, stopScript } from './broken-script.ts';
 import { interruptionsWithoutKubelet } from './leased-job.ts';
 import { progressOf } from './plan/pod-progress.ts';
@@ -65,7 +65,7 @@ export class HelperShell {
     } catch (cause) {
       for (const one of signals) one.throwIfAborted();
       const isDenied = cause instanceof StreamFailure && cause.isDenied;
-      throw isDenied ? this.#failure(cause) : new Unavailable(this.#failure(cause));
+      throw isDenied ? this.#failure(cause) : new ServerUnavailableError(this.#failure(cause));
     }
   }
 

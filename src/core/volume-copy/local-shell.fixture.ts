@@ -50,7 +50,8 @@ export function localShell({
 }
 
 /** A directory of a test. */
-export const scratch = (path: string) => writable(path, { is: 'own-copy', of: 'the test' });
+export const writableTestPath = (path: string) =>
+  writable(path, { is: 'own-copy', of: 'the test' });
 
 /** Root as it is on a volume that refuses `chown`. */
 export const WITHOUT_CHOWN = ['setpriv', '--bounding-set=-chown', '--inh-caps=-chown', 'sh'];

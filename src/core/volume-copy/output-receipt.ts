@@ -1,6 +1,6 @@
 // Decides when a script of `withBoundedInput` may exit: when all of its output has arrived here.
 import { systemClock, type Timer } from '../base/clock.ts';
-import { DIGEST, ENDED } from './archive-scripts.ts';
+import { DIGEST_LINE_PREFIX, SCRIPT_END_LINE_PREFIX } from './archive-scripts.ts';
 
 /**
  * How long to wait for more output while the digest does not match. Output that was corrupted in
@@ -27,8 +27,8 @@ export class OutputReceipt {
   onStderr(piece: Buffer): void {
     const text = this.#tail + piece.toString('latin1');
     this.#tail = text.slice(-TAIL_LENGTH);
-    this.#digest ??= new RegExp(`${DIGEST}(\\w+)\n`).exec(text)?.[1];
-    this.#hasEnded ||= text.includes(ENDED);
+    this.#digest ??= new RegExp(`${DIGEST_LINE_PREFIX}(\\w+)\n`).exec(text)?.[1];
+    this.#hasEnded ||= text.includes(SCRIPT_END_LINE_PREFIX);
     this.#check();
   }
 

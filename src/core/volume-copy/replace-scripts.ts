@@ -3,7 +3,7 @@ import { type WritablePath, writable } from '../volume-guard/plan/reason.ts';
 import { STORAGE_ENTRIES } from '../volume-guard/plan/storage-entries.ts';
 import {
   emptyScript,
-  STAGING,
+  STAGING_DIRECTORY,
   TAR_CREATE,
   TAR_EXTRACT,
   topLevelFindExpression,
@@ -12,14 +12,15 @@ import {
 const OWN_COPY = { is: 'own-copy', of: 'the restore' } as const;
 
 /** Where the new files are unpacked. */
-export const stagedPathOf = (path: string) => writable(`${path}/${STAGING}/data`, OWN_COPY);
+export const stagedPathOf = (path: string) =>
+  writable(`${path}/${STAGING_DIRECTORY}/data`, OWN_COPY);
 
 /**
  * A script that removes the staging directory. It retries, because an interrupted tar may still be
  * creating files for a moment.
  */
 export function unstageScript(path: string): string {
-  const staging = writable(`${path}/${STAGING}`, OWN_COPY);
+  const staging = writable(`${path}/${STAGING_DIRECTORY}`, OWN_COPY);
   return `for attempt in 1 2 3 4 5; do
   chmod -R u+rwX ${staging} 2>/dev/null
   rm -rf --one-file-system ${staging} && exit
@@ -43,7 +44,7 @@ export const usedSpaceScript = (path: string) =>
  * them otherwise. The root directory gets its attributes last, as far as this user may set them.
  */
 export function swapScript(path: WritablePath): string {
-  const [staging, staged] = [`${path}/${STAGING}`, stagedPathOf(path)];
+  const [staging, staged] = [`${path}/${STAGING_DIRECTORY}`, stagedPathOf(path)];
   const moveLocked = `'for one; do chmod u+w "$one" && mv "$one" "$0" && chmod u-w "$0/\${one##*/}" || exit; done'`;
   const findStaged = topLevelFindExpression(staged);
   return `root=$(${TAR_CREATE} --no-recursion --file=- --directory=${staged} . | base64)

@@ -28,19 +28,19 @@ const OVERHEAD = 1.02;
  */
 const STAGING_OVERHEAD = 1.1;
 
-export interface Replacement extends Omit<IncomingArchive, 'data'> {
+export interface ReplacementArchive extends Omit<IncomingArchive, 'data'> {
   readonly open: () => AsyncIterable<Buffer>;
 }
 
 /** A replacement whose archive can be read and fits into its volume. */
-export interface CheckedReplacement extends Replacement {
+export interface CheckedReplacement extends ReplacementArchive {
   readonly needed: { readonly bytes: number; readonly inodes: number };
 }
 
 /** Changes no data, so the volume may be in use. Throws OrdinalError. */
 export async function checkReplacement(
   shell: Shell,
-  volume: Replacement,
+  volume: ReplacementArchive,
   work: OperationContext,
 ): Promise<CheckedReplacement> {
   await checkWritable(shell, volume);
@@ -62,7 +62,7 @@ export async function checkReplacement(
   return { ...volume, needed: size };
 }
 
-async function checkRaw(shell: Shell, volume: Replacement, work: OperationContext) {
+async function checkRaw(shell: Shell, volume: ReplacementArchive, work: OperationContext) {
   let printed = '';
   const onStdout = (piece: Buffer) => void (printed += piece.toString());
   await repeatIfBroken(async () => {
@@ -75,7 +75,7 @@ async function checkRaw(shell: Shell, volume: Replacement, work: OperationContex
 }
 
 /** Unpacks the archive beside the old files. Returns false if there is no room for both. */
-export async function stage(
+export async function stageArchive(
   shell: Shell,
   volume: CheckedReplacement,
   work: OperationContext,
@@ -95,12 +95,15 @@ export async function stage(
 }
 
 /** Removes what `stage` has unpacked, also in an earlier run. */
-export async function removeStagedFiles(shell: Shell, { kind, path }: Replacement): Promise<void> {
+export async function removeStagedFiles(
+  shell: Shell,
+  { kind, path }: ReplacementArchive,
+): Promise<void> {
   if (kind === 'tar') await outputOf(shell, unstageScript(path));
 }
 
 /** Deletes the old contents and puts the new ones in their place. */
-export async function replace(
+export async function replaceVolumeContents(
   shell: Shell,
   volume: WithWritablePath<CheckedReplacement> & { readonly isStaged: boolean },
   work: OperationContext,
@@ -115,7 +118,7 @@ export async function replace(
   });
 }
 
-async function freeSpaceOf(shell: Shell, { path }: Replacement) {
+async function freeSpaceOf(shell: Shell, { path }: ReplacementArchive) {
   const numbers = (await outputOf(shell, freeSpaceScript(path))).split(' ').map(Number);
   const [blockBytes = 1, blocks = 0, totalInodes = 0, inodes = 0] = numbers;
   // File systems that allocate inodes on demand report none.
@@ -125,7 +128,11 @@ async function freeSpaceOf(shell: Shell, { path }: Replacement) {
   return { blockBytes: Math.min(blockBytes, 4096), bytes: blocks * blockBytes, ...counts };
 }
 
-function refuseUnlessFits(volume: Replacement, neededBytes: number, availableBytes: number): void {
+function refuseUnlessFits(
+  volume: ReplacementArchive,
+  neededBytes: number,
+  availableBytes: number,
+): void {
   if (neededBytes <= availableBytes) return;
   const [needed, available] = [
     Math.ceil(neededBytes / 2 ** 20),
@@ -134,7 +141,7 @@ function refuseUnlessFits(volume: Replacement, neededBytes: number, availableByt
   throw tooSmall(volume, `needs ${needed} MiB, and the volume can hold ${available} MiB`);
 }
 
-function tooSmall({ claim }: Replacement, reason: string): OrdinalError {
+function tooSmall({ claim }: ReplacementArchive, reason: string): OrdinalError {
   const message = `PVC ${claim} is too small: the backup ${reason}`;
   return new OrdinalError('ORD_VOLUME_DATA', message, { action: 'expand the PVC, then try again' });
 }

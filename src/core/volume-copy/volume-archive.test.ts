@@ -8,22 +8,27 @@ import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noGnuPrograms, skipWithout } from '../../cluster/node/runtime/needs-tools.fixture.ts';
-import { ENDED, type Packing } from './archive-scripts.ts';
+import { SCRIPT_END_LINE_PREFIX, type ArchiveFormat } from './archive-scripts.ts';
 import { BrokenScript } from './broken-script.ts';
-import { CHECK_COPY, copyScript } from './copy-scripts.ts';
+import { COPY_PREFLIGHT_SCRIPT, copyScript } from './copy-scripts.ts';
 import { decompress } from './decompress.ts';
 import { checkWritable } from './examine-volume.ts';
 import type { Shell } from './helper-job.ts';
 import type { Streams } from './helper-shell.ts';
-import { localShell, WITHOUT_CHOWN, scratch } from './local-shell.fixture.ts';
-import { checkReplacement, replace, stage, removeStagedFiles } from './replace-volume.ts';
+import { localShell, WITHOUT_CHOWN, writableTestPath } from './local-shell.fixture.ts';
+import {
+  checkReplacement,
+  replaceVolumeContents,
+  stageArchive,
+  removeStagedFiles,
+} from './replace-volume.ts';
 import { checkTools, emptyVolume, readArchive } from './volume-archive.ts';
 import { writeArchive } from './volume-archive.ts';
 import { operationContextOf } from './operation-context.ts';
 
 let root: string;
 let warnings: string[];
-const at = (path: string) => scratch(join(root, path));
+const at = (path: string) => writableTestPath(join(root, path));
 const work = operationContextOf({ warn: (text) => warnings.push(text) });
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ordinal-archive-'));
@@ -36,14 +41,18 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 const GZIP = { kind: 'tar', compression: 'gz' } as const;
 
-async function read(shell: Shell, packing: Packing = GZIP, path = 'from'): Promise<Buffer> {
+async function read(shell: Shell, packing: ArchiveFormat = GZIP, path = 'from'): Promise<Buffer> {
   const pieces: Buffer[] = [];
   const onData = async (piece: Buffer) => void pieces.push(piece);
   await readArchive(shell, { ...packing, path: at(path), claim: 'data', onData }, work);
   return Buffer.concat(pieces);
 }
 
-async function write(shell: Shell, archive: Buffer, packing: Packing & { tools?: object } = GZIP) {
+async function write(
+  shell: Shell,
+  archive: Buffer,
+  packing: ArchiveFormat & { tools?: object } = GZIP,
+) {
   const tools = { ...(await checkTools(shell, ['tar'])), ...packing.tools };
   const volume = { ...packing, path: at('to'), claim: 'data', tools };
   await writeArchive(shell, { ...volume, data: Readable.from([archive]) }, work);
@@ -77,7 +86,11 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
         },
       };
       const volume = await replacementOf(breaking, await read(shell));
-      await replace(breaking, { ...volume, isStaged: await stage(breaking, volume, work) }, work);
+      await replaceVolumeContents(
+        breaking,
+        { ...volume, isStaged: await stageArchive(breaking, volume, work) },
+        work,
+      );
       expect([recoveries, readdirSync(at('to'))]).toEqual([1, ['file']]);
       expect(readFileSync(at('to/file'), 'utf8')).toBe('content');
     },
@@ -86,9 +99,9 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
   it('keeps the old files until the new ones are unpacked', async () => {
     chmodSync(at('from'), 0o750);
     const volume = await replacementOf(shell, await read(shell));
-    expect(await stage(shell, volume, work)).toBe(true);
+    expect(await stageArchive(shell, volume, work)).toBe(true);
     expect(readdirSync(at('to'))).toEqual(['.ordinal-restore', 'old']);
-    await replace(shell, { ...volume, isStaged: true }, work);
+    await replaceVolumeContents(shell, { ...volume, isStaged: true }, work);
     expect(readdirSync(at('to'))).toEqual(['file']);
     expect(statSync(at('to')).mode & 0o777).toBe(0o750);
   });
@@ -98,7 +111,7 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
     const half = archive.subarray(0, archive.length / 2);
     await expect(replacementOf(shell, half)).rejects.toThrow('checking the backup of PVC data');
     const volume = { ...(await replacementOf(shell, archive)), open: () => Readable.from([half]) };
-    await expect(stage(shell, volume, work)).rejects.toThrow('writing PVC data failed');
+    await expect(stageArchive(shell, volume, work)).rejects.toThrow('writing PVC data failed');
     await removeStagedFiles(shell, volume);
     expect(readdirSync(at('to'))).toEqual(['old']);
   });
@@ -107,8 +120,8 @@ describe.skipIf(noGnuPrograms)('replacing the contents of a volume', () => {
     writeFileSync(at('from/file'), Buffer.alloc(2 ** 19, 2));
     execFileSync('truncate', ['-s', '1G', at('from/sparse')]);
     const volume = await replacementOf(withFree(10), await read(shell));
-    expect(await stage(withFree(10), volume, work)).toBe(false);
-    await replace(shell, { ...volume, isStaged: false }, work);
+    expect(await stageArchive(withFree(10), volume, work)).toBe(false);
+    await replaceVolumeContents(shell, { ...volume, isStaged: false }, work);
     expect(readdirSync(at('to'))).toEqual(['file', 'sparse']);
     writeFileSync(at('from/file'), Buffer.alloc(2 ** 21, 2));
     await expect(replacementOf(withFree(10), await read(shell))).rejects.toThrow('is too small');
@@ -183,7 +196,7 @@ describe.skipIf(noGnuPrograms)('archives', () => {
           onStdout: (piece) => (hasEnded ? onStdout(piece) : void pieces.push(piece)),
           onStderr(piece) {
             onStderr(piece);
-            if (!piece.includes(ENDED)) return;
+            if (!piece.includes(SCRIPT_END_LINE_PREFIX)) return;
             setImmediate(() => ((hasEnded = true), void deliver()));
           },
         });
@@ -271,7 +284,11 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
     await write(member, await read(member));
     prepare('echo y >from/sealed/rows');
     const volume = await replacementOf(member, await read(member));
-    await replace(member, { ...volume, isStaged: await stage(member, volume, work) }, work);
+    await replaceVolumeContents(
+      member,
+      { ...volume, isStaged: await stageArchive(member, volume, work) },
+      work,
+    );
     expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('y\n');
     expect(statSync(at('to/sealed'))).toMatchObject({ uid: 1000, mode: 0o42555 });
     expect(readdirSync(at('to'))).toEqual(['file', 'lost+found', 'sealed']);
@@ -287,7 +304,7 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
   it('a file that it cannot read is named', async () => {
     prepare('echo x >from/secret; chmod 600 from/secret');
     await expect(read(member)).rejects.toThrow('./secret: Cannot open: Permission denied');
-    const { exitCode, stdout } = await inVolumes(CHECK_COPY);
+    const { exitCode, stdout } = await inVolumes(COPY_PREFLIGHT_SCRIPT);
     expect([exitCode, stdout.toString()]).toEqual([1, 'user 1000 cannot read secret\n']);
   });
 
@@ -302,7 +319,11 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
     const squashed = localShell({ sh: WITHOUT_CHOWN });
     prepare('echo x >to/old; mkdir to/.snapshot; echo x >to/.snapshot/hourly');
     const volume = await replacementOf(squashed, await read(localShell()));
-    await replace(squashed, { ...volume, isStaged: await stage(squashed, volume, work) }, work);
+    await replaceVolumeContents(
+      squashed,
+      { ...volume, isStaged: await stageArchive(squashed, volume, work) },
+      work,
+    );
     expect(readdirSync(at('to'))).toEqual(['.snapshot', 'file', 'lost+found', 'sealed']);
     expect(warnings).toEqual([
       expect.stringMatching(/not replaced.*: \.snapshot$/),
@@ -322,9 +343,9 @@ describe.skipIf(noGnuPrograms || process.getuid?.() !== 0)("as the member's user
 
   it('a migration copies the volume, also at the second attempt', async () => {
     prepare('echo x >from/of-root');
-    expect(await inVolumes(CHECK_COPY)).toMatchObject({ exitCode: 0 });
-    await inVolumes(copyScript(scratch('/new')));
-    const { exitCode, stdout } = await inVolumes(copyScript(scratch('/new')));
+    expect(await inVolumes(COPY_PREFLIGHT_SCRIPT)).toMatchObject({ exitCode: 0 });
+    await inVolumes(copyScript(writableTestPath('/new')));
+    const { exitCode, stdout } = await inVolumes(copyScript(writableTestPath('/new')));
     expect([exitCode, stdout.toString()]).toEqual([0, `${at('from/of-root')}\n`]);
     expect(readFileSync(at('to/sealed/rows'), 'utf8')).toBe('x\n');
   });

@@ -6,18 +6,35 @@ import { systemClock } from '../base/clock.ts';
 import { OrdinalError } from '../base/errors.ts';
 import type { ExecOutcome } from '../client/exec.ts';
 import type { WritablePath } from '../volume-guard/plan/reason.ts';
-import { CHECKPOINT, CHECKPOINT_BYTES, CONTENT, DIGEST, emptyScript } from './archive-scripts.ts';
-import { FAILED, inspectScript, LIST_TOOLS, listScript, packScript } from './archive-scripts.ts';
-import { ENDED, packSelection, unpackScript, withBoundedInput } from './archive-scripts.ts';
-import type { Compression, DataKind, Packing } from './archive-scripts.ts';
-import type { Selection, SelectionOutput } from './archive-scripts.ts';
+import {
+  CHECKPOINT,
+  CHECKPOINT_BYTES,
+  CONTENT_DIGEST_LINE_PREFIX,
+  DIGEST_LINE_PREFIX,
+  emptyScript,
+} from './archive-scripts.ts';
+import {
+  FAILURE_LINE_PREFIX,
+  inspectScript,
+  LIST_TOOLS,
+  listScript,
+  packScript,
+} from './archive-scripts.ts';
+import {
+  SCRIPT_END_LINE_PREFIX,
+  packSelection,
+  unpackScript,
+  withBoundedInput,
+} from './archive-scripts.ts';
+import type { Compression, DataKind, ArchiveFormat } from './archive-scripts.ts';
+import type { FileSelection, SelectionOutput } from './archive-scripts.ts';
 import { decompress } from './decompress.ts';
 import { outputOf, type Shell } from './helper-job.ts';
 import { OutputReceipt } from './output-receipt.ts';
 import { listOf, summarizeExtraction } from './plan/tar-messages.ts';
 import { timeoutOf, type OperationContext } from './operation-context.ts';
 
-export interface MountedVolume extends Packing {
+export interface MountedVolume extends ArchiveFormat {
   readonly path: string;
   /** For messages. */
   readonly claim: string;
@@ -103,7 +120,7 @@ export interface PreparedSelection {
  */
 export function prepareSelection(
   shell: Shell,
-  volume: VolumeReader & Selection & SelectionOutput,
+  volume: VolumeReader & FileSelection & SelectionOutput,
   work: OperationContext,
 ): PreparedSelection {
   const { script, input } = packSelection(volume.path, volume, volume);
@@ -202,7 +219,7 @@ export async function writeArchive(
 ): Promise<void> {
   const { path, claim, tools } = volume;
   const flushesEarly = (volume.bytes ?? 0) > EARLY_FLUSH_BYTES;
-  const scriptFor = (packing: Packing) => unpackScript(path, { ...packing, flushesEarly });
+  const scriptFor = (packing: ArchiveFormat) => unpackScript(path, { ...packing, flushesEarly });
   const sending = { ...volume, scriptFor, what: `writing PVC ${claim}` };
   const { transfer, report } = await sendArchive(shell, sending, work);
   const { errors, warnings } = summarizeExtraction(report.messages, tools);
@@ -229,7 +246,7 @@ export async function inspectArchive(
 
 interface Sending extends IncomingArchive {
   readonly what: string;
-  readonly scriptFor: (packing: Packing) => string;
+  readonly scriptFor: (packing: ArchiveFormat) => string;
   readonly onStdout?: (piece: Buffer) => void;
 }
 
@@ -284,12 +301,18 @@ function reportOf({ exitCode, stderr }: ExecOutcome): Report {
   const text = stderr.toString();
   const valuesOf = (mark: string) =>
     [...text.matchAll(new RegExp(`${mark}(.*)`, 'g'))].map(([, value = '']) => value);
-  const marks = new RegExp(`(${FAILED}|${DIGEST}|${CONTENT}|${ENDED}).*\n`, 'g');
+  const marks = new RegExp(
+    `(${FAILURE_LINE_PREFIX}|${DIGEST_LINE_PREFIX}|${CONTENT_DIGEST_LINE_PREFIX}|${SCRIPT_END_LINE_PREFIX}).*\n`,
+    'g',
+  );
   const checkpoints = new RegExp(`(tar: )?${CHECKPOINT}\n?`, 'g');
   return {
-    failed: [...valuesOf(FAILED), ...(exitCode === 0 ? [] : [`exit code ${exitCode}`])],
-    digest: valuesOf(DIGEST)[0],
-    content: valuesOf(CONTENT)[0],
+    failed: [
+      ...valuesOf(FAILURE_LINE_PREFIX),
+      ...(exitCode === 0 ? [] : [`exit code ${exitCode}`]),
+    ],
+    digest: valuesOf(DIGEST_LINE_PREFIX)[0],
+    content: valuesOf(CONTENT_DIGEST_LINE_PREFIX)[0],
     messages: text.replaceAll(marks, '').replaceAll(checkpoints, '').split('\n').filter(Boolean),
   };
 }

@@ -16,7 +16,7 @@ import type { Client, ResourceClient } from '../client/client.ts';
 import { changesBetween, ListMemory } from '../base/pure/list-memory.ts';
 import { joinErrors } from './slow-start.ts';
 
-export interface Ownership<T extends KubernetesObject> {
+export interface AdoptionOptions<T extends KubernetesObject> {
   readonly client: Client;
   readonly owner: KubernetesObject;
   readonly ownerResource: ResourceDefinition;
@@ -28,7 +28,7 @@ export interface Ownership<T extends KubernetesObject> {
   readonly finalizer?: string;
 }
 
-export interface Claim<T extends KubernetesObject> extends Ownership<T> {
+export interface ClaimDependentsOptions<T extends KubernetesObject> extends AdoptionOptions<T> {
   readonly selector: Selector;
   /** A filter in addition to the selector. It may use only immutable fields, such as the name. */
   readonly accepts?: (object: T) => boolean;
@@ -49,7 +49,7 @@ const settled = new ListMemory<KubernetesObject, ReadonlySet<KubernetesObject>>(
  */
 export async function claimDependents<T extends KubernetesObject>(
   candidates: readonly T[],
-  claim: Claim<T>,
+  claim: ClaimDependentsOptions<T>,
 ): Promise<T[]> {
   const { owner, selector, accepts = () => true, keepsItsOwn = false } = claim;
   const beingDeleted = isTerminating(owner);
@@ -94,7 +94,7 @@ export async function claimDependents<T extends KubernetesObject>(
  */
 export async function adoptOrphans<T extends KubernetesObject>(
   objects: readonly T[],
-  ownership: Ownership<T>,
+  ownership: AdoptionOptions<T>,
 ): Promise<T[]> {
   const mayAdopt = adoptionGuard(ownership);
   const result: T[] = [];
@@ -114,7 +114,9 @@ export async function adoptOrphans<T extends KubernetesObject>(
  * SS-567: returns a check that reads the owner once, bypassing the cache. It makes adoption fail if
  * the owner is terminating, deleted or recreated.
  */
-function adoptionGuard<T extends KubernetesObject>(ownership: Ownership<T>): () => Promise<void> {
+function adoptionGuard<T extends KubernetesObject>(
+  ownership: AdoptionOptions<T>,
+): () => Promise<void> {
   const { client, owner, ownerResource } = ownership;
   let checked: Promise<void> | undefined;
   return () => (checked ??= check());
@@ -135,7 +137,7 @@ function adoptionGuard<T extends KubernetesObject>(ownership: Ownership<T>): () 
 /** Adopts one object (SS-566). Returns undefined if the object has been deleted in the meantime. */
 async function adopt<T extends KubernetesObject>(
   object: T,
-  { client, owner, resource, finalizer, onAdopted }: Ownership<T>,
+  { client, owner, resource, finalizer, onAdopted }: AdoptionOptions<T>,
 ): Promise<T | undefined> {
   const finalizers = finalizer === undefined ? {} : { finalizers: [finalizer] };
   const ownerReferences = [controllerReference(owner)];
@@ -154,7 +156,7 @@ async function adopt<T extends KubernetesObject>(
 /** SS-565: a deleted or recreated object needs no release. */
 async function release<T extends KubernetesObject>(
   object: T,
-  { client, owner, resource, finalizer }: Ownership<T>,
+  { client, owner, resource, finalizer }: AdoptionOptions<T>,
 ): Promise<void> {
   const ownerReferences = [{ $patch: 'delete', uid: uidOf(owner) }];
   const finalizers =

@@ -2,7 +2,7 @@
 // and docs/reference/controller.md explains it to administrators.
 import { may, type Right } from '../../core/api/custom/rights.ts';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
-import { limitRanges, newEvents, resourceQuotas } from '../../core/api/other-resources.ts';
+import { limitRanges, eventsV1Events, resourceQuotas } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import {
   controllerRevisions,
@@ -29,7 +29,7 @@ const forAnySet = (sets: ResourceDefinition): Right[] => [
   may(pods, ...MANAGE),
   may([pods, 'finalizers'], 'update'),
   may(persistentVolumeClaims, ...READ, 'create', 'update', 'delete'),
-  may(newEvents, 'create', 'patch'),
+  may(eventsV1Events, 'create', 'patch'),
 ];
 
 /** The permissions for each kind of set, keyed by the names that `--kinds` accepts. */

@@ -2,7 +2,7 @@
 // its program, manifests and chart are derived from this definition.
 import { DEFAULT_VERSION, type EmulatedVersion } from '../../core/api/emulated-version.ts';
 import { ordinalSetDefinition } from '../../core/api/ordinal/ordinalset-definition.ts';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { inSequence, type Runnable } from '../../core/base/runnable.ts';
 import { connectByHttp, followLinks } from '../../core/client/linked-clusters.ts';
 import { dividedSetsOverLinks } from '../../statefulset/controller/divided/over-links.ts';
@@ -60,7 +60,9 @@ function forOrdinalSets(context: OperatorContext, settings: SetControllerSetting
     const direct = connect(link);
     return { ...direct, ...context.whileLeading?.(direct) };
   });
-  const runInPod = runInPodViaApi(present(context.connection, 'the connection to the API server'));
+  const runInPod = runInPodViaApi(
+    assertDefined(context.connection, 'the connection to the API server'),
+  );
   const options = {
     ...controllerOptions(settings),
     loadDivided: dividedSetsOverLinks(links, { writesNames: true }),

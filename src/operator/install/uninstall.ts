@@ -9,7 +9,7 @@ import { DATABASES_GROUP, OPERATOR_NAMES } from '../../core/api/ordinal/operator
 import { customResourceDefinitions } from '../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../core/api/resource-definition.ts';
 import { builtinResources, clusterRoleBindings, leases } from '../../core/api/resources.ts';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { steadyMs, type Clock } from '../../core/base/clock.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import type { Client } from '../../core/client/client.ts';
@@ -173,7 +173,7 @@ function read(client: Client, object: Named): Promise<KubernetesObject | undefin
 
 function apiOf(client: Client, { kind }: Named) {
   const resource = builtinResources.find((one) => one.kind === kind);
-  return client.resource(present<ResourceDefinition>(resource, `the resource of ${kind}`));
+  return client.resource(assertDefined<ResourceDefinition>(resource, `the resource of ${kind}`));
 }
 
 function placeOf(object: Named) {

@@ -3,7 +3,7 @@
 import { isMap, isNode, isSeq, parseAllDocuments, type Node, type YAMLMap } from 'yaml';
 import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { groupVersion } from '../../core/api/resource-definition.ts';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { OrdinalError } from '../../core/base/errors.ts';
 import { VERSION } from '../../core/base/version.ts';
 import { manifestText } from '../framework/manifest-text.ts';
@@ -102,7 +102,7 @@ function conversionOf(map: YAMLMap, manifests: string): Edit[] {
 }
 
 function rangeOf(node: unknown): NonNullable<Node['range']> {
-  return present(
+  return assertDefined(
     isNode(node) ? (node.range ?? undefined) : undefined,
     'the range of a parsed node',
   );

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import manifest from '../../../package.json' with { type: 'json' };
 import { OrdinalError } from '../../core/base/errors.ts';
 import { archiveOf, filesOf } from '../../cluster/host/image/file-archive.ts';
-import { word } from '../../core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../core/shell/printed-commands.ts';
 import { writeNewFolder } from './new-folder.ts';
 
 export interface NewOperatorOptions {
@@ -44,7 +44,7 @@ export function newOperator(given: string, { group, dir }: NewOperatorOptions): 
   writeNewFolder(folder, files, { code, action: 'specify another directory with --dir' });
   mkdirSync(join(folder, 'vendor'));
   writeFileSync(join(folder, ARCHIVE), packed());
-  return `cd ${word(folder)} && npm install && npm test\n`;
+  return `cd ${quoteForUserShell(folder)} && npm install && npm test\n`;
 }
 
 /** Packs this package, so that the project uses exactly this version even if no registry has it. */

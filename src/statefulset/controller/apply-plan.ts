@@ -9,7 +9,7 @@ import {
   isTooManyRequests,
 } from '../../core/api/meta/status-error.ts';
 import { persistentVolumeClaims, pods } from '../../core/api/resources.ts';
-import { REPLACE } from '../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../core/api/storage/lost-volume.ts';
 import { sleep, type Clock } from '../../core/base/clock.ts';
 import { errorMessage } from '../../core/base/errors.ts';
 import type { Client, ResourceClient } from '../../core/client/client.ts';
@@ -241,7 +241,7 @@ async function growClaims({ update }: ClaimChanges, context: ApplyContext): Prom
  * kept.
  */
 async function removeClaim(claim: PersistentVolumeClaim, context: ApplyContext): Promise<void> {
-  const reason = emptinessIfUnbound(claim) ?? { is: 'asked', by: REPLACE };
+  const reason = emptinessIfUnbound(claim) ?? { is: 'asked', by: REPLACE_VOLUME_ANNOTATION };
   const deleted = await deleteClaim(context.client, claim, { reason, ifUnchanged: true });
   if (!deleted) return;
   if ('spec' in deleted) record(context, 'claims', deleted);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { present } from '../../core/base/pure/assert.ts';
+import { assertDefined } from '../../core/base/pure/assert.ts';
 import { controllerRevisions } from '../../core/api/resources.ts';
 import { statusError } from '../../core/api/meta/status-error.ts';
 import { templateDefaults } from '../../core/api/core/pod/pod-defaults.ts';
@@ -48,7 +48,7 @@ describe('StatefulSetSemanticRevisionComparison', () => {
       data: { spec: {} },
       revision: 1,
     });
-    const template = structuredClone(present(buildSet().spec, 'spec').template);
+    const template = structuredClone(assertDefined(buildSet().spec, 'spec').template);
     templateDefaults(template);
     await kit.create({ replicas: 1, template });
     const { items } = await kit.client.resource(controllerRevisions).list({ namespace });

@@ -1,5 +1,5 @@
 // The kinds of sets that the controller works on: StatefulSets, and our OrdinalSets.
-import type { Gates } from '../../core/api/apps/statefulset-defaults.ts';
+import type { FeatureGateContext } from '../../core/api/apps/statefulset-defaults.ts';
 import { type AnySet, ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { withDefaults } from '../../core/api/ordinal/ordinalset-defaults.ts';
 import { validationErrorsOf } from '../../core/api/ordinal/ordinalset-validation.ts';
@@ -32,7 +32,7 @@ export const STATEFUL_SETS: SetKind = {
 };
 
 export function ordinalSetKind(
-  gates: Gates,
+  gates: FeatureGateContext,
   runInPod?: RunInPod,
   measureVolumes?: MeasureVolumes,
 ): SetKind {

@@ -19,7 +19,7 @@ import {
   uidOf,
 } from '../../core/api/meta/object.ts';
 import type { Controller } from '../../core/client/controller-context.ts';
-import { selects } from '../../core/workload/plan/budgets.ts';
+import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
 import { hasBudgets } from './membership/keep-budget.ts';
 import { isProtectedFromPruning } from './plan/volumes/claim-marks.ts';
 import { isGrowthHeld } from './plan/volumes/held-growth.ts';
@@ -113,7 +113,7 @@ function budgetEvents(controller: Controller, { informers, sets }: SetCaches) {
     // of its own while another one selects its pods (OS-329, OS-333).
     for (const set of sets.list(namespaceOf(budget)).filter(hasBudgets)) {
       const hasGivenWay = findCondition(set.status?.conditions, OTHER_BUDGET) !== undefined;
-      const isSelected = selects(budget, set.spec?.template.metadata?.labels);
+      const isSelected = budgetSelectsLabels(budget, set.spec?.template.metadata?.labels);
       if (hasGivenWay || isSelected || (isNewSelection && !isOfSet)) controller.enqueue(keyOf(set));
     }
   };

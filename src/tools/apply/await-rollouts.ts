@@ -1,5 +1,5 @@
 // Waits until the workloads of an apply have rolled out, or until one of them is stuck.
-import { define } from '../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import type { DaemonSet, Deployment } from '../../core/api/generated/types.ts';
 import { isConditionTrue } from '../../core/api/meta/conditions.ts';
 import {
@@ -80,7 +80,7 @@ export async function awaitRollouts(
 function follower({ object: applied, kind }: Applied, waiting: Waiting) {
   const { client, clock, writeStep } = waiting;
   const [namespace, name] = [namespaceOf(applied), nameOf(applied)];
-  const resource = define(applied.apiVersion, [kind.name, applied.kind]);
+  const resource = defineBuiltinResource(applied.apiVersion, [kind.name, applied.kind]);
   const subject = isDatabase(applied)
     ? { custom: { resource, name } }
     : { object: { kind: applied.kind as ExplainedKind, name } };

@@ -6,7 +6,7 @@ import { ordinalSets } from '../../core/api/ordinal/any-set.ts';
 import { podDisruptionBudgets, pods } from '../../core/api/resources.ts';
 import type { Client } from '../../core/client/client.ts';
 import { listAll } from '../../core/client/list-all.ts';
-import { selects } from '../../core/workload/plan/budgets.ts';
+import { budgetSelectsLabels } from '../../core/workload/plan/budgets.ts';
 import { notesOnBudgets, notesOnOverlap } from './plan/sets/explain-budgets.ts';
 
 /** Resources that are forbidden or not served produce no note. */
@@ -25,7 +25,7 @@ export async function notesOnNewBudget(
     ...(stored?.items ?? []).filter((one) => nameOf(one) !== nameOf(wanted)),
   ];
   const all = podList?.items ?? [];
-  const selected = all.filter(({ metadata }) => selects(wanted, metadata.labels));
+  const selected = all.filter(({ metadata }) => budgetSelectsLabels(wanted, metadata.labels));
   const ofSets = (sets?.items ?? []).flatMap((set) => {
     const members = all.filter((pod) => controllerOf(pod)?.uid === uidOf(set));
     if (!members.some((pod) => selected.includes(pod))) return [];

@@ -1,5 +1,5 @@
 // Reads a cluster and explains what its objects wait for.
-import { define } from '../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import {
   controllerOf,
   isControlledBy,
@@ -150,7 +150,7 @@ async function readOwners(
     const owner = controllerOf(set);
     const served = owner && (await kinds.find({ ...owner, metadata: {} }));
     if (!owner || !served?.namespaced) return [];
-    const api = client.resource(define(owner.apiVersion, [served.name, owner.kind]));
+    const api = client.resource(defineBuiltinResource(owner.apiVersion, [served.name, owner.kind]));
     const object = await api.get({ namespace: namespaceOf(set), name: owner.name });
     return uidOf(object) === owner.uid ? [object] : [];
   });

@@ -6,7 +6,7 @@ import {
   withLocalInvocation,
   ordinalCommand,
   shell,
-  word,
+  quoteForUserShell,
 } from '../../core/shell/printed-commands.ts';
 
 export function stepWriter(
@@ -23,7 +23,7 @@ export function stepWriter(
     const { program, args, ordinals, followedBy = [] } = command;
     if (program === 'ordinal') return ordinalCommand(...args, ...cluster);
     if (ordinals) return shell.loop(ordinals, ...[command, ...followedBy].map(argvOf));
-    return argvOf(command).map(word).join(' ');
+    return argvOf(command).map(quoteForUserShell).join(' ');
   };
   return ({ how, commands }) => ({
     how: withLocalInvocation(how),

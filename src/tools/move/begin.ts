@@ -20,7 +20,7 @@ import {
   membersOf,
 } from '../../core/api/ordinal/move-record.ts';
 import {
-  MOVE,
+  MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
@@ -98,7 +98,10 @@ export async function beginMove(
   };
   // A changed status is tolerated. Any other change causes a conflict and a new survey.
   const now = await readSet(from, name);
-  const annotations = { [MOVE]: JSON.stringify(record), [MOVE_OWNER_ANNOTATION]: options.mover };
+  const annotations = {
+    [MOVE_ANNOTATION]: JSON.stringify(record),
+    [MOVE_OWNER_ANNOTATION]: options.mover,
+  };
   await changeSet(from, now && isSameSet(now, set) ? now : set, { annotations });
   return true;
 }

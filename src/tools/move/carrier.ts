@@ -15,7 +15,12 @@ import type { Copy, PodOperations } from './pod-operations.ts';
 import { claimFor, effectiveSizeOf, COPIED_FROM, reasonToOverwrite } from './plan/new-objects.ts';
 import type { Transfer, Progress, View } from './plan/view.ts';
 import { isCopyOf } from './plan/obstacles.ts';
-import { otherSide, type Side, COPY_OF, annotationOf } from '../../core/api/ordinal/move-record.ts';
+import {
+  otherSide,
+  type MoveSide,
+  COPY_OF_ANNOTATION,
+  annotationOf,
+} from '../../core/api/ordinal/move-record.ts';
 import type { MoveCluster } from './site.ts';
 import { classesAt } from './survey.ts';
 
@@ -43,7 +48,7 @@ export class VolumeTransfer {
   copiedClaims: string[] = [];
   isTriedOut = false;
   /** The side that the copies read from. */
-  from: Side | undefined;
+  from: MoveSide | undefined;
   readonly #options: VolumeTransferOptions;
   #copies: Copy[] = [];
   #earlyMs: number[] = [];
@@ -55,7 +60,7 @@ export class VolumeTransfer {
   }
 
   async open(
-    sites: Record<Side, MoveCluster>,
+    sites: Record<MoveSide, MoveCluster>,
     view: View,
     { from, ordinals }: Transfer,
   ): Promise<void> {
@@ -86,7 +91,7 @@ export class VolumeTransfer {
   /** Throws OrdinalError unless the volume that the helper pod has mounted may be overwritten. */
   async #admit(
     source: PersistentVolumeClaim,
-    { site, copy, original, to }: { site: MoveCluster; copy: Copy; original: AnySet; to: Side },
+    { site, copy, original, to }: { site: MoveCluster; copy: Copy; original: AnySet; to: MoveSide },
   ): Promise<LossReason> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(source);
@@ -116,7 +121,7 @@ export class VolumeTransfer {
     const { uid, resourceVersion } = target.metadata;
     const annotations = {
       [UNEXAMINED]: null,
-      [COPY_OF]: uidOf(original),
+      [COPY_OF_ANNOTATION]: uidOf(original),
       [COPIED_FROM]: uidOf(source),
     };
     await api.patch(name, {
@@ -131,7 +136,7 @@ export class VolumeTransfer {
    * copy can run.
    */
   async tryOut(
-    sites: Record<Side, MoveCluster>,
+    sites: Record<MoveSide, MoveCluster>,
     view: View,
     { from, ordinals }: Transfer,
   ): Promise<void> {
@@ -144,7 +149,7 @@ export class VolumeTransfer {
   /** Provides a PVC of sufficient size on the destination side. */
   async #provide(
     claim: PersistentVolumeClaim,
-    { site, view, to, ordinal }: { site: MoveCluster; view: View; to: Side; ordinal: number },
+    { site, view, to, ordinal }: { site: MoveCluster; view: View; to: MoveSide; ordinal: number },
   ): Promise<void> {
     const api = site.client.resource(persistentVolumeClaims);
     const name = namespacedName(claim);
@@ -220,7 +225,7 @@ export class VolumeTransfer {
   }
 }
 
-function routeOf(sites: Record<Side, MoveCluster>, view: View, from: Side): CopyRoute {
+function routeOf(sites: Record<MoveSide, MoveCluster>, view: View, from: MoveSide): CopyRoute {
   const to = otherSide(from);
   const { record } = view;
   return {

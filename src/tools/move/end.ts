@@ -6,19 +6,19 @@ import { ignoring, isNotFound } from '../../core/api/meta/status-error.ts';
 import {
   annotationOf,
   claimNamesOf,
-  COPY_OF,
+  COPY_OF_ANNOTATION,
   membersOf,
   hasMovedGate,
 } from '../../core/api/ordinal/move-record.ts';
 import { originMark } from '../../core/api/ordinal/data-origin.ts';
 import {
-  MOVE,
+  MOVE_ANNOTATION,
   MOVED_FROM,
   MOVE_OWNER_ANNOTATION,
   PLACEHOLDER_FOR_ANNOTATION,
   placeholderReferenceTo,
 } from '../../core/api/ordinal/move-record.ts';
-import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
+import type { MoveRecord, MoveSide } from '../../core/api/ordinal/move-record.ts';
 import { persistentVolumeClaims, podDisruptionBudgets } from '../../core/api/resources.ts';
 import { releaseClaims } from './keep-claims.ts';
 import { drainBudgetNameOf } from './plan/budgets.ts';
@@ -34,7 +34,7 @@ import { changeSet, deletePod, type MoveCluster } from './site.ts';
  * again.
  */
 export async function finishMove(
-  sites: Readonly<Record<Side, MoveCluster>>,
+  sites: Readonly<Record<MoveSide, MoveCluster>>,
   view: View,
 ): Promise<void> {
   const { home, away, record } = view;
@@ -68,7 +68,7 @@ export async function finishMove(
   const managedFields = ownersAfterMove(arrived, home.set, record.heldOwners ?? []);
   await changeSet(sites.away, arrived, { managedFields });
   const annotations = {
-    [MOVE]: null,
+    [MOVE_ANNOTATION]: null,
     [MOVE_OWNER_ANNOTATION]: null,
     [PLACEHOLDER_FOR_ANNOTATION]: placeholderReferenceTo(arrived),
   };
@@ -88,7 +88,7 @@ export async function finishMoveAtSource(
   // takes over its ownership.
   const managedFields = ownersAfterMove(restored, restored, record.heldOwners ?? []);
   await changeSet(site, restored, {
-    annotations: { [MOVE]: null, [MOVE_OWNER_ANNOTATION]: null },
+    annotations: { [MOVE_ANNOTATION]: null, [MOVE_OWNER_ANNOTATION]: null },
     managedFields,
   });
 }
@@ -124,14 +124,15 @@ async function markClaims(
 ): Promise<void> {
   const names = new Set(membersOf(record).flatMap((one) => claimNamesOf(set, one, record)));
   for (const claim of claims) {
-    if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF) ?? null) === copyOf) continue;
+    if (!names.has(nameOf(claim)) || (annotationOf(claim, COPY_OF_ANNOTATION) ?? null) === copyOf)
+      continue;
     const name = namespacedName(claim);
     // The annotation decides whether a move may overwrite the data. The patch has preconditions, so
     // that a delayed request cannot alter a PVC that has changed since.
     const { uid, resourceVersion } = claim.metadata;
     const source = sources.find((one) => nameOf(one) === name.name);
     const origin = source && originMark(source, claim.spec?.volumeName ?? '');
-    const annotations = { [COPY_OF]: copyOf, [COPIED_FROM]: null, ...origin };
+    const annotations = { [COPY_OF_ANNOTATION]: copyOf, [COPIED_FROM]: null, ...origin };
     const body = { metadata: { uid, resourceVersion, annotations } };
     await client
       .resource(persistentVolumeClaims)

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { uidOf, nameOf } from '../../core/api/meta/object.ts';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
 import {
-  MOVE,
+  MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
   type MoveRecord,
   MOVED_GATE,
-  recordOf,
+  moveRecordOf,
 } from '../../core/api/ordinal/move-record.ts';
 import { pods } from '../../core/api/resources.ts';
 import { systemClock } from '../../core/base/clock.ts';
@@ -42,7 +42,7 @@ async function suspendedMove(
   };
   const away = await setClientOf(to, name).create(setWith(empty));
   const record = { to: 'b', awayUid: uidOf(away), own, atHome: 1, shared: [], isAtOnce: false };
-  const annotations = { [MOVE]: JSON.stringify({ ...record, ...state }) };
+  const annotations = { [MOVE_ANNOTATION]: JSON.stringify({ ...record, ...state }) };
   await setClientOf(from, name).create(
     setWith(specForRunning(name.kind, own, [0]), { annotations }),
   );
@@ -72,12 +72,12 @@ test.each<[string, Partial<MoveRecord>]>([
   async (_, state) => {
     const outcome = await suspendedMove(state, async (site, home) => {
       const record = JSON.stringify({
-        ...(recordOf(home) as MoveRecord),
+        ...(moveRecordOf(home) as MoveRecord),
         isEnding: false,
         atHome: 0,
       });
       await changeSet(site, home, {
-        annotations: { [MOVE]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
+        annotations: { [MOVE_ANNOTATION]: record, [MOVE_OWNER_ANNOTATION]: 'successor' },
       });
       await site.client.resource(pods).create(placeholderFor(home, 0));
     });
@@ -87,7 +87,9 @@ test.each<[string, Partial<MoveRecord>]>([
 
 test('a command that is suspended while its move is reversed does not begin again', async () => {
   const { error } = await suspendedMove({}, (site, home) =>
-    changeSet(site, home, { annotations: { [MOVE]: null, [MOVE_OWNER_ANNOTATION]: null } }),
+    changeSet(site, home, {
+      annotations: { [MOVE_ANNOTATION]: null, [MOVE_OWNER_ANNOTATION]: null },
+    }),
   );
   expect(error.message).toBe('another command has reversed the move of web');
 });

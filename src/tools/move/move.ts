@@ -30,10 +30,10 @@ import {
   annotationOf,
   requiredOrdinalsOf,
   isOfflineMember,
-  MOVE,
+  MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
   podNameOf,
-  type Side,
+  type MoveSide,
   membersOnSide,
 } from '../../core/api/ordinal/move-record.ts';
 import { placeholderFor } from './plan/placeholders.ts';
@@ -217,7 +217,7 @@ class Mover {
    * pods of earlier commands are gone.
    */
   async #takeOver({ sites, sets, record }: MoveInProgress): Promise<boolean> {
-    const sides: Side[] = record.isEnding ? ['home'] : ['home', 'away'];
+    const sides: MoveSide[] = record.isEnding ? ['home'] : ['home', 'away'];
     for (const side of sides) {
       const set = sets[side];
       if (this.#isOurs(set)) this.#taken.add(uidOf(set));
@@ -309,7 +309,7 @@ class Mover {
   async #createPlaceholder(
     sites: MoveInProgress['sites'],
     view: View,
-    { side, ordinal }: { side: Side; ordinal: number },
+    { side, ordinal }: { side: MoveSide; ordinal: number },
   ): Promise<void> {
     const pod = placeholderFor(view[side].set, ordinal);
     this.carrier.doubt();
@@ -379,7 +379,7 @@ class Mover {
     const transfer = 'transfer' in step ? step.transfer : undefined;
     if (record.isEnding && record.atHome === 0) await this.#bringObjects(sites, view);
     this.#refusedPlaceholders = [];
-    const annotations = { [MOVE]: JSON.stringify(record) };
+    const annotations = { [MOVE_ANNOTATION]: JSON.stringify(record) };
     // A copy is valid only for one transfer and one stop of the members. It is dropped before the
     // record is written, because the response to that write may be lost.
     if (type !== 'stop' && type !== 'give') this.carrier.drop();

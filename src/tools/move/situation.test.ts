@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AnySet } from '../../core/api/ordinal/any-set.ts';
-import { MOVE } from '../../core/api/ordinal/move-record.ts';
+import { MOVE_ANNOTATION } from '../../core/api/ordinal/move-record.ts';
 import { notFound } from '../../core/api/meta/status-error.ts';
 import { statefulSets } from '../../core/api/resources.ts';
 import { createClient } from '../../core/client/create-client.ts';
@@ -20,7 +20,7 @@ function between(source: AnySet | undefined, target: AnySet | undefined, isBack 
 
 function homeWith(atHome: number) {
   const record = { to: 'b', awayUid: 'away', own: { replicas: 3 }, shared: [], atHome };
-  return setWith({}, { annotations: { [MOVE]: JSON.stringify(record) } });
+  return setWith({}, { annotations: { [MOVE_ANNOTATION]: JSON.stringify(record) } });
 }
 const away = setWith({}, { uid: 'away' });
 

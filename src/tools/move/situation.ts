@@ -7,20 +7,20 @@ import {
   annotationOf,
   isPlaceholderFor,
   membersOnSide,
-  MOVE,
+  MOVE_ANNOTATION,
   MOVED_FROM,
-  recordOf,
+  moveRecordOf,
 } from '../../core/api/ordinal/move-record.ts';
-import type { MoveRecord, Side } from '../../core/api/ordinal/move-record.ts';
+import type { MoveRecord, MoveSide } from '../../core/api/ordinal/move-record.ts';
 import { readSet, type MoveCluster } from './site.ts';
 import type { Route } from './survey.ts';
 
 export interface MoveInProgress {
   readonly type: 'under-way';
   readonly record: MoveRecord;
-  readonly sites: Readonly<Record<Side, MoveCluster>>;
-  readonly sets: Readonly<Record<Side, AnySet>>;
-  readonly goal: Side;
+  readonly sites: Readonly<Record<MoveSide, MoveCluster>>;
+  readonly sets: Readonly<Record<MoveSide, AnySet>>;
+  readonly goal: MoveSide;
 }
 
 export type MoveState =
@@ -53,10 +53,13 @@ export async function readMoveState({ from, to, name, isBack }: MoveRequest): Pr
     { sites: { home: to, away: from }, home: target, away: source, goal: 'home' },
   ] as const;
   for (const { sites, home, away, goal } of ends) {
-    const record = recordOf(home);
+    const record = moveRecordOf(home);
     if (!home || !record) continue;
     if (record === 'unreadable') {
-      throw refusal(`the annotation ${MOVE} of ${name.name} is damaged`, 'see docs/guides/move.md');
+      throw refusal(
+        `the annotation ${MOVE_ANNOTATION} of ${name.name} is damaged`,
+        'see docs/guides/move.md',
+      );
     }
     if (away && uidOf(away) === record.awayUid) {
       return { type: 'under-way', record, sites, sets: { home, away }, goal };

@@ -1,6 +1,6 @@
 // Reads both clusters before a move.
 import { podReferences } from '../../core/api/core/pod/pod-references.ts';
-import { define } from '../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import type { Pod } from '../../core/api/generated/types.ts';
 import { isReleaseRecordOf } from '../../core/api/meta/helm-release.ts';
 import { nameOf, type KubernetesObject } from '../../core/api/meta/object.ts';
@@ -23,7 +23,7 @@ interface Autoscaler extends KubernetesObject {
   readonly spec?: { readonly scaleTargetRef?: { readonly kind: string; readonly name: string } };
 }
 
-const autoscalers = define<Autoscaler>('autoscaling/v2', [
+const autoscalers = defineBuiltinResource<Autoscaler>('autoscaling/v2', [
   'horizontalpodautoscalers',
   'HorizontalPodAutoscaler',
 ]);

@@ -1,5 +1,5 @@
 // Looks up the Flux objects, Argo CD Applications, operators and autoscalers that own some objects.
-import { define } from '../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../core/api/define-resource.ts';
 import {
   controllerOf,
   keyOf,
@@ -85,7 +85,7 @@ export function asOwner(live: KubernetesObject): Owner {
 }
 
 export const apiOf = (client: Client, { group, version, resource, kind }: Owner) =>
-  client.resource(define(`${group}/${version}`, [resource, kind]));
+  client.resource(defineBuiltinResource(`${group}/${version}`, [resource, kind]));
 
 async function autoscalersOf(client: Client, objects: readonly KubernetesObject[]) {
   const namespace = namespaceOf(objects[0] ?? {});

@@ -23,7 +23,7 @@ import { at } from '../../support/source-files.ts';
 import { runCommand } from '../support/kubectl.ts';
 import { describeWithKubectl, ordinal } from '../support/server.ts';
 import { until } from '../support/until.ts';
-import { word } from '../../../src/core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../../src/core/shell/printed-commands.ts';
 
 /** Another one than people have in use. */
 const PORT = 18_080;
@@ -135,7 +135,9 @@ describeWithKubectl('the first steps of the documents', () => {
         / 8080:web &$/m,
         ` ${PORT}:web >/dev/null 2>&1 & forward=$!; ${LOOK}; kill $forward`,
       );
-    const said = await shell(`cd ${word(clone)}\n${install}\ncd; command -v ordinal\n${script}`);
+    const said = await shell(
+      `cd ${quoteForUserShell(clone)}\n${install}\ncd; command -v ordinal\n${script}`,
+    );
     expect(said).toContain(join(home, '.local/bin/ordinal'));
     expect(said).toMatch(/^page of web-\d$/m);
     expect(said.match(/^web-\d .*$/gm)?.at(-1)).toMatch(/Running +0 /);

@@ -19,7 +19,11 @@ import { judgeEmptiness } from '../../../src/core/volume-guard/plan/look.ts';
 import type { PodOperations } from '../../../src/tools/move/pod-operations.ts';
 import { move } from '../../../src/tools/move/move.ts';
 import { isPodWorking } from '../../../src/tools/move/plan/budgets.ts';
-import { MOVE, MOVED_FROM, recordOf } from '../../../src/core/api/ordinal/move-record.ts';
+import {
+  MOVE_ANNOTATION,
+  MOVED_FROM,
+  moveRecordOf,
+} from '../../../src/core/api/ordinal/move-record.ts';
 import { setClientOf, type MoveCluster } from '../../../src/tools/move/site.ts';
 import { DataLedger } from '../../support/ledger/data-ledger.ts';
 import { Reality } from '../reality.ts';
@@ -249,7 +253,7 @@ class Run {
     for (const cluster of this.#clusters) {
       const api = setClientOf(this.#siteOf(cluster), set);
       const now = await api.get(PLACE);
-      const record = recordOf(now);
+      const record = moveRecordOf(now);
       if (typeof record !== 'object' || record.isEnding) continue;
       const { resourceVersion } = now.metadata;
       const body = { metadata: { resourceVersion }, spec: set.spec };
@@ -344,8 +348,8 @@ class Run {
 
   /** For a write that stops a member: what is to be checked, if the write takes effect. */
   #stopIn({ body }: TransportRequest, seenReady: Command['seenReady']): (() => void) | undefined {
-    const text = (body as Partial<AnySet> | undefined)?.metadata?.annotations?.[MOVE];
-    const record = text ? recordOf(body as AnySet) : undefined;
+    const text = (body as Partial<AnySet> | undefined)?.metadata?.annotations?.[MOVE_ANNOTATION];
+    const record = text ? moveRecordOf(body as AnySet) : undefined;
     const [ordinal] = (typeof record === 'object' && record.stopped?.ordinals) || [];
     const name = `${PLACE.name}-${ordinal}`;
     const pod = this.#ready().find((one) => nameOf(one.pod) === name)?.pod;

@@ -14,7 +14,7 @@ import {
   KUBELET_CLIENT_SIGNER,
   KUBELET_SERVING_SIGNER,
 } from '../../../core/api/certificates/signers.ts';
-import { isMirrorPod, MIRROR } from '../../../core/api/core/pod/mirror-pod.ts';
+import { isMirrorPod, MIRROR_POD_ANNOTATION } from '../../../core/api/core/pod/mirror-pod.ts';
 import { referredKind } from '../../../core/api/core/pod/pod-references.ts';
 import { compareBytewise } from '../../../core/api/meta/canonical-json.ts';
 import { goQuote } from '../../../core/api/meta/go-quote.ts';
@@ -134,7 +134,7 @@ function checkMirrorPod(request: AdmissionRequest<Pod>, node: string): void {
   if (!isMirrorPod(request.object)) {
     throw admissionForbiddenError(
       request,
-      `pod does not have "${MIRROR}" annotation, ${can} mirror pods`,
+      `pod does not have "${MIRROR_POD_ANNOTATION}" annotation, ${can} mirror pods`,
     );
   }
   if (spec?.nodeName !== node) {

@@ -6,11 +6,11 @@ import { compileSchemaRules } from '../../../core/api/cel/schema-rules.ts';
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { jsonText } from '../../../core/api/meta/exact-json.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
-import { formConversion } from '../../../core/api/other-forms.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import { groupVersion, isCustom } from '../../../core/api/resource-definition.ts';
 import type { CustomResource, ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { createWebhookConverter } from '../custom-resources/convert-by-webhook.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 
@@ -45,11 +45,11 @@ const formsByResource = new WeakMap<ResourceDefinition, ConvertibleApiVersion[]>
 function builtinForms(resource: ResourceDefinition): readonly ConvertibleApiVersion[] {
   const known = formsByResource.get(resource);
   if (known) return known;
-  const own = formConversion(resource);
+  const own = storedVersionConversion(resource);
   const others = own
     ? [{ resource: own.stored, to: own.toStored, from: own.fromStored }]
     : builtinResources.flatMap((other) => {
-        const conversion = formConversion(other);
+        const conversion = storedVersionConversion(other);
         if (conversion?.stored !== resource) return [];
         return [{ resource: other, to: conversion.fromStored, from: conversion.toStored }];
       });
@@ -116,7 +116,7 @@ export function convertCustom(
   const converted =
     known.get(key) ??
     convert([structuredClone(object)], apiVersion).then(([one]) =>
-      present(one, 'the converted object'),
+      assertDefined(one, 'the converted object'),
     );
   known.set(key, converted);
   return converted;

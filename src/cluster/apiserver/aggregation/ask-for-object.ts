@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { jsonText, parseExact } from '../../../core/api/meta/exact-json.ts';
-import { define } from '../../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../../core/api/define-resource.ts';
 import type { Status } from '../../../core/api/generated/types.ts';
 import { StatusError, statusError } from '../../../core/api/meta/status-error.ts';
 import type { JsonObject } from '../../../core/api/meta/object.ts';
@@ -82,7 +82,7 @@ function failureOf(code: number, answer: string): StatusError {
 function watchOf(stream: Readable, info: RequestInfo): WatchResponse {
   return {
     kind: 'watch',
-    resource: define(groupVersion(info), [info.resource, '']),
+    resource: defineBuiltinResource(groupVersion(info), [info.resource, '']),
     open(sink) {
       // Chunks of an incomplete line. A large object spans many.
       let pieces: string[] = [];

@@ -1,7 +1,7 @@
 // The discovery documents of extension API servers. The availability check of an APIService fetches
 // them, so one request both checks the server and refreshes discovery.
 import { text } from 'node:stream/consumers';
-import { define } from '../../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../../core/api/define-resource.ts';
 import type { APIServiceSpec } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import {
@@ -161,7 +161,7 @@ function definitionsOf({ api, resources }: RemoteVersion): ResourceDefinition[] 
   return resources
     .filter(({ name }) => !name.includes('/'))
     .map(({ name, kind = '', namespaced = false, verbs = [] }) =>
-      define(groupVersion(api), [name, kind], {
+      defineBuiltinResource(groupVersion(api), [name, kind], {
         cluster: !namespaced,
         verbs: verbs as readonly Verb[],
       }),

@@ -1,5 +1,5 @@
 // Reconciles the stored APIServices with what is served. Those without our label are left alone.
-import { availability } from '../../../core/api/apiregistration/api-service-rules.ts';
+import { initialApiServiceStatus } from '../../../core/api/apiregistration/api-service-rules.ts';
 import type { APIService } from '../../../core/api/generated/types.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
@@ -53,7 +53,7 @@ async function registerServices(
   // Write concurrently, so that all writes share one disk commit.
   await Promise.all([
     ...services.map((service) => {
-      const object = { ...service, status: availability(service.spec, now) };
+      const object = { ...service, status: initialApiServiceStatus(service.spec, now) };
       return ensureStored(options, { resource: apiServices, object, improve });
     }),
     ...gone.map(({ metadata: { name = '' } }) =>

@@ -12,7 +12,7 @@ import type {
 import { RBAC_GROUP } from '../../../core/api/rbac/policy-rule.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import { roles } from '../../../core/api/resources.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { DEFAULT_CLUSTER_ROLES, DEFAULT_ROLES } from './default-cluster-roles.ts';
 import { CONTROLLER_ROLES } from './default-controller-roles.ts';
 
@@ -121,7 +121,7 @@ interface WrittenRole {
 /** The rules of the role `system:node`, without building all other roles. */
 export function nodeRules(): PolicyRule[] {
   const role = readRoles(DEFAULT_CLUSTER_ROLES).find(({ name }) => name === 'system:node');
-  return present(role, 'the role of node agents').rules.map(readRule);
+  return assertDefined(role, 'the role of node agents').rules.map(readRule);
 }
 
 function readRoles(text: string): WrittenRole[] {

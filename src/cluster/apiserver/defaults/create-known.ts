@@ -3,11 +3,11 @@
 import type { CustomResourceDefinition } from '../../../core/api/generated/types.ts';
 import { desiredCrdStatus } from '../../../core/api/apiextensions/definition-status.ts';
 import type { RuleContext } from '../../../core/api/kind-rules.ts';
-import { managedByUpdate } from '../../../core/api/meta/apply/field-manager.ts';
+import { managedFieldsAfterUpdate } from '../../../core/api/meta/apply/field-manager.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { customResourceDefinitions } from '../../../core/api/other-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../core/base/pure/time.ts';
 import { fieldManagement, setManagedFields } from '../handlers/field-tracking.ts';
 import type { Store } from '../../storage/store.ts';
@@ -32,12 +32,15 @@ export async function createBundledObject<T extends KubernetesObject>(
   const { name = '', namespace = '' } = known.metadata;
   if (getObject(store, { resource, name, namespace })) return;
   const now = formatTime(clock.now());
-  const rules = present(rulesFor(resource), 'rules of a built-in kind');
+  const rules = assertDefined(rulesFor(resource), 'rules of a built-in kind');
   const object = structuredClone(known);
   rules.applyDefaults(object, { featureGates, emulatedVersion, now });
   if (!known.metadata.managedFields) {
     const management = fieldManagement(options, { resource, info: { subresource: '' }, rules });
-    setManagedFields(object, managedByUpdate(management, { live: undefined, object, manager }));
+    setManagedFields(
+      object,
+      managedFieldsAfterUpdate(management, { live: undefined, object, manager }),
+    );
   }
   rules.prepareForCreate(object, { featureGates, emulatedVersion, now });
   if (isDefinition(object)) object.status = desiredCrdStatus(object, definitionsIn(store), now);

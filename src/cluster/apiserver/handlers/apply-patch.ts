@@ -1,7 +1,10 @@
 // Reads a server-side apply request, and computes the desired object (API-640 … API-653).
 import { DecodeError } from '../../../core/api/meta/decode-context.ts';
 import { fieldPathText } from '../../../core/api/meta/apply/field-set.ts';
-import { managedByApply, namesOwners } from '../../../core/api/meta/apply/field-manager.ts';
+import {
+  applyWithManagedFields,
+  setsManagedFields,
+} from '../../../core/api/meta/apply/field-manager.ts';
 import type { ApplyOutcome, FieldManagement } from '../../../core/api/meta/apply/field-manager.ts';
 import { TypedValueError } from '../../../core/api/meta/apply/list-items.ts';
 import type { Manager } from '../../../core/api/meta/apply/managers.ts';
@@ -70,7 +73,7 @@ function applied(
   const { managedFields: stored, ...metadata } = live?.metadata ?? {};
   const object = live ? ({ ...live, metadata } as unknown as JsonObject) : management.empty;
   try {
-    return managedByApply(management, { live: object, stored, config, manager, force });
+    return applyWithManagedFields(management, { live: object, stored, config, manager, force });
   } catch (error) {
     if (error instanceof ApplyConflictError) throw applyConflict(error);
     if (!(error instanceof TypedValueError)) throw error;
@@ -87,7 +90,7 @@ function checkConfiguration(
   if (apiVersion !== groupVersion(resource) || kind !== resource.kind) {
     throw badRequest(`invalid object type: ${kindText(config)}`);
   }
-  if (namesOwners(config)) throw badRequest('metadata.managedFields must be nil');
+  if (setsManagedFields(config)) throw badRequest('metadata.managedFields must be nil');
   try {
     validateTyped(management.schema, config);
   } catch (error) {

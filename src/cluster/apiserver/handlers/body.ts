@@ -8,7 +8,7 @@ import type { DecodeStyle } from '../../../core/api/meta/decode-context.ts';
 import { decodeObject } from '../../../core/api/meta/decode.ts';
 import { isJsonObject, stringField } from '../../../core/api/meta/object.ts';
 import type { Json, KubernetesObject } from '../../../core/api/meta/object.ts';
-import { COMPLAINTS_MAX, membersIfDuplicate } from '../../../core/api/meta/parse-json.ts';
+import { FIELD_WARNINGS_MAX, membersIfDuplicate } from '../../../core/api/meta/parse-json.ts';
 import { jsonKind } from '../../../core/api/meta/patch/patch-error.ts';
 import { badRequest } from '../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../core/api/meta/status-error.ts';
@@ -191,7 +191,7 @@ export function duplicateFields({ text, value }: Pick<ParsedBody, 'text' | 'valu
   const complaints = new Set<string>();
   for (const member of membersIfDuplicate(text, value)) {
     if (member.duplicate) complaints.add(`duplicate field "${pathText(member.path)}"`);
-    if (complaints.size === COMPLAINTS_MAX) break;
+    if (complaints.size === FIELD_WARNINGS_MAX) break;
   }
   return [...complaints];
 }

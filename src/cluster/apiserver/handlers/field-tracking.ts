@@ -1,9 +1,12 @@
 // Who owns which fields: metadata.managedFields of every object that is created, updated or patched
 // (API-406, API-641 … API-653). The rules are in api/meta/apply; this binds them to requests.
 import type { CustomKind } from '../../../core/api/apiextensions/custom-resource.ts';
-import { formConversion } from '../../../core/api/other-forms.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import { builtinSchema, emptyObject } from '../../../core/api/meta/apply/builtin-schema.ts';
-import { managedByUpdate, sameOwners } from '../../../core/api/meta/apply/field-manager.ts';
+import {
+  managedFieldsAfterUpdate,
+  sameOwners,
+} from '../../../core/api/meta/apply/field-manager.ts';
 import type { FieldManagement } from '../../../core/api/meta/apply/field-manager.ts';
 import { resetFilter } from '../../../core/api/meta/apply/reset-fields.ts';
 import { jsonEqual } from '../../../core/api/meta/json-equal.ts';
@@ -84,7 +87,7 @@ export function typeManagementOf(resource: ResourceDefinition): TypeManagement {
 
 /** The API versions that share this resource's storage, and therefore its field ownership. */
 function formVersions(resource: ResourceDefinition): Set<string> {
-  const storedForm = (form: ResourceDefinition) => formConversion(form)?.stored ?? form;
+  const storedForm = (form: ResourceDefinition) => storedVersionConversion(form)?.stored ?? form;
   const stored = storedForm(resource);
   const others = builtinResources.filter((form) => storedForm(form) === stored);
   return new Set([resource, ...others].map(groupVersion));
@@ -103,7 +106,7 @@ export function trackFields(
   assertStorableSize(object, target.request.body);
   const management = fieldManagement(context, target);
   const manager = managerOf(target.request);
-  setManagedFields(object, managedByUpdate(management, { live: old, object, manager }));
+  setManagedFields(object, managedFieldsAfterUpdate(management, { live: old, object, manager }));
 }
 
 export function setManagedFields(

@@ -15,7 +15,7 @@ import { builtinTypes } from '../../../core/api/meta/type-model.ts';
 import { groupVersion } from '../../../core/api/resource-definition.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import type { ApiRequest } from '../api-request.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { APPLY_TYPE } from './apply-patch.ts';
 import { BodySyntaxError } from './body-error.ts';
 import { parseJsonBody, unsupportedBody } from './body-text.ts';
@@ -130,7 +130,7 @@ export function readPatch(
   resource: ResourceDefinition,
   fieldValidation: FieldValidation,
 ): Patch {
-  const type = present(patchTypes.get(request.contentType), 'the type of the patch');
+  const type = assertDefined(patchTypes.get(request.contentType), 'the type of the patch');
   const parsed = parsePatch(request, type);
   const duplicates = fieldValidation === 'Ignore' ? [] : type.complaints(parsed);
   return {

@@ -1,7 +1,7 @@
 // The OpenAPI names of types, such as `io.k8s.api.core.v1.PodSpec`. The type model has only
 // unqualified names, so each type is assigned to the first group that refers to it, starting with
 // the core group.
-import { RENAMED } from '../../../core/api/meta/go-names.ts';
+import { GO_TYPE_RENAMES } from '../../../core/api/meta/go-names.ts';
 import { builtinTypes, type ObjectType, type TypeRef } from '../../../core/api/meta/type-model.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources } from '../../../core/api/resources.ts';
@@ -78,7 +78,7 @@ function namesByType(): ReadonlyMap<string, string> {
   );
   for (const resource of [...inOrder, ...SUBRESOURCE_BODIES]) {
     for (const { name } of reachableTypes(resource.model)) {
-      const own = RENAMED.get(name) ?? name;
+      const own = GO_TYPE_RENAMES.get(name) ?? name;
       if (!names.has(name)) names.set(name, `${packageOf(resource)}.${own}`);
     }
   }

@@ -2,7 +2,7 @@
 // one. Handlers see only the requested version.
 import { parseExact } from '../../../core/api/meta/exact-json.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
-import type { FormConversion } from '../../../core/api/form-conversion.ts';
+import type { StoredVersionConversion } from '../../../core/api/form-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import type { ValueEncoder, Store, StoredEntry, StoreEvent } from '../../storage/store.ts';
 import { collectionPrefix } from './object-keys.ts';
@@ -19,7 +19,10 @@ interface Translation {
   readonly encode: (encode: ValueEncoder) => ValueEncoder;
 }
 
-function translation(resource: ResourceDefinition, conversion: FormConversion): Translation {
+function translation(
+  resource: ResourceDefinition,
+  conversion: StoredVersionConversion,
+): Translation {
   const shown = collectionPrefix(resource, '');
   const kept = collectionPrefix(conversion.stored, '');
   // Converted entries are cached, because callers compare them by identity.
@@ -54,7 +57,7 @@ function translation(resource: ResourceDefinition, conversion: FormConversion): 
 export function createConvertingStore(
   store: Store,
   resource: ResourceDefinition,
-  conversion: FormConversion,
+  conversion: StoredVersionConversion,
 ): Store {
   const { inward, outward, event, encode: encodeInward } = translation(resource, conversion);
   const read = (key: string, get: (key: string) => StoredEntry | undefined) => {

@@ -1,6 +1,6 @@
 // Ranges of IPv4 addresses as numbers.
 import { ipv4Number, ipv4Text } from '../../../core/api/meta/ip-address.ts';
-import { assert, present } from '../../../core/base/pure/assert.ts';
+import { assert, assertDefined } from '../../../core/base/pure/assert.ts';
 
 export interface IpRange {
   /** The network address as a number. */
@@ -12,7 +12,7 @@ export interface IpRange {
 /** Reads `10.96.0.0/12`; anything else is a programmer error. */
 export function parseRange(text: string): IpRange {
   const [address = '', bits = ''] = text.split('/');
-  const base = present(ipv4Number(address), 'address of the range');
+  const base = assertDefined(ipv4Number(address), 'address of the range');
   const size = 2 ** (32 - Number(bits));
   assert(Number.isInteger(size) && base % size === 0, `${text} is a range of IPv4 addresses`);
   return { base, size };

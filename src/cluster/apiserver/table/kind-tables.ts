@@ -1,6 +1,6 @@
 // Which table shows which resource.
-import { formConversion } from '../../../core/api/other-forms.ts';
-import type { FormConversion } from '../../../core/api/form-conversion.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
+import type { StoredVersionConversion } from '../../../core/api/form-conversion.ts';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { nodeMetrics, podMetrics } from '../../../core/api/metrics/metrics-resources.ts';
 import type { ResourceDefinition } from '../../../core/api/resource-definition.ts';
@@ -30,7 +30,7 @@ const figures = new Map<ResourceDefinition, AnyTable>([
 ]);
 
 /** Other versions of a kind use the table of its stored version. */
-function formTable({ stored, toStored }: FormConversion): AnyTable {
+function formTable({ stored, toStored }: StoredVersionConversion): AnyTable {
   const table = kindTable(stored, '');
   return { ...table, cells: (object, nowMs) => table.cells(toStored(object), nowMs) };
 }
@@ -42,7 +42,7 @@ export function kindTable(definition: ResourceDefinition, subresource: string): 
     return custom ? customScaleTable : (scaleTable as unknown as AnyTable);
   }
   if (custom) return customTable(custom);
-  const conversion = formConversion(definition);
+  const conversion = storedVersionConversion(definition);
   if (conversion) return formTable(conversion);
   return servedKind(definition)?.table ?? figures.get(definition) ?? defaultTable;
 }

@@ -1,7 +1,7 @@
 // The graph of owner references, built on the informers of all resources.
 import type { OwnerReference } from '../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../core/api/meta/object.ts';
-import { formConversion } from '../../../core/api/other-forms.ts';
+import { storedVersionConversion } from '../../../core/api/other-forms.ts';
 import { groupVersion, type ResourceDefinition } from '../../../core/api/resource-definition.ts';
 import { builtinResources, events } from '../../../core/api/resources.ts';
 import type { Informer, InformerFactory } from '../../../core/client/informer.ts';
@@ -39,7 +39,7 @@ export class OwnerGraph {
       (resource) =>
         resource.resource !== events.resource &&
         resource.verbs.includes('watch') &&
-        formConversion(resource) === undefined,
+        storedVersionConversion(resource) === undefined,
     );
     for (const resource of resources) this.add(factory.informer(resource), [resource]);
   }

@@ -14,7 +14,7 @@ import {
   storageClasses,
 } from '../../../core/api/resources.ts';
 import { nameOf } from '../../../core/api/meta/object.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
 import { seededRandom } from '../../../core/base/random.ts';
@@ -198,7 +198,7 @@ describe('the end of a claim', () => {
     await createNode();
     await createClass({ provisioner: 'ordinal.dev/local' });
     await createClaim();
-    const volume = nameOf(present(api.list(persistentVolumes)[0], 'volume'));
+    const volume = nameOf(assertDefined(api.list(persistentVolumes)[0], 'volume'));
     failures = 1;
     let phases: (string | undefined)[] = [];
     api.beforeRequest = ({ method, path, body }) => {

@@ -7,7 +7,7 @@ import type { UpOptions } from '../lifecycle/up-options.ts';
 import type { ContainerRecord } from './container-record.ts';
 import type { EngineCommand } from './engine.ts';
 import { assertMountable, pathInContainer } from './run-arguments.ts';
-import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import { differingOptions, optionArguments } from '../lifecycle/running-server.ts';
 
 export interface ContainerOptions extends UpOptions {
@@ -87,7 +87,8 @@ export function assertContainerHasOptions(
   const { nodes, dnsPort } = record.options as Pick<UpOptions, 'nodes' | 'dnsPort'>;
   const server = `https://127.0.0.1:${record.port}`;
   const running = { options: record.options, runtime: 'sandbox' as const, nodes, dnsPort, server };
-  const mounts = record.mounts.map((path) => `--mount ${word(path)}`).join(' ') || '--no-mount';
+  const mounts =
+    record.mounts.map((path) => `--mount ${quoteForUserShell(path)}`).join(' ') || '--no-mount';
   const hasMounts =
     !given.has('mount') || isDeepStrictEqual(mountsOf(options, record), record.mounts);
   const hasBase = baseImage === undefined || baseImage === record.baseImage;

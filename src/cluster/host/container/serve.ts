@@ -17,7 +17,7 @@ import {
 } from './run-arguments.ts';
 import { dataDirectory, defaultDataDirectory } from '../directory/data-directory.ts';
 import { readServerRecord, type ServerRecord } from '../directory/server-record.ts';
-import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 
 const RESTART_MS = 500;
 /** The address of Docker's embedded DNS server. */
@@ -59,7 +59,7 @@ export async function serveInContainer(
   while (!asked.signal.aborted) {
     const place = [`--data-dir=${directory.root}`, '--port=0'];
     const env = { ...process.env, ORDINAL_DETACH: undefined, ORDINAL_IN: undefined };
-    up = spawn(process.execPath, [PROGRAM, 'up', ...words, ...place], {
+    up = spawn(process.execPath, [ENTRY_SCRIPT_PATH, 'up', ...words, ...place], {
       env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -30,7 +30,11 @@ import { namesInUse } from '../directory/directory-mark.ts';
 import { releaseDirectory } from '../directory/directory-owner.ts';
 import { resolveZeroPort, preferredPort } from '../network/preferred-port.ts';
 import { untilSignal } from '../../../core/base/until-stopped.ts';
-import { ordinalCommand, PROGRAM, ROOT } from '../../../core/shell/printed-commands.ts';
+import {
+  ordinalCommand,
+  ENTRY_SCRIPT_PATH,
+  PACKAGE_ROOT,
+} from '../../../core/shell/printed-commands.ts';
 import { applyAtLoginOption } from '../lifecycle/at-login.ts';
 import { takenPortArguments, registryPorts } from '../lifecycle/machine-ports.ts';
 import { rememberDataDirectory } from '../lifecycle/known-clusters.ts';
@@ -111,7 +115,7 @@ async function ensureContainer(start: Start) {
   const words = innerUpArguments({ ...options, ...(registryPort && { registryPort }) }, mounts);
   if (last) await assertVolume(start, last);
   const baseImage = options.baseImage ?? last?.baseImage;
-  const image = await ensureImage(engine, { root: ROOT, baseImage });
+  const image = await ensureImage(engine, { root: PACKAGE_ROOT, baseImage });
   if (last) await stopContainer(engine, last, { directory, now: false });
   const record: ContainerRecord = {
     engine: engine.command,
@@ -231,7 +235,7 @@ const POLL_MS = 25;
  */
 async function ensureCarrier(directory: DataDirectory): Promise<void> {
   if (readForwardedPorts(directory)) return;
-  const args = [PROGRAM, 'container', 'carry-ports', directory.root];
+  const args = [ENTRY_SCRIPT_PATH, 'container', 'carry-ports', directory.root];
   const cwd = parse(process.execPath).root;
   const child = spawn(process.execPath, args, {
     cwd,

@@ -8,7 +8,7 @@ import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import { readTextOrEmpty } from '../../../core/base/read-or-empty.ts';
 import { homeFolder, type DataDirectory } from '../directory/data-directory.ts';
 import { loginService, type LoginService } from './login-service.ts';
-import { ordinalCommand, PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
 import { isOwnedBySudoCaller, rootHomeDirectory } from '../directory/sudo-caller.ts';
 
@@ -95,7 +95,7 @@ function serviceOf({ root }: DataDirectory): LoginService {
     environment: process.env,
     root,
     place: clusterLocationArguments(root),
-    program: [process.execPath, PROGRAM],
+    program: [process.execPath, ENTRY_SCRIPT_PATH],
   });
 }
 

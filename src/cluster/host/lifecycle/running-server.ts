@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { USUAL_POD_NETWORK } from '../../../core/api/core/node/pod-network.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
-import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { ReadyMessage } from './serve.ts';
 import type { MachinePorts, ServerRecord } from '../directory/server-record.ts';
 
@@ -101,7 +101,9 @@ const portOf = ({ server }: Pick<ServerRecord, 'server'>) => Number(new URL(serv
 
 /** Formats a value as it would be typed on the command line. */
 function show(name: string, value: unknown): string {
-  return typeof value === 'string' ? word(value) : formatOptionValue(name, value) || '(none)';
+  return typeof value === 'string'
+    ? quoteForUserShell(value)
+    : formatOptionValue(name, value) || '(none)';
 }
 
 /** The flags that give a server these options. */

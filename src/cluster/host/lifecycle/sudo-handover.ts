@@ -18,7 +18,7 @@ import { namesInUse } from '../directory/directory-mark.ts';
 import { markDirectory } from '../directory/directory-owner.ts';
 import type { AddedContext } from '../kubeconfig/user-kubeconfig.ts';
 import { readLastStart, rememberCallerDirectory } from './last-options.ts';
-import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { clusterLocationArguments } from './cluster-location.ts';
 import { installContext } from './cluster-context.ts';
 import {
@@ -54,7 +54,7 @@ export async function shareWithSudoCaller(
   const kubeconfig = readFileSync(directory.kubeconfig, 'utf8');
   const ofRoot = { dataDir: directory.root, place: clusterLocationArguments(directory.root) };
   const shown: Shown = { name, isPlain, kubeconfig, record: { ...record, ofRoot } };
-  const child = spawn(process.execPath, [PROGRAM, 'see-root-cluster'], {
+  const child = spawn(process.execPath, [ENTRY_SCRIPT_PATH, 'see-root-cluster'], {
     ...asCaller(caller),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -79,7 +79,7 @@ export function unshareFromSudoCaller(directory: DataDirectory): void {
   // The directory may hold one of the user's own clusters by now.
   const { ofRoot } = readServerRecord(dataDirectory(seen.root))?.record ?? {};
   if (ofRoot?.dataDir !== directory.root) return;
-  const argv = [PROGRAM, 'down', '--data-dir', seen.root];
+  const argv = [ENTRY_SCRIPT_PATH, 'down', '--data-dir', seen.root];
   spawnSync(process.execPath, argv, { ...asCaller(seen), stdio: 'ignore' });
 }
 

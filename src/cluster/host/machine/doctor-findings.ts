@@ -1,7 +1,7 @@
 // Detects problems of the host, each with its remedy. A check is a function of the collected facts;
 // add a new one to the lists at the end.
 import type { MachineFacts } from './machine-facts.ts';
-import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 
 export interface Finding {
   readonly problem: string;
@@ -125,7 +125,7 @@ const singleUserId: Look = ({ sandbox, userName, ...ids }) => {
     problem: `${userName} has no subordinate user IDs for containers`,
     remedies: [
       ...(missingIdTools.length > 0 ? [install(ids, ['uidmap'])] : []),
-      ...(hasIdRange ? [] : [`sudo usermod ${ranges} ${word(userName)}`]),
+      ...(hasIdRange ? [] : [`sudo usermod ${ranges} ${quoteForUserShell(userName)}`]),
     ],
   };
 };

@@ -6,7 +6,7 @@ import type { ClusterRoleBinding, Secret } from '../../../core/api/generated/typ
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { ignoring, isNotFound } from '../../../core/api/meta/status-error.ts';
 import {
-  isProtected,
+  isProtectedNamespace,
   SCOPE_ANNOTATION,
   scopeOf,
   scopeText,
@@ -70,7 +70,7 @@ export async function checkScope(
 ): Promise<void> {
   const controller = await readBinding(client, ENGINE);
   for (const name of scope === 'all' ? [] : scope) {
-    if (isProtected(name, controller?.subjects)) {
+    if (isProtectedNamespace(name, controller?.subjects)) {
       const message = `namespace ${name} of ${cluster} would give access to the Secrets of other links`;
       throw new OrdinalError('ORD_LINK', message, { action: 'use another namespace' });
     }

@@ -6,7 +6,11 @@ import {
   isNamespaceTerminating,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
-import { isProtected, scopeOf, setsRoleName } from '../../../core/api/multicluster/link-scope.ts';
+import {
+  isProtectedNamespace,
+  scopeOf,
+  setsRoleName,
+} from '../../../core/api/multicluster/link-scope.ts';
 import { namespaces, roleBindings } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
 import { listAll } from '../../../core/client/list-all.ts';
@@ -25,7 +29,9 @@ export async function syncLinkBindings(client: Client, link: ClusterRoleBinding)
   const wanted = (await listAll(client.resource(namespaces), {})).items
     .filter((namespace) => !isTerminating(namespace))
     .map(nameOf)
-    .filter((one) => !isProtected(one, subjects) && (scope === 'all' || scope.includes(one)));
+    .filter(
+      (one) => !isProtectedNamespace(one, subjects) && (scope === 'all' || scope.includes(one)),
+    );
   await removeLinkBindings(client, nameOf(link), { except: wanted });
   const owner = { apiVersion: `${RBAC}/v1`, kind: link.kind, name: nameOf(link), uid: uidOf(link) };
   const isGone = (error: unknown) => isNotFound(error) || isNamespaceTerminating(error);

@@ -1,6 +1,6 @@
 import { encode } from 'dns-packet';
 import { expect, it } from 'vitest';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { answerFromZone, readQuery } from './answer.ts';
 import { addressRecord } from './plan/record.ts';
 import { Zone } from './zone.ts';
@@ -11,11 +11,11 @@ const NXDOMAIN = 3;
 
 function ask(zone: Zone, name: string, type: 'A' | 'SRV' = 'A') {
   const question = { type, name };
-  const query = present(
+  const query = assertDefined(
     readQuery(encode({ type: 'query', id: 7, questions: [question] })),
     'query',
   );
-  return present(answerFromZone(zone, query), 'answer');
+  return assertDefined(answerFromZone(zone, query), 'answer');
 }
 
 it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.corp.test'])(
@@ -29,7 +29,7 @@ it.each(['web-0.nginx.shop.svc.cluster.local.corp.test', 'host.docker.internal.c
 it('external names are not answered, even if they resemble cluster names', () => {
   const zone = new Zone('cluster.local');
   const question = { type: 'A' as const, name: 'mycluster.local.corp.test' };
-  const query = present(readQuery(encode({ type: 'query', questions: [question] })), 'query');
+  const query = assertDefined(readQuery(encode({ type: 'query', questions: [question] })), 'query');
   expect(answerFromZone(zone, query)).toBeUndefined();
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { skipWithout } from '../runtime/needs-tools.fixture.ts';
 import { ManualClock } from '../../../core/base/manual-clock.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import type { ImageChannel, ImageReply, ImageRequest } from './image-messages.ts';
 import type { ImageService } from './image-service.ts';
@@ -87,9 +87,9 @@ test('under disk pressure, the least recently used image is removed', async () =
     await add(name);
     clock.advance(HOUR_MS);
   }
-  images.noteUse(present(images.find('old'), 'old'));
+  images.noteUse(assertDefined(images.find('old'), 'old'));
   clock.advance(HOUR_MS);
-  recordContainer(join(directory, 'runtime'), present(images.find('used'), 'used').id);
+  recordContainer(join(directory, 'runtime'), assertDefined(images.find('used'), 'used').id);
   expect(await images.makeRoom()).toMatchObject({ wantedBytes: 0, freedBytes: 0, names: [] });
   expect(requests).toEqual([]);
 

@@ -4,7 +4,7 @@ import { closeSync, constants, openSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { shellExitCode, type CommandRunner } from './command-runner.ts';
@@ -157,7 +157,7 @@ function openWriter(fifo: string): number | undefined {
 
 function spawned(child: ChildProcess): Promise<number> {
   return new Promise((resolve, reject) => {
-    child.once('spawn', () => resolve(present(child.pid, 'the pid of a started process')));
+    child.once('spawn', () => resolve(assertDefined(child.pid, 'the pid of a started process')));
     child.once('error', (cause) => reject(new OrdinalError('ORD_EXEC', cause.message, { cause })));
   });
 }

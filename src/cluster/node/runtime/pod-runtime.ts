@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { sleep, steadyMs, type Clock } from '../../../core/base/clock.ts';
 import { errorMessage, OrdinalError } from '../../../core/base/errors.ts';
 import type { Logger } from '../../../core/base/logger.ts';
@@ -321,7 +321,7 @@ export class PodRuntime implements ContainerRuntime {
     const command = [this.#caller, list];
     const resize = this.#resizer(container, tty);
     const { runner } = this.#driver;
-    const pipes = present(this.#pipes, 'the pipes of a started runtime');
+    const pipes = assertDefined(this.#pipes, 'the pipes of a started runtime');
     return execSession({ runner, pipes, command, stdin, tty, resize });
   }
 

@@ -14,7 +14,7 @@ import {
 /** Upstream's text for an empty path. */
 const NO_PATH = '<nil>';
 
-export class Findings {
+export class SchemaViolations {
   readonly #causes = new Map<string, StatusCause>();
   /** How many checks were made and passed. */
   matches = 0;
@@ -31,7 +31,7 @@ export class Findings {
     if (!this.#causes.has(text)) this.#causes.set(text, cause);
   }
 
-  merge(other: Findings): void {
+  merge(other: SchemaViolations): void {
     for (const [text, cause] of other.#causes) this.add(text, cause);
     this.matches += other.matches;
   }
@@ -52,8 +52,8 @@ export function fieldOf({ path, base }: ValueLocation): string {
   return base === '' ? own : `${base}.${own}`;
 }
 
-export function wrongType(
-  findings: Findings,
+export function reportWrongType(
+  findings: SchemaViolations,
   where: ValueLocation,
   { expected, value }: { expected: string; value: string },
 ): void {
@@ -63,7 +63,7 @@ export function wrongType(
 
 /** Reports a violation with a message of the form `<path> in body should …`. */
 export function reportViolation(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, what }: { value: unknown; what: string },
 ): void {
@@ -73,7 +73,7 @@ export function reportViolation(
 
 /** Reports a `multipleOf` that is not positive. */
 export function reportBadMultipleOf(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   factor: number,
 ): void {
@@ -83,24 +83,24 @@ export function reportBadMultipleOf(
 
 /** Reports an error that upstream does not attach to a specific field. */
 export function reportWithoutField(
-  findings: Findings,
+  findings: SchemaViolations,
   { base }: ValueLocation,
   text: string,
 ): void {
   findings.add(text, invalidValue(base === '' ? NO_PATH : base, '', text));
 }
 
-export function missing(findings: Findings, where: ValueLocation): void {
+export function reportMissingField(findings: SchemaViolations, where: ValueLocation): void {
   findings.add(`${where.path} in body is required`, required(fieldOf(where)));
 }
 
-export function tooLongText(findings: Findings, where: ValueLocation, limit: number): void {
+export function tooLongText(findings: SchemaViolations, where: ValueLocation, limit: number): void {
   const text = `${where.path} in body should be at most ${limit} chars long`;
   findings.add(text, tooLong(fieldOf(where), limit));
 }
 
-export function tooManyOf(
-  findings: Findings,
+export function reportTooMany(
+  findings: SchemaViolations,
   where: ValueLocation,
   { actual, limit, what }: { actual: number; limit: number; what: 'items' | 'properties' },
 ): void {
@@ -108,8 +108,8 @@ export function tooManyOf(
   findings.add(text, tooMany(fieldOf(where), actual, limit));
 }
 
-export function notInEnum(
-  findings: Findings,
+export function reportNotInEnum(
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, values }: { value: unknown; values: readonly unknown[] },
 ): void {

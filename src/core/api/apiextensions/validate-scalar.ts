@@ -7,9 +7,9 @@ import {
   reportViolation,
   tooLongText,
   reportWithoutField,
-  wrongType,
+  reportWrongType,
 } from './findings.ts';
-import type { Findings, ValueLocation } from './findings.ts';
+import type { SchemaViolations, ValueLocation } from './findings.ts';
 import { isKnownFormat, stringFormat } from './formats.ts';
 import { isIntOrString } from './structural-schema.ts';
 import type { Schema } from './structural-schema.ts';
@@ -54,7 +54,7 @@ function formatOfValue(value: Json): string {
 
 /** True when the value has the type. */
 export function checkType(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, schema }: Check<Json>,
 ): boolean {
@@ -68,11 +68,11 @@ export function checkType(
   // If the schema has a format, upstream accepts a list in place of a string.
   if (isTextOrList && (types.length === 0 || (format !== '' && !isNumeric))) return true;
   if (format !== '' && !isTextOrList) {
-    wrongType(findings, where, { expected: format, value: formatOfValue(value) });
+    reportWrongType(findings, where, { expected: format, value: formatOfValue(value) });
     return false;
   }
   if (types.length === 0) return true;
-  wrongType(findings, where, { expected: types.join(','), value: actual });
+  reportWrongType(findings, where, { expected: types.join(','), value: actual });
   return false;
 }
 
@@ -81,19 +81,19 @@ export function checkType(
  * is valid.
  */
 export function checkString(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, schema }: Check<string>,
 ): void {
   checkText(findings, where, { value, schema });
   const format = formatOf(schema, typesOf(schema));
   if (format !== '' && stringFormat(format)?.(value) === false) {
-    wrongType(findings, where, { expected: format, value });
+    reportWrongType(findings, where, { expected: format, value });
   }
 }
 
 function checkText(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, schema }: Check<string>,
 ): void {
@@ -112,7 +112,7 @@ const INT32_MAX = 2 ** 31 - 1;
 
 /** Validates a number against the range of its format, `multipleOf`, `maximum` and `minimum`. */
 export function checkNumber(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, schema }: Check<number | bigint>,
 ): void {
@@ -141,7 +141,7 @@ export function checkNumber(
 
 /** As upstream, the factor is truncated for integers, and a nearly integral quotient passes. */
 function checkMultiple(
-  findings: Findings,
+  findings: SchemaViolations,
   where: ValueLocation,
   { value, multipleOf }: { value: number | bigint; multipleOf: number },
 ): void {

@@ -8,11 +8,11 @@ import type { OldAndNewValue } from './correlation.ts';
 import { invalidValue } from '../meta/field-errors.ts';
 import {
   fieldOf,
-  Findings,
-  missing,
-  notInEnum,
+  SchemaViolations,
+  reportMissingField,
+  reportNotInEnum,
   reportViolation,
-  tooManyOf,
+  reportTooMany,
   reportWithoutField,
 } from './findings.ts';
 import type { ValueLocation } from './findings.ts';
@@ -66,8 +66,8 @@ interface Place extends ValueLocation {
   readonly work: StepBudget;
 }
 
-function validateAt(value: Json, schema: Schema, place: Place): Findings {
-  const findings = new Findings();
+function validateAt(value: Json, schema: Schema, place: Place): SchemaViolations {
+  const findings = new SchemaViolations();
   place.work.add(1);
   if (checkType(findings, place, { value, schema })) findings.matches += 1;
   if (value !== null) {
@@ -80,7 +80,7 @@ function validateAt(value: Json, schema: Schema, place: Place): Findings {
   if (isJsonObject(value)) checkMembers(findings, place, { value, schema });
   findings.matches += 1;
   if (findings.isValid || !place.pair || !isUnchanged(place.pair)) return findings;
-  return new Findings();
+  return new SchemaViolations();
 }
 
 interface Check<V> {
@@ -88,14 +88,14 @@ interface Check<V> {
   readonly schema: Schema;
 }
 
-function checkEnum(findings: Findings, place: Place, { value, schema }: Check<Json>): void {
+function checkEnum(findings: SchemaViolations, place: Place, { value, schema }: Check<Json>): void {
   const values = schema.enum ?? [];
   if (values.length === 0) return;
   if (isOneOf(value, schema)) findings.matches += 1;
   else {
     // The error quotes each enum value twice.
     place.work.add(4 * values.length + enumerationOf(schema).length / STEP_CHARACTERS);
-    notInEnum(findings, place, { value, values });
+    reportNotInEnum(findings, place, { value, values });
   }
 }
 
@@ -131,7 +131,11 @@ function jsonEqualStrict(left: unknown, right: unknown): boolean {
   return left !== null && right !== null && jsonEqual(left, right);
 }
 
-function checkItems(findings: Findings, place: Place, { value, schema }: Check<Json[]>): void {
+function checkItems(
+  findings: SchemaViolations,
+  place: Place,
+  { value, schema }: Check<Json[]>,
+): void {
   const items = itemsOf(schema);
   const { path, base, pair, work } = place;
   for (const [index, item] of items ? value.entries() : []) {
@@ -144,12 +148,16 @@ function checkItems(findings: Findings, place: Place, { value, schema }: Check<J
     reportViolation(findings, place, { value: value.length, what });
   }
   if (maxItems !== undefined && value.length > maxItems) {
-    tooManyOf(findings, place, { actual: value.length, limit: maxItems, what: 'items' });
+    reportTooMany(findings, place, { actual: value.length, limit: maxItems, what: 'items' });
   }
   findings.matches += 1;
 }
 
-function checkMembers(findings: Findings, place: Place, { value, schema }: Check<JsonObject>) {
+function checkMembers(
+  findings: SchemaViolations,
+  place: Place,
+  { value, schema }: Check<JsonObject>,
+) {
   checkMemberCount(findings, place, { value, schema });
   const additional = additionalSchema(schema);
   for (const name of Object.keys(value)) {
@@ -173,18 +181,19 @@ function checkMembers(findings: Findings, place: Place, { value, schema }: Check
   }
   for (const name of schema.required ?? []) {
     const { path, base } = place;
-    if (!Object.hasOwn(value, name)) missing(findings, { path: `${path}.${name}`, base });
+    if (!Object.hasOwn(value, name))
+      reportMissingField(findings, { path: `${path}.${name}`, base });
   }
 }
 
-function forbidMember(findings: Findings, { path, base }: Place, name: string): void {
+function forbidMember(findings: SchemaViolations, { path, base }: Place, name: string): void {
   const where = { path: path === '' ? '' : path, base };
   const text = `${path}.${name} in body is a forbidden property`;
   reportViolation(findings, where, { value: name, what: text.slice(`${path} in body `.length) });
 }
 
 function checkMemberCount(
-  findings: Findings,
+  findings: SchemaViolations,
   place: Place,
   { value, schema: { minProperties, maxProperties } }: Check<JsonObject>,
 ): void {
@@ -194,12 +203,12 @@ function checkMemberCount(
     reportViolation(findings, place, { value: actual, what });
   }
   if (maxProperties !== undefined && actual > maxProperties) {
-    tooManyOf(findings, place, { actual, limit: maxProperties, what: 'properties' });
+    reportTooMany(findings, place, { actual, limit: maxProperties, what: 'properties' });
   }
 }
 
 function checkMember(
-  findings: Findings,
+  findings: SchemaViolations,
   { path: parent, base, pair, work }: Place,
   { value, schema, name, path }: Check<JsonObject> & { name: string; path: string },
 ): void {
@@ -210,7 +219,7 @@ function checkMember(
 }
 
 /** Validates a value against allOf, anyOf, oneOf and not. */
-function combine(findings: Findings, place: Place, { value, schema }: Check<Json>): void {
+function combine(findings: SchemaViolations, place: Place, { value, schema }: Check<Json>): void {
   const { anyOf = [], oneOf = [], allOf = [], not } = schema;
   // These subschemas are not ratcheted individually.
   const below = { ...place, pair: undefined };
@@ -246,6 +255,6 @@ function combine(findings: Findings, place: Place, { value, schema }: Check<Json
 }
 
 /** Returns the result with the most passed checks. In a tie, the first one wins. */
-function best(results: readonly Findings[]): Findings {
+function best(results: readonly SchemaViolations[]): SchemaViolations {
   return results.reduce((left, right) => (right.matches > left.matches ? right : left));
 }

@@ -39,11 +39,11 @@ export const apiServiceRules = simpleKind<APIService>({
   applyDefaults({ spec }) {
     if (spec?.service) spec.service.port ??= HTTPS;
   },
-  initialStatus: ({ spec }, { now }) => availability(spec, now),
+  initialStatus: ({ spec }, { now }) => initialApiServiceStatus(spec, now),
   prepareForUpdate(service, old, { now }) {
     const isLocal = service.spec?.service === undefined;
     if (isLocal === (old.spec?.service === undefined)) return;
-    service.status = availability(service.spec, now);
+    service.status = initialApiServiceStatus(service.spec, now);
   },
   check: validateService,
   validateUpdate(service, old) {
@@ -68,7 +68,10 @@ export const apiServiceRules = simpleKind<APIService>({
  * Returns the status of a new or retargeted APIService. A local APIService is Available at once.
  * For a remote one, the status stays empty until its server has been probed.
  */
-export function availability(spec: APIServiceSpec | undefined, now: string): APIServiceStatus {
+export function initialApiServiceStatus(
+  spec: APIServiceSpec | undefined,
+  now: string,
+): APIServiceStatus {
   if (spec?.service) return {};
   const message = 'Local APIServices are always available';
   const verdict = { type: 'Available', status: 'True', reason: 'Local', message };

@@ -7,10 +7,10 @@ import { gateEnabled } from '../feature-gates.ts';
 import type { RuleContext } from '../kind-rules.ts';
 
 /** The feature gates that change defaults. */
-export type Gates = Pick<RuleContext, 'featureGates' | 'emulatedVersion'>;
+export type FeatureGateContext = Pick<RuleContext, 'featureGates' | 'emulatedVersion'>;
 
 /** Fills the defaults of a set in place. */
-export function statefulSetDefaults(set: StatefulSet, context: Gates): void {
+export function statefulSetDefaults(set: StatefulSet, context: FeatureGateContext): void {
   set.spec ??= {} as StatefulSetSpec;
   const { spec } = set;
   if (isBlank(spec.podManagementPolicy)) spec.podManagementPolicy = 'OrderedReady';
@@ -32,7 +32,7 @@ export function statefulSetDefaults(set: StatefulSet, context: Gates): void {
 }
 
 /** SS-702, SS-703: an empty `rollingUpdate` is added only if the strategy has no type. */
-function defaultUpdateStrategy(spec: StatefulSetSpec, context: Gates): void {
+function defaultUpdateStrategy(spec: StatefulSetSpec, context: FeatureGateContext): void {
   spec.updateStrategy ??= {};
   const strategy = spec.updateStrategy;
   if (isBlank(strategy.type)) {

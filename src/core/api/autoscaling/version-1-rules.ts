@@ -20,7 +20,7 @@ const EMPTY: Spec = {};
 const CPU_PERCENT = 80;
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics';
 
-export const oldAutoscalerRules = defineKind<HorizontalPodAutoscalerV1>({
+export const autoscalerV1Rules = defineKind<HorizontalPodAutoscalerV1>({
   namespaced: true,
   nameRule: subdomainName,
   hasStatus: true,

@@ -1,7 +1,7 @@
 // Converts autoscalers between v1, which has only CPU utilization, and v2. The other fields of v2
 // travel in annotations, so that a v1 client does not lose them.
 import { jsonText, parseExact } from '../meta/exact-json.ts';
-import type { FormConversion } from '../form-conversion.ts';
+import type { StoredVersionConversion } from '../form-conversion.ts';
 import type {
   HorizontalPodAutoscaler,
   HorizontalPodAutoscalerSpec,
@@ -18,7 +18,7 @@ const CONDITIONS = 'autoscaling.alpha.kubernetes.io/conditions';
 const STATUSES = 'autoscaling.alpha.kubernetes.io/current-metrics';
 
 /** How autoscalers of autoscaling/v1 are stored. */
-export const autoscalerConversion: FormConversion = {
+export const autoscalerConversion: StoredVersionConversion = {
   stored: horizontalPodAutoscalers,
   toStored: (object) => toVersion2(object as HorizontalPodAutoscalerV1),
   fromStored: (object) => toVersion1(object as HorizontalPodAutoscaler),

@@ -106,7 +106,7 @@ export interface AllowedValues {
 }
 
 /** Parses a valid schedule into minute, hour, day of the month, month and day of the week. */
-export function readFields(schedule: string): readonly AllowedValues[] {
+export function parseCronFields(schedule: string): readonly AllowedValues[] {
   const parts = (MEANINGS[schedule] ?? schedule).split(/\s+/);
   return FIELDS.map((field, index) => {
     const ranges = (parts[index] ?? '')

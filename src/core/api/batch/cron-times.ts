@@ -1,6 +1,6 @@
 // Computes when a cron schedule is due in a time zone.
 import { goDurationMs } from '../meta/go-duration.ts';
-import { readFields, type AllowedValues } from './cron-schedule.ts';
+import { parseCronFields, type AllowedValues } from './cron-schedule.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -21,7 +21,7 @@ export function cronTimes(schedule: string, timeZone = 'UTC'): CronTimes {
   const text = schedule.slice(prefix.length).trim();
   const every = /^@every (.*)$/.exec(text)?.[1];
   if (every !== undefined) return { next: (ms) => afterDelay(ms, every) };
-  const fields = readFields(text);
+  const fields = parseCronFields(text);
   const read = localTime(named ?? timeZone);
   return { next: (ms) => nextTime(ms, fields, read) };
 }

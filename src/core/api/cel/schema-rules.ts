@@ -114,7 +114,7 @@ class RuleRun {
   /**
    * Evaluates a rule. If that fails or the budget is spent, records a cause and returns undefined.
    */
-  #test(compiled: CompiledRule, values: Values, field: string): boolean | undefined {
+  #test(compiled: CompiledRule, values: RuleVariables, field: string): boolean | undefined {
     if (this.#budget <= 0) {
       this.#budget = -1;
       this.#add(field, values.self, OUT_OF_BUDGET);
@@ -150,12 +150,15 @@ class RuleRun {
     this.causes.push(invalidValue(field, typeName(value), detail));
   }
 
-  #detail({ rule, message }: CompiledRule, values: Values): string {
+  #detail({ rule, message }: CompiledRule, values: RuleVariables): string {
     const text = message ? this.#message(message, values) : undefined;
     return text ?? ruleMessage(rule);
   }
 
-  #message(message: NonNullable<CompiledRule['message']>, values: Values): string | undefined {
+  #message(
+    message: NonNullable<CompiledRule['message']>,
+    values: RuleVariables,
+  ): string | undefined {
     try {
       const { result, cost } = message(values, Math.min(CALL_COST_MAX, Math.max(this.#budget, 1)));
       this.#budget -= cost;
@@ -171,7 +174,7 @@ class RuleRun {
 /** The maximum length of the result of a `messageExpression`. A longer result is ignored. */
 const MESSAGE_MAX = 5 * 1024;
 
-export interface Values {
+export interface RuleVariables {
   readonly self: Json;
   readonly oldSelf: Json | undefined;
 }

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Toleration } from '../generated/types.ts';
 import { fieldPath } from '../meta/field-errors.ts';
-import { growth, GROWTH_MAX } from '../meta/growth.fixture.ts';
+import { runTimeGrowthFactor, GROWTH_MAX } from '../meta/growth.fixture.ts';
 import { validateContainerResources } from './resource-validation.ts';
 import { validateOnlyAddedTolerations } from './pod/toleration-validation.ts';
 
@@ -14,7 +14,7 @@ test('API-925: validating added tolerations scales linearly with their number', 
     named(count).map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' }));
   const run = (all: Toleration[]) => validateOnlyAddedTolerations(all, all, PATH);
   expect(run(make(10))).toEqual([]);
-  expect(growth(2_000, { make, run })).toBeLessThan(GROWTH_MAX);
+  expect(runTimeGrowthFactor(2_000, { make, run })).toBeLessThan(GROWTH_MAX);
 });
 
 test("validating a container's resource claims scales linearly with their number", () => {
@@ -23,5 +23,5 @@ test("validating a container's resource claims scales linearly with their number
     validateContainerResources({ claims }, PATH, new Set(claims.map(({ name }) => name)));
   expect(run(make(10))).toEqual([]);
   expect(run([{ name: 'a' }, { name: 'a' }])).toHaveLength(1);
-  expect(growth(2_000, { make, run })).toBeLessThan(GROWTH_MAX);
+  expect(runTimeGrowthFactor(2_000, { make, run })).toBeLessThan(GROWTH_MAX);
 });

@@ -34,7 +34,7 @@ export const eventRules = defineKind<Event>({
 
 function validateEvent(event: Event): Causes {
   const causes: StatusCause[] = [];
-  addAll(causes, validateTexts(event));
+  addAll(causes, validateEventTextFields(event));
   addAll(causes, dnsSubdomain(event.metadata.namespace ?? '', fieldPath('namespace')));
   return causes;
 }
@@ -43,7 +43,10 @@ function validateEvent(event: Event): Causes {
  * Validates the events of both API groups. As upstream, errors use the core group's field names,
  * except for `reporterField`.
  */
-export function validateTexts(event: EventTexts, reporterField = 'reportingComponent'): Causes {
+export function validateEventTextFields(
+  event: EventTexts,
+  reporterField = 'reportingComponent',
+): Causes {
   const namespace = event.metadata.namespace ?? '';
   const about = event.involvedObject?.namespace ?? '';
   const causes: StatusCause[] = [];

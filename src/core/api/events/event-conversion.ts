@@ -1,6 +1,6 @@
 // Converts between the Events of events.k8s.io and core Events, which hold the same data under
 // different field names.
-import type { FormConversion } from '../form-conversion.ts';
+import type { StoredVersionConversion } from '../form-conversion.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import { events } from '../resources.ts';
 
@@ -35,7 +35,7 @@ function withoutBlanks(event: KubernetesObject): KubernetesObject {
 }
 
 /** How events of events.k8s.io are stored. */
-export const eventConversion: FormConversion = {
+export const eventConversion: StoredVersionConversion = {
   stored: events,
   toStored: (object) => renamed(object, toStored, 'v1'),
   fromStored: (object) => withoutBlanks(renamed(object, fromStored, 'events.k8s.io/v1')),

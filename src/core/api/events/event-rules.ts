@@ -8,12 +8,12 @@ import {
   validateMetadata,
   validateMetadataUpdate,
 } from '../core/object-meta-validation.ts';
-import { validateTexts } from '../core/event-rules.ts';
+import { validateEventTextFields } from '../core/event-rules.ts';
 import { defineKind } from '../define-kind.ts';
 import { fieldPath, GoStruct, invalidValue, required } from '../meta/field-errors.ts';
 import { semanticEqual } from '../meta/json-equal.ts';
 
-export const newEventRules = defineKind<EventsV1Event>({
+export const eventsV1EventRules = defineKind<EventsV1Event>({
   namespaced: true,
   nameRule: subdomainName,
   hasStatus: false,
@@ -32,7 +32,7 @@ export const newEventRules = defineKind<EventsV1Event>({
   },
   validate(event) {
     const causes: StatusCause[] = [];
-    addAll(causes, validateTexts(asCoreEvent(event), 'reportingController'));
+    addAll(causes, validateEventTextFields(asCoreEvent(event), 'reportingController'));
     addAll(causes, validateMetadata(event.metadata, { namespaced: true, nameRule: subdomainName }));
     addAll(causes, validateSeries(event));
     if (isBlank(event.eventTime)) causes.push(required(fieldPath('eventTime')));
@@ -45,7 +45,7 @@ export const newEventRules = defineKind<EventsV1Event>({
   },
   validateUpdate(event, old) {
     const causes: StatusCause[] = [];
-    addAll(causes, validateTexts(asCoreEvent(event), 'reportingController'));
+    addAll(causes, validateEventTextFields(asCoreEvent(event), 'reportingController'));
     addAll(causes, validateMetadataUpdate(event.metadata, old.metadata));
     if (!semanticEqual(event.series, old.series)) addAll(causes, validateSeries(event));
     const before = new Map(fixedFields(old));
@@ -56,7 +56,7 @@ export const newEventRules = defineKind<EventsV1Event>({
   },
 });
 
-function asCoreEvent(event: EventsV1Event): Parameters<typeof validateTexts>[0] {
+function asCoreEvent(event: EventsV1Event): Parameters<typeof validateEventTextFields>[0] {
   const { regarding = {}, reportingController, note } = event;
   return {
     ...event,

@@ -31,7 +31,7 @@ import {
   port,
   referenceTo,
   boundedList,
-  whole,
+  int32Schema,
   withDefault,
   withRules,
 } from './schema-parts.ts';
@@ -123,7 +123,7 @@ const clientCheck = object({
 });
 const addresses = boundedList(16, object({ type: withDefault(text, 'IPAddress'), value: text }));
 const listenerStatus = object(
-  { name, attachedRoutes: whole(0), supportedKinds: routeKinds, conditions },
+  { name, attachedRoutes: int32Schema(0), supportedKinds: routeKinds, conditions },
   'name',
   'attachedRoutes',
   'conditions',
@@ -158,7 +158,7 @@ const gateway = object(
     status: pending(
       {
         addresses,
-        attachedListenerSets: whole(0),
+        attachedListenerSets: int32Schema(0),
         listeners: keyedBy('name', boundedList(64, listenerStatus)),
       },
       'Accepted',

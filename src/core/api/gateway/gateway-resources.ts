@@ -1,6 +1,6 @@
 // The types of the Gateway API that we implement. Their CRDs are in gateway-definitions.ts. Fields
 // with defaults are still typed as optional.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type { LabelSelector } from '../generated/types.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 
@@ -160,19 +160,23 @@ const V1 = `${GATEWAY_GROUP}/v1`;
 const categories = ['gateway-api'];
 const withStatus = { categories, subresources: ['status'] };
 
-export const gatewayClasses = define<GatewayClass>(V1, ['gatewayclasses', 'GatewayClass'], {
-  ...withStatus,
-  cluster: true,
-  shortNames: ['gc'],
-});
-export const gateways = define<Gateway>(V1, ['gateways', 'Gateway'], {
+export const gatewayClasses = defineBuiltinResource<GatewayClass>(
+  V1,
+  ['gatewayclasses', 'GatewayClass'],
+  {
+    ...withStatus,
+    cluster: true,
+    shortNames: ['gc'],
+  },
+);
+export const gateways = defineBuiltinResource<Gateway>(V1, ['gateways', 'Gateway'], {
   ...withStatus,
   shortNames: ['gtw'],
 });
-export const httpRoutes = define<Route>(V1, ['httproutes', 'HTTPRoute'], withStatus);
-export const grpcRoutes = define<Route>(V1, ['grpcroutes', 'GRPCRoute'], withStatus);
+export const httpRoutes = defineBuiltinResource<Route>(V1, ['httproutes', 'HTTPRoute'], withStatus);
+export const grpcRoutes = defineBuiltinResource<Route>(V1, ['grpcroutes', 'GRPCRoute'], withStatus);
 /** The version that every release of the CRD serves and stores. */
-export const referenceGrants = define<ReferenceGrant>(
+export const referenceGrants = defineBuiltinResource<ReferenceGrant>(
   `${GATEWAY_GROUP}/v1beta1`,
   ['referencegrants', 'ReferenceGrant'],
   { categories, shortNames: ['refgrant'] },

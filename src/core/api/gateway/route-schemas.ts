@@ -12,7 +12,7 @@ import {
   port,
   referenceTo,
   boundedList,
-  whole,
+  int32Schema,
   withDefault,
   withRules,
 } from './schema-parts.ts';
@@ -52,8 +52,11 @@ const service = { ...referenceTo('Service'), port };
 const mirror = object(
   {
     backendRef: object(service, 'name'),
-    percent: whole(0, 100),
-    fraction: object({ numerator: whole(0), denominator: withDefault(whole(1), 100) }, 'numerator'),
+    percent: int32Schema(0, 100),
+    fraction: object(
+      { numerator: int32Schema(0), denominator: withDefault(int32Schema(1), 100) },
+      'numerator',
+    ),
   },
   'backendRef',
 );
@@ -75,7 +78,7 @@ const cors = object({
   allowHeaders: list(text),
   exposeHeaders: list(text),
   allowCredentials: flag,
-  maxAge: withDefault(whole(1), 5),
+  maxAge: withDefault(int32Schema(1), 5),
 });
 const httpFilter = union({
   ...commonFilters,
@@ -105,7 +108,7 @@ const grpcMatch = object({
 
 function rulesWith(filter: Schema, more: Readonly<Record<string, Schema>>): Schema {
   const filters = boundedList(16, filter);
-  const weight = withDefault(whole(0, 1_000_000), 1);
+  const weight = withDefault(int32Schema(0, 1_000_000), 1);
   const backend = withRules(object({ ...service, weight, filters }, 'name'), {
     'a Service needs a port': "self.group != '' || self.kind != 'Service' || has(self.port)",
   });

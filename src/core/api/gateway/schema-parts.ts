@@ -7,7 +7,7 @@ export const withDefault = (schema: Schema, value: unknown): Schema => ({
   default: value,
 });
 export const oneOf = (...words: string[]): Schema => ({ ...text, enum: words });
-export const whole = (minimum: number, maximum?: number): Schema => ({
+export const int32Schema = (minimum: number, maximum?: number): Schema => ({
   type: 'integer',
   format: 'int32',
   minimum,
@@ -32,7 +32,7 @@ const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 export const name: Schema = { ...text, minLength: 1, maxLength: 253 };
 export const exactHostname: Schema = { ...name, pattern: String.raw`^${LABEL}(\.${LABEL})*$` };
 export const hostname: Schema = { ...name, pattern: String.raw`^(\*\.)?${LABEL}(\.${LABEL})*$` };
-export const port = whole(1, 65_535);
+export const port = int32Schema(1, 65_535);
 export const ownGroup = withDefault(text, GATEWAY_GROUP);
 
 /** The fields of an object reference, with a default kind and group. */

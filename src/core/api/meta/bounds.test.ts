@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeObject } from './decode.ts';
 import { fieldPath, firstCauses, invalidValue } from './field-errors.ts';
-import { growth, GROWTH_MAX } from './growth.fixture.ts';
+import { runTimeGrowthFactor, GROWTH_MAX } from './growth.fixture.ts';
 import { parseRequirements } from './label-selector-parser.ts';
 import { patternSize } from './pattern.ts';
 import { canonicalQuantity, parseQuantity } from './quantity.ts';
@@ -38,7 +38,7 @@ describe('API-921: warnings about unknown and duplicate fields', () => {
   it('skip everything below an unknown field, in linear time', () => {
     const run = (text: string) => decodeObject(JSON.parse(text), { type: 'Pod', text });
     expect(run(deep(3)).problems).toEqual(['unknown field "x"', 'duplicate field "kind"']);
-    expect(growth(10_000, { make: deep, run })).toBeLessThan(GROWTH_MAX);
+    expect(runTimeGrowthFactor(10_000, { make: deep, run })).toBeLessThan(GROWTH_MAX);
   });
 
   it('are limited to 100', () => {

@@ -1,5 +1,5 @@
 // The state of one decoding: the current path, the unknown fields, and the style of errors.
-import { COMPLAINTS_MAX } from './parse-json.ts';
+import { FIELD_WARNINGS_MAX } from './parse-json.ts';
 import { embeddedIn, goStruct, goTypeName } from './go-names.ts';
 import { isNumber } from './object.ts';
 import type { Json } from './object.ts';
@@ -38,7 +38,7 @@ export interface DecodeContext {
 
 /** Remembers that the current object has no member `name`. */
 export function recordUnknown(context: DecodeContext, name: string): void {
-  if (context.unknown.length < COMPLAINTS_MAX) context.unknown.push([...context.path, name]);
+  if (context.unknown.length < FIELD_WARNINGS_MAX) context.unknown.push([...context.path, name]);
 }
 
 /** Formats a path, such as `spec.containers[0].image`. */

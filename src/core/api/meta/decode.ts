@@ -13,7 +13,7 @@ import {
 import { decodeQuantity, scalarDecoders, zeroValues, type Decoder } from './decode-scalar.ts';
 import { alwaysPresent, holdsQuantity, omitsZero, isPointerField } from './go-shape.ts';
 import { isJsonObject, setMember, type Json, type JsonObject } from './object.ts';
-import { COMPLAINTS_MAX, membersIfDuplicate, type Member } from './parse-json.ts';
+import { FIELD_WARNINGS_MAX, membersIfDuplicate, type JsonMember } from './parse-json.ts';
 import { builtinTypes, type FieldModel, type ObjectType } from './type-model.ts';
 import type { TypeModel, TypeRef } from './type-model.ts';
 
@@ -326,13 +326,13 @@ function branchesTo(paths: readonly (readonly (string | number)[])[]): Branch {
  * in the text.
  */
 function orderedProblems(
-  members: readonly Member[],
+  members: readonly JsonMember[],
   unknown: readonly (readonly (string | number)[])[],
 ): string[] {
-  const branches = new Map<Member | undefined, Branch | undefined>([
+  const branches = new Map<JsonMember | undefined, Branch | undefined>([
     [undefined, branchesTo(unknown)],
   ]);
-  const branchOf = (member: Member | undefined): Branch | undefined => {
+  const branchOf = (member: JsonMember | undefined): Branch | undefined => {
     if (member === undefined || branches.has(member)) return branches.get(member);
     const above = branchOf(member.parent);
     const branch = above?.isUnknown === true ? above : above?.members.get(member.key);
@@ -344,7 +344,7 @@ function orderedProblems(
     if (branchOf(member.parent)?.isUnknown === true) continue;
     if (branchOf(member)?.isUnknown === true) problems.add(unknownField(pathText(member.path)));
     else if (member.duplicate) problems.add(`duplicate field "${pathText(member.path)}"`);
-    if (problems.size === COMPLAINTS_MAX) break;
+    if (problems.size === FIELD_WARNINGS_MAX) break;
   }
   return [...problems];
 }

@@ -1,5 +1,5 @@
 // Field paths and the errors validation reports about them, with upstream's exact texts.
-import { counted } from '../../base/pure/text.ts';
+import { countWithNoun } from '../../base/pure/text.ts';
 import type { StatusCause } from '../generated/types.ts';
 import { orderedGoJson } from './canonical-json.ts';
 import { goQuote } from './go-quote.ts';
@@ -176,13 +176,13 @@ export function tooLong(
 ): StatusCause {
   return cause('FieldValueTooLong', path, [
     'Too long',
-    `may not be more than ${counted(limit, unit)}`,
+    `may not be more than ${countWithNoun(limit, unit)}`,
   ]);
 }
 
 /** A list of `actual` items where `limit` are allowed. */
 export function tooMany(path: FieldLike, actual: number, limit: number): StatusCause {
-  const detail = `must have at most ${counted(limit, 'item')}`;
+  const detail = `must have at most ${countWithNoun(limit, 'item')}`;
   return cause('FieldValueTooMany', path, ['Too many', String(actual), detail]);
 }
 

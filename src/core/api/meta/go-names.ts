@@ -1,12 +1,12 @@
 // Names of kube-apiserver's Go types, as they appear in decoding errors (API-922).
 import table from '../generated/go-names.json' with { type: 'json' };
-import type { Embedding } from '../group-facts.ts';
+import type { EmbeddedGoStruct } from '../group-facts.ts';
 import type { TypeRef } from './type-model.ts';
 
 /** Types with another name in Go. Our model needs unique names, because it has no packages. */
-export const RENAMED: ReadonlyMap<string, string> = new Map(Object.entries(table.renamed));
+export const GO_TYPE_RENAMES: ReadonlyMap<string, string> = new Map(Object.entries(table.renamed));
 
-const embedded = new Map<string, Embedding>(Object.entries(table.embedded));
+const embedded = new Map<string, EmbeddedGoStruct>(Object.entries(table.embedded));
 const valueTypes = new Map(Object.entries(table.values));
 const wholeTypes = new Map(Object.entries(table.wholes));
 
@@ -22,7 +22,7 @@ const SCALARS: Readonly<Record<string, string>> = {
 };
 
 export function goStruct(type: string): string {
-  return RENAMED.get(type) ?? type;
+  return GO_TYPE_RENAMES.get(type) ?? type;
 }
 
 /** The struct embedded in `type` that declares the field; undefined for the type's own fields. */

@@ -13,7 +13,7 @@ const ATTEMPTS_MAX = 20;
  * How many times as long `run` takes for eight times the size: about 8 when it is linear, 64 when
  * it is quadratic. It measures processor time, so other processes do not count.
  */
-export function growth<Input>(
+export function runTimeGrowthFactor<Input>(
   size: number,
   { make, run }: { make: (size: number) => Input; run: (input: Input) => unknown },
 ): number {

@@ -1,5 +1,5 @@
 // Reads the text form of label selectors: `a=b,c in (d,e),!f` (API-517).
-import { present } from '../../base/pure/assert.ts';
+import { assertDefined } from '../../base/pure/assert.ts';
 import { compareBytewise } from './canonical-json.ts';
 import { invalidValue } from './field-errors.ts';
 import {
@@ -38,7 +38,7 @@ function splitSymbols(run: string): Token[] {
   for (let start = 0; start < run.length;) {
     const two = run.slice(start, start + 2);
     const text = two.length === 2 && SYMBOLS.has(two) ? two : run.slice(start, start + 1);
-    tokens.push({ kind: present(SYMBOLS.get(text), 'a symbol'), text });
+    tokens.push({ kind: assertDefined(SYMBOLS.get(text), 'a symbol'), text });
     start += text.length;
   }
   return tokens;

@@ -87,13 +87,13 @@ function countMembers(value: Json): number {
 }
 
 /** A property or list item in the text. It links to its parent, because paths may be long. */
-export class Member {
-  readonly parent: Member | undefined;
+export class JsonMember {
+  readonly parent: JsonMember | undefined;
   readonly key: string | number;
   /** True when the object had a member of that name before. */
   readonly duplicate: boolean;
 
-  constructor(parent: Member | undefined, key: string | number, duplicate = false) {
+  constructor(parent: JsonMember | undefined, key: string | number, duplicate = false) {
     this.parent = parent;
     this.key = key;
     this.duplicate = duplicate;
@@ -108,15 +108,15 @@ export class Member {
 }
 
 /** The limit of unknown and duplicate fields that are reported, as upstream. */
-export const COMPLAINTS_MAX = 100;
+export const FIELD_WARNINGS_MAX = 100;
 
 /**
  * Lists all properties of a valid JSON text in order, or none if a quick count shows no duplicate
  * keys. `value` is the parsed text.
  */
-export function membersIfDuplicate(text: string, value: Json): readonly Member[] {
+export function membersIfDuplicate(text: string, value: Json): readonly JsonMember[] {
   if (shapeOf(text).members === countMembers(value)) return [];
-  const members: Member[] = [];
+  const members: JsonMember[] = [];
   scan(text, (member) => members.push(member));
   return members;
 }
@@ -125,9 +125,9 @@ interface Frame {
   readonly close: '}' | ']';
   readonly keys: Set<string>;
   /** The position of the list or object; absent at the root. */
-  readonly place: Member | undefined;
+  readonly place: JsonMember | undefined;
   /** The current member of an object. */
-  member: Member | undefined;
+  member: JsonMember | undefined;
   /** Position of the current item of a list. */
   at: number;
 }
@@ -142,11 +142,11 @@ const STRING = /"(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 /** Walks a JSON text; reports its members, or throws what Go would say about it. */
 class Scanner {
   readonly #text: string;
-  readonly #onMember: (member: Member) => void;
+  readonly #onMember: (member: JsonMember) => void;
   readonly #frames: Frame[] = [];
   #position = 0;
 
-  constructor(text: string, onMember: (member: Member) => void) {
+  constructor(text: string, onMember: (member: JsonMember) => void) {
     this.#text = text;
     this.#onMember = onMember;
   }
@@ -192,7 +192,7 @@ class Scanner {
   #open(close: '}' | ']'): Expectation {
     this.#position += 1;
     const above = this.#frames.at(-1);
-    const place = above && (above.member ?? new Member(above.place, above.at));
+    const place = above && (above.member ?? new JsonMember(above.place, above.at));
     this.#frames.push({ close, keys: new Set(), place, member: undefined, at: 0 });
     return close === '}' ? 'firstKey' : 'item';
   }
@@ -211,7 +211,7 @@ class Scanner {
     if (this.#text[this.#position] !== ':') this.#unexpected('after object key');
     this.#position += 1;
     if (frame !== undefined) {
-      frame.member = new Member(frame.place, key, frame.keys.has(key));
+      frame.member = new JsonMember(frame.place, key, frame.keys.has(key));
       frame.keys.add(key);
       this.#onMember(frame.member);
     }
@@ -281,6 +281,6 @@ function quoteByte(byte: number): string {
   return `'${goQuote(String.fromCharCode(byte)).slice(1, -1)}'`;
 }
 
-function scan(text: string, onMember: (member: Member) => void): void {
+function scan(text: string, onMember: (member: JsonMember) => void): void {
   new Scanner(text, onMember).run();
 }

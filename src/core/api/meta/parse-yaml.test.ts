@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { growth, GROWTH_MAX } from './growth.fixture.ts';
+import { runTimeGrowthFactor, GROWTH_MAX } from './growth.fixture.ts';
 import { parseYaml } from './parse-yaml.ts';
 
 describe('API-103: YAML', () => {
@@ -74,7 +74,7 @@ describe('API-103: the time for a YAML text grows with its length', () => {
     ['lines of a text', (count) => `a: "${' b\n'.repeat(count)}"`],
     ['blanks', (count) => `a: b${' '.repeat(count * 10)}c`],
   ])('parsing takes linear time for many %s', (_, text) => {
-    expect(growth(10_000, { make: text, run: parseYaml })).toBeLessThan(GROWTH_MAX);
+    expect(runTimeGrowthFactor(10_000, { make: text, run: parseYaml })).toBeLessThan(GROWTH_MAX);
   });
 
   test.each([

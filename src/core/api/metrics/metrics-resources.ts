@@ -1,6 +1,6 @@
 // metrics.k8s.io/v1beta1, which `kubectl top` and autoscalers read. The metrics are measured on
 // request and never stored. They are served only if there are kubelets to ask.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import type { ResourceDefinition } from '../resource-definition.ts';
 
@@ -27,12 +27,12 @@ export interface PodMetrics extends Measured {
 
 const METRICS = 'metrics.k8s.io/v1beta1';
 
-export const nodeMetrics = define<NodeMetrics>(METRICS, ['nodes', 'NodeMetrics'], {
+export const nodeMetrics = defineBuiltinResource<NodeMetrics>(METRICS, ['nodes', 'NodeMetrics'], {
   cluster: true,
   singular: '',
   verbs: ['get', 'list'],
 });
-export const podMetrics = define<PodMetrics>(METRICS, ['pods', 'PodMetrics'], {
+export const podMetrics = defineBuiltinResource<PodMetrics>(METRICS, ['pods', 'PodMetrics'], {
   singular: '',
   verbs: ['get', 'list'],
 });

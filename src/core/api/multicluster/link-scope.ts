@@ -23,7 +23,10 @@ export function scopeOf(binding: ClusterRoleBinding | undefined): LinkScope | un
  * links. `kube-system` holds those Secrets, and a pod in the controller's namespace could read them
  * with the controller's ServiceAccount.
  */
-export function isProtected(namespace: string, subjects: ClusterRoleBinding['subjects'] = []) {
+export function isProtectedNamespace(
+  namespace: string,
+  subjects: ClusterRoleBinding['subjects'] = [],
+) {
   const isOfController = subjects.some((subject) => subject.namespace === namespace);
   return namespace.startsWith('kube-') || namespace === 'ordinal-system' || isOfController;
 }

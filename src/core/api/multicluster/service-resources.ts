@@ -1,5 +1,5 @@
 // The Multi-Cluster Services API (KEP-1645): custom resources, defined in service-definitions.ts.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type { Condition, EndpointSlice, SessionAffinityConfig } from '../generated/types.ts';
 import { namespaceOf, type KubernetesObject } from '../meta/object.ts';
 
@@ -35,14 +35,22 @@ export const MULTICLUSTER_GROUP = 'multicluster.x-k8s.io';
 const VERSION = `${MULTICLUSTER_GROUP}/v1alpha1`;
 const subresources = ['status'];
 
-export const serviceExports = define<ServiceExport>(VERSION, ['serviceexports', 'ServiceExport'], {
-  shortNames: ['svcex', 'svcexport'],
-  subresources,
-});
-export const serviceImports = define<ServiceImport>(VERSION, ['serviceimports', 'ServiceImport'], {
-  shortNames: ['svcim', 'svcimport'],
-  subresources,
-});
+export const serviceExports = defineBuiltinResource<ServiceExport>(
+  VERSION,
+  ['serviceexports', 'ServiceExport'],
+  {
+    shortNames: ['svcex', 'svcexport'],
+    subresources,
+  },
+);
+export const serviceImports = defineBuiltinResource<ServiceImport>(
+  VERSION,
+  ['serviceimports', 'ServiceImport'],
+  {
+    shortNames: ['svcim', 'svcimport'],
+    subresources,
+  },
+);
 
 /** Labels on the EndpointSlices of a ServiceImport. */
 export const IMPORT_NAME_LABEL = 'multicluster.kubernetes.io/service-name';

@@ -4,7 +4,7 @@ import type { ControllerRevision, PodTemplateSpec } from '../generated/types.ts'
 import { findCondition } from '../meta/conditions.ts';
 import type { AnySet, AnySetSpec, AnySetStatus } from './any-set.ts';
 
-export type AcceptedRecord = NonNullable<AnySetStatus['accepted']>;
+export type AcceptedSpecRecord = NonNullable<AnySetStatus['accepted']>;
 
 /** Why the controller does not go by a set's spec. These are reasons of `Progressing`. */
 export interface Stall {
@@ -43,5 +43,7 @@ export function withoutTemplate(spec: AnySetSpec | undefined): object {
   return JSON.parse(JSON.stringify({ ...spec, template: undefined })) as object;
 }
 
-export const recordedSpec = (record: AcceptedRecord, revision: ControllerRevision): AnySetSpec =>
-  ({ ...record.spec, template: templateIn(revision) }) as AnySetSpec;
+export const recordedSpec = (
+  record: AcceptedSpecRecord,
+  revision: ControllerRevision,
+): AnySetSpec => ({ ...record.spec, template: templateIn(revision) }) as AnySetSpec;

@@ -1,6 +1,6 @@
 // The types of OrdinalSets (apps.ordinal.dev). They have all fields of a StatefulSet and only
 // optional additions, so that one controller handles both kinds.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type {
   RollingUpdateStatefulSetStrategy,
   StatefulSet,
@@ -53,8 +53,8 @@ export type VolumeGrowth = NonNullable<OwnSpec['volumeGrowth']>;
  * The layout of a multi-cluster set: which cluster makes the decisions, and in which clusters its
  * members may run.
  */
-export type Division = NonNullable<OwnStatus['division']>;
-export type ClusterShare = Division['clusters'][number];
+export type ClusterAssignment = NonNullable<OwnStatus['division']>;
+export type ClusterShare = ClusterAssignment['clusters'][number];
 /** The reported state of one cluster of a set. */
 export type ClusterReport = NonNullable<OwnStatus['clusters']>[number];
 
@@ -84,7 +84,7 @@ export const HANDED_OVER_ANNOTATION = `${ORDINAL_GROUP}/handed-over`;
  */
 export const AWAITS_RESTORE = `${ORDINAL_GROUP}/awaits-restore`;
 
-export const ordinalSets = define<AnySet>(
+export const ordinalSets = defineBuiltinResource<AnySet>(
   `${ORDINAL_GROUP}/v1alpha1`,
   ['ordinalsets', 'OrdinalSet'],
   { shortNames: ['oset'], categories: ['all'], subresources: ['status', 'scale'] },

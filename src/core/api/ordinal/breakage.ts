@@ -21,7 +21,7 @@ export const BREAKAGES = {
 } as const;
 
 /** Describes an object that has the fault. */
-export const BROKEN_TEXT: Readonly<Record<keyof typeof BREAKAGES, string>> = {
+export const FAULT_DESCRIPTIONS: Readonly<Record<keyof typeof BREAKAGES, string>> = {
   cut: 'is cut off',
   stop: 'is turned off',
   'power-loss': 'is without power',

@@ -3,7 +3,7 @@
 // restore can roll them back together with the data.
 import type { Pod } from '../generated/types.ts';
 import { isJsonObject, isTerminating, type Json, type KubernetesObject } from '../meta/object.ts';
-import { RESTORING } from './restore-marks.ts';
+import { RESTORING_ANNOTATION } from './restore-marks.ts';
 
 const DATA_RECORDS = 'ordinal.dev/data-records';
 
@@ -66,4 +66,6 @@ export const lastRestoreOf = (set: KubernetesObject | undefined) =>
  */
 export const isStoppedByRestore = (pods: readonly Pod[]) =>
   pods.length > 0 &&
-  pods.every((pod) => isTerminating(pod) && pod.metadata.annotations?.[RESTORING] !== undefined);
+  pods.every(
+    (pod) => isTerminating(pod) && pod.metadata.annotations?.[RESTORING_ANNOTATION] !== undefined,
+  );

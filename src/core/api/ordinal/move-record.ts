@@ -8,7 +8,7 @@ import { ordinalsOf } from './chosen-ordinals.ts';
 import { parseRanges, rangeWith } from './ordinal-ranges.ts';
 
 /** The annotation with the MoveRecord, on the source ("home") set. */
-export const MOVE = 'ordinal.dev/move';
+export const MOVE_ANNOTATION = 'ordinal.dev/move';
 /**
  * The annotation on both sets that identifies the one command that may write to them. Another
  * command takes over by changing it on both sets.
@@ -25,7 +25,7 @@ export const MOVED_FROM = 'ordinal.dev/moved-from';
  * The annotation on a PVC that a move may overwrite. It holds the UID of the set that has the
  * original data.
  */
-export const COPY_OF = 'ordinal.dev/copy-of';
+export const COPY_OF_ANNOTATION = 'ordinal.dev/copy-of';
 
 /** The scheduling gate of pods that must not start, because their members have moved away. */
 export const MOVED_GATE = 'ordinal.dev/moved';
@@ -65,7 +65,7 @@ export interface MoveRecord {
    * The hashes of each side's spec, excluding changes that have not yet been copied to the other
    * side.
    */
-  readonly specs?: Readonly<Record<Side, SpecHashes>>;
+  readonly specs?: Readonly<Record<MoveSide, SpecHashes>>;
   /**
    * The number of members whose data is in the home cluster. These are the members with the lowest
    * ordinals.
@@ -82,15 +82,15 @@ export interface MoveRecord {
   readonly losses?: readonly string[];
 }
 
-export type Side = 'home' | 'away';
-export const otherSide = (side: Side): Side => (side === 'home' ? 'away' : 'home');
+export type MoveSide = 'home' | 'away';
+export const otherSide = (side: MoveSide): MoveSide => (side === 'home' ? 'away' : 'home');
 
 export const annotationOf = (object: Pick<AnySet, 'metadata'> | undefined, key: string) =>
   object?.metadata.annotations?.[key];
 
 /** Returns `unreadable` if the annotation is malformed. */
-export function recordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | undefined {
-  const text = annotationOf(set, MOVE);
+export function moveRecordOf(set: AnySet | undefined): MoveRecord | 'unreadable' | undefined {
+  const text = annotationOf(set, MOVE_ANNOTATION);
   if (text === undefined) return undefined;
   try {
     const record = JSON.parse(text) as MoveRecord;
@@ -123,13 +123,13 @@ export const isOfflineMember = ({ own }: WithOwn, ordinal: number) =>
   rangeWith(parseRanges(own.ordinals?.offline), ordinal) !== undefined;
 
 /** The members whose data are on this side. */
-export function membersOnSide(record: MoveRecord, side: Side): number[] {
+export function membersOnSide(record: MoveRecord, side: MoveSide): number[] {
   const members = membersOf(record);
   return side === 'home' ? members.slice(0, record.atHome) : members.slice(record.atHome);
 }
 
 /** The members on this side that should have a pod. */
-export function runningOnSide(record: MoveRecord, side: Side): number[] {
+export function runningOnSide(record: MoveRecord, side: MoveSide): number[] {
   const isStopped = (ordinal: number) => record.stopped?.ordinals.includes(ordinal);
   return membersOnSide(record, side).filter(
     (one) => !isOfflineMember(record, one) && !isStopped(one),

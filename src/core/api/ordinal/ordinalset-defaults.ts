@@ -1,7 +1,7 @@
 // Applies a StatefulSet's defaults to an OrdinalSet when it is read, because the CRD cannot default
 // whole pod templates. Both kinds thus have identical templates, so a set keeps its revisions when
 // it is converted to the other kind.
-import { type Gates, statefulSetDefaults } from '../apps/statefulset-defaults.ts';
+import { type FeatureGateContext, statefulSetDefaults } from '../apps/statefulset-defaults.ts';
 import type { StatefulSet } from '../generated/types.ts';
 import { decodeObject } from '../meta/decode.ts';
 import { deepFreeze, type Json } from '../meta/object.ts';
@@ -17,7 +17,7 @@ export function decodeErrorOf(set: AnySet): string | undefined {
 }
 
 /** Returns a defaulting function that caches its result for each version of a set. */
-export function withDefaults(gates: Gates): (set: AnySet) => AnySet {
+export function withDefaults(gates: FeatureGateContext): (set: AnySet) => AnySet {
   const versions = new WeakMap<AnySet, AnySet>();
   return (set) => {
     let known = versions.get(set);
@@ -29,7 +29,7 @@ export function withDefaults(gates: Gates): (set: AnySet) => AnySet {
   };
 }
 
-function filled(set: AnySet, gates: Gates): AnySet {
+function filled(set: AnySet, gates: FeatureGateContext): AnySet {
   try {
     return fill(set, gates);
   } catch (error) {
@@ -39,7 +39,7 @@ function filled(set: AnySet, gates: Gates): AnySet {
   }
 }
 
-function fill(set: AnySet, gates: Gates): AnySet {
+function fill(set: AnySet, gates: FeatureGateContext): AnySet {
   // Decoding canonicalizes quantities and other values, as for a stored StatefulSet.
   const { object } = decodeObject(set as unknown as Json, { type: 'StatefulSet' });
   const common = structuredClone(object) as unknown as StatefulSet;

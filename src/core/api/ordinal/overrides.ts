@@ -9,7 +9,7 @@ import type { AnySet, AnySetOverride } from './any-set.ts';
 import { parseRanges, type Range, rangeWith } from './ordinal-ranges.ts';
 
 /** The pod annotation whose value is the member's `overrideMark`. */
-export const OVERRIDE = 'apps.ordinal.dev/override';
+export const OVERRIDE_ANNOTATION = 'apps.ordinal.dev/override';
 
 /** Caches parsed ranges, because every plan looks them up for every member. */
 const parsed = new WeakMap<AnySetOverride['ordinals'], readonly Range[]>();

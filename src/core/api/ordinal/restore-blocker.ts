@@ -3,14 +3,15 @@
 import type { Pod } from '../generated/types.ts';
 import { matches, selectorFromObject } from '../meta/labels.ts';
 
-export const BLOCKER = 'ordinal.dev/blocker';
+export const RESTORE_BLOCKER_KEY = 'ordinal.dev/blocker';
 /**
  * Marks the helper pod of a backup, which keeps stopped pods from being scheduled just as a blocker
  * does. The value is the backup's name.
  */
 export const STOPS_FOR_BACKUP = 'ordinal.dev/stops-for-backup';
 
-export const isBlocker = ({ metadata }: Pod) => metadata.labels?.[BLOCKER] !== undefined;
+export const isBlocker = ({ metadata }: Pod) =>
+  metadata.labels?.[RESTORE_BLOCKER_KEY] !== undefined;
 
 export function blockerSelects({ spec }: Pod, { metadata }: Pod): boolean {
   const terms =

@@ -10,10 +10,10 @@ import type { KubernetesObject } from '../meta/object.ts';
 export const SCRATCH_LABEL = 'ordinal.dev/scratch';
 
 /** On an object that a restore has created and not yet completed: the name of the backup. */
-export const RESTORING = 'ordinal.dev/restoring';
+export const RESTORING_ANNOTATION = 'ordinal.dev/restoring';
 
 /** On a PVC whose data a restore is replacing: the name of the backup. */
-export const INCOMPLETE = 'ordinal.dev/incomplete';
+export const INCOMPLETE_RESTORE_ANNOTATION = 'ordinal.dev/incomplete';
 
 /** On a PVC: the name of the backup that its data is from. */
 export const RESTORED_FROM = 'ordinal.dev/restored-from';
@@ -22,15 +22,16 @@ export const RESTORED_FROM = 'ordinal.dev/restored-from';
 export const RESTORED_UID = 'ordinal.dev/restored-uid';
 
 /** On a PVC: its own UID, if a restore has found data in its volume and left that as it is. */
-export const KEPT_UID = 'ordinal.dev/kept-uid';
+export const KEPT_DATA_UID_ANNOTATION = 'ordinal.dev/kept-uid';
 
 export const hasKeptData = ({ metadata: { uid, annotations = {} } }: KubernetesObject) =>
-  KEPT_UID in annotations && annotations[KEPT_UID] === uid;
+  KEPT_DATA_UID_ANNOTATION in annotations && annotations[KEPT_DATA_UID_ANNOTATION] === uid;
 
 /** The backup that a restore has completely written to this very PVC. */
 export function restoredFromOf({ metadata }: KubernetesObject): string | undefined {
   const { uid, annotations = {} } = metadata;
-  const isComplete = annotations[RESTORED_UID] === uid && !(INCOMPLETE in annotations);
+  const isComplete =
+    annotations[RESTORED_UID] === uid && !(INCOMPLETE_RESTORE_ANNOTATION in annotations);
   return isComplete ? annotations[RESTORED_FROM] : undefined;
 }
 
@@ -38,15 +39,18 @@ export function restoredFromOf({ metadata }: KubernetesObject): string | undefin
 export const restoredMarks = (backup: string, uid: string) => ({
   [RESTORED_FROM]: backup,
   [RESTORED_UID]: uid,
-  [INCOMPLETE]: null,
-  [KEPT_UID]: null,
+  [INCOMPLETE_RESTORE_ANNOTATION]: null,
+  [KEPT_DATA_UID_ANNOTATION]: null,
 });
 
 /** True for a PVC that a restore has only partly written, so no pod may start on it. */
 export function isPartlyRestored(claim: KubernetesObject): boolean {
   const { annotations = {} } = claim.metadata;
   const isSettled = !!restoredFromOf(claim) || hasKeptData(claim);
-  return INCOMPLETE in annotations || (RESTORING in annotations && !isSettled);
+  return (
+    INCOMPLETE_RESTORE_ANNOTATION in annotations ||
+    (RESTORING_ANNOTATION in annotations && !isSettled)
+  );
 }
 
 /** The readiness gate of a helper pod. Nothing sets it, so no Service sends the pod traffic. */

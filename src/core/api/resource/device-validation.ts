@@ -23,7 +23,7 @@ import { validateExclusiveCapacity, validateSharedCapacity } from './capacity-va
 import { checkList, checkMap } from './check-list.ts';
 import { EFFECTS } from './device-claim-validation.ts';
 import { QUALIFIED_MAX, validateAttributeName } from './device-names.ts';
-import { chosenNodes, validateChoice } from './node-choice.ts';
+import { chosenNodes, validateNodeChoice } from './node-choice.ts';
 
 const ATTRIBUTES_MAX = 32;
 const VALUE_MAX = 64;
@@ -155,7 +155,7 @@ function validateNodes(device: Device, path: FieldPath, perDevice: boolean): Cau
     return [invalidValue(path, null, `${message} ${when}`)];
   }
   const causes: StatusCause[] = [];
-  addAll(causes, validateChoice(device, path, 'must not be empty'));
+  addAll(causes, validateNodeChoice(device, path, 'must not be empty'));
   const chosen = chosenNodes(device);
   const message = 'exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when';
   if (chosen.length === 0) causes.push(required(path, `${message} ${when}`));

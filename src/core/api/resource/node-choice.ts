@@ -26,7 +26,7 @@ export function chosenNodes(choice: NodeChoice): string[] {
 }
 
 /** `emptyName` is the error message for an empty `nodeName`. */
-export function validateChoice(choice: NodeChoice, path: FieldPath, emptyName: string): Causes {
+export function validateNodeChoice(choice: NodeChoice, path: FieldPath, emptyName: string): Causes {
   const { nodeName, nodeSelector } = choice;
   const namePath = path.child('nodeName');
   const causes: StatusCause[] = [];

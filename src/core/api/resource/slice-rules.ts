@@ -19,7 +19,7 @@ import { simpleKind } from '../simple-kind.ts';
 import { checkList } from './check-list.ts';
 import { validatePoolName } from './device-names.ts';
 import { validateCounters, validateDevice } from './device-validation.ts';
-import { chosenNodes, validateChoice } from './node-choice.ts';
+import { chosenNodes, validateNodeChoice } from './node-choice.ts';
 
 const SPEC = fieldPath('spec');
 const POOL = SPEC.child('pool');
@@ -102,7 +102,7 @@ function validatePool(pool: ResourcePool): Causes {
 function validateNodes(spec: ResourceSliceSpec): Causes {
   const causes: StatusCause[] = [];
   const emptyName = 'must be either unset or set to a non-empty string';
-  addAll(causes, validateChoice(spec, SPEC, emptyName));
+  addAll(causes, validateNodeChoice(spec, SPEC, emptyName));
   const terms = spec.nodeSelector?.nodeSelectorTerms ?? [];
   if (spec.nodeSelector && terms.length !== 1) {
     const path = SPEC.child('nodeSelector', 'nodeSelectorTerms');

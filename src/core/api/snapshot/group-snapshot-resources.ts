@@ -1,6 +1,6 @@
 // Snapshots of several volumes at one moment (groupsnapshot.storage.k8s.io): custom resources,
 // defined in group-snapshot-definitions.ts.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type { LabelSelector } from '../generated/types.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 import type {
@@ -66,17 +66,17 @@ export const GROUP_SNAPSHOT_GROUP = 'groupsnapshot.storage.k8s.io';
 const V1 = `${GROUP_SNAPSHOT_GROUP}/v1`;
 const status = ['status'];
 
-export const volumeGroupSnapshots = define<VolumeGroupSnapshot>(
+export const volumeGroupSnapshots = defineBuiltinResource<VolumeGroupSnapshot>(
   V1,
   ['volumegroupsnapshots', 'VolumeGroupSnapshot'],
   { shortNames: ['vgs'], subresources: status },
 );
-export const volumeGroupSnapshotClasses = define<VolumeGroupSnapshotClass>(
+export const volumeGroupSnapshotClasses = defineBuiltinResource<VolumeGroupSnapshotClass>(
   V1,
   ['volumegroupsnapshotclasses', 'VolumeGroupSnapshotClass'],
   { cluster: true, shortNames: ['vgsclass', 'vgsclasses'] },
 );
-export const volumeGroupSnapshotContents = define<VolumeGroupSnapshotContent>(
+export const volumeGroupSnapshotContents = defineBuiltinResource<VolumeGroupSnapshotContent>(
   V1,
   ['volumegroupsnapshotcontents', 'VolumeGroupSnapshotContent'],
   { cluster: true, shortNames: ['vgsc', 'vgscs'], subresources: status },

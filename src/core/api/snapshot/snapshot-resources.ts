@@ -1,6 +1,6 @@
 // The types of volume snapshots (snapshot.storage.k8s.io). Their CRDs are in
 // snapshot-definitions.ts.
-import { define } from '../define-resource.ts';
+import { defineBuiltinResource } from '../define-resource.ts';
 import type { KubernetesObject } from '../meta/object.ts';
 
 export interface SnapshotError {
@@ -66,16 +66,20 @@ export const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';
 const V1 = `${SNAPSHOT_GROUP}/v1`;
 const status = ['status'];
 
-export const volumeSnapshots = define<VolumeSnapshot>(V1, ['volumesnapshots', 'VolumeSnapshot'], {
-  shortNames: ['vs'],
-  subresources: status,
-});
-export const volumeSnapshotClasses = define<VolumeSnapshotClass>(
+export const volumeSnapshots = defineBuiltinResource<VolumeSnapshot>(
+  V1,
+  ['volumesnapshots', 'VolumeSnapshot'],
+  {
+    shortNames: ['vs'],
+    subresources: status,
+  },
+);
+export const volumeSnapshotClasses = defineBuiltinResource<VolumeSnapshotClass>(
   V1,
   ['volumesnapshotclasses', 'VolumeSnapshotClass'],
   { cluster: true, shortNames: ['vsclass', 'vsclasses'] },
 );
-export const volumeSnapshotContents = define<VolumeSnapshotContent>(
+export const volumeSnapshotContents = defineBuiltinResource<VolumeSnapshotContent>(
   V1,
   ['volumesnapshotcontents', 'VolumeSnapshotContent'],
   { cluster: true, shortNames: ['vsc', 'vscs'], subresources: status },

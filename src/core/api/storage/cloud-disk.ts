@@ -7,14 +7,16 @@ import { isLocallyProvisioned } from './volume-disk.ts';
 
 /** On a PersistentVolume: the parameter `type` of its StorageClass. */
 export const DISK_TYPE = 'ordinal.dev/disk-type';
-export const CLOUD = 'cloud';
+export const CLOUD_DISK_TYPE = 'cloud';
 
 export function isCloudClass({ parameters }: StorageClass): boolean {
-  return parameters?.['type'] === CLOUD;
+  return parameters?.['type'] === CLOUD_DISK_TYPE;
 }
 
 export function isCloudDisk(volume: PersistentVolume): boolean {
-  return isLocallyProvisioned(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD;
+  return (
+    isLocallyProvisioned(volume) && volume.metadata.annotations?.[DISK_TYPE] === CLOUD_DISK_TYPE
+  );
 }
 
 /**

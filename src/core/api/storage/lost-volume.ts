@@ -3,7 +3,7 @@ import { matchesNodeSelector } from '../core/node/node-affinity.ts';
 import type { Node, PersistentVolume } from '../generated/types.ts';
 
 /** On a PVC of an OrdinalSet, with the value `true`: its member gets empty volumes (OS-413). */
-export const REPLACE = 'apps.ordinal.dev/replace';
+export const REPLACE_VOLUME_ANNOTATION = 'apps.ordinal.dev/replace';
 
 /**
  * Matches the topology keys that identify a single node. Zone keys do not match, because a zonal

@@ -10,7 +10,7 @@ export function assert(condition: unknown, message: string): asserts condition {
 }
 
 /** Returns `value` without undefined and null; throws AssertionError naming `what` otherwise. */
-export function present<T>(value: T | undefined | null, what: string): T {
+export function assertDefined<T>(value: T | undefined | null, what: string): T {
   assert(value !== undefined && value !== null, `${what} is missing`);
   return value;
 }

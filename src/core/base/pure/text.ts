@@ -1,7 +1,8 @@
 // Formats and compares short strings.
 
 /** A number with its noun, such as "1 pod" or "2 pods". */
-export const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+export const countWithNoun = (count: number, noun: string) =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Compares by UTF-16 code unit, so that the order does not depend on the locale. */
 export function compareText(left: string, right: string): number {

@@ -17,7 +17,13 @@ import type { Random } from '../../base/random.ts';
 import { unlessAborted } from '../abort.ts';
 import type { Transport, TransportRequest } from '../transport.ts';
 import type { FakeObject } from './fake-objects.ts';
-import { birth, changed, doomed, isRemovable, isSameObject } from './fake-objects.ts';
+import {
+  objectAfterCreate,
+  objectAfterUpdate,
+  objectAfterDelete,
+  isRemovable,
+  isSameObject,
+} from './fake-objects.ts';
 import { withVersion } from './fake-objects.ts';
 import type { FakeRoute } from './fake-route.ts';
 import { parseRoute, selects } from './fake-route.ts';
@@ -177,7 +183,7 @@ class FakeState {
     }
     if (subresource === 'binding') return this.#bind(route, body);
     if (subresource === 'token') return { ...body, status: { token: 'token' } };
-    const object = birth(route, body, this.#options);
+    const object = objectAfterCreate(route, body, this.#options);
     const key = keyIn(resource, { namespace: route.namespace, name: nameOf(object) });
     if (this.objects.has(key)) throw alreadyExists(resource, nameOf(object));
     return this.#commit(route, 'ADDED', { key, object });
@@ -200,7 +206,7 @@ class FakeState {
 
   #change(route: FakeRoute, body: FakeObject): FakeObject {
     const stored = this.#find(route);
-    const object = changed(route, stored, body);
+    const object = objectAfterUpdate(route, stored, body);
     const key = keyIn(route.resource, route);
     if (isRemovable(route.resource, object)) return this.#commit(route, 'DELETED', { key, object });
     if (isSameObject(stored, object)) return stored;
@@ -210,7 +216,10 @@ class FakeState {
   #delete(route: FakeRoute, options: DeleteOptions): FakeObject {
     const stored = this.#find(route);
     const key = keyIn(route.resource, route);
-    const object = doomed(route.resource, stored, { options, clock: this.#options.clock });
+    const object = objectAfterDelete(route.resource, stored, {
+      options,
+      clock: this.#options.clock,
+    });
     if (object === stored) return stored;
     return object === undefined
       ? this.#commit(route, 'DELETED', { key, object: stored })

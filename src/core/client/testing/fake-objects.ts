@@ -25,7 +25,7 @@ const BIRTH_STATUS: Record<string, JsonObject> = {
 };
 
 /** The object as stored after a POST, without a resourceVersion (API-401 … API-405). */
-export function birth(
+export function objectAfterCreate(
   { resource, namespace }: { resource: ResourceDefinition; namespace: string },
   body: FakeObject,
   { clock, random }: { clock: Clock; random: Random },
@@ -50,7 +50,7 @@ export function birth(
 }
 
 /** The object as stored after a PUT or PATCH that gave `body` (API-305, API-404, API-408). */
-export function changed(
+export function objectAfterUpdate(
   { resource, subresource }: { resource: ResourceDefinition; subresource: string },
   stored: FakeObject,
   body: FakeObject,
@@ -86,7 +86,7 @@ export function changed(
  * The object after a DELETE that did not remove it yet, or undefined when it is to be removed
  * (API-407, API-408, API-901 ff.).
  */
-export function doomed(
+export function objectAfterDelete(
   resource: ResourceDefinition,
   stored: FakeObject,
   { options, clock }: { options: DeleteOptions; clock: Clock },

@@ -18,7 +18,7 @@ export interface SentEntry
   readonly isSure?: true | undefined;
 }
 
-export interface Row {
+export interface ComparisonRow {
   readonly path: string;
   readonly sent?: SentEntry | undefined;
   /** The sender's entry for the path. Present only if the path still has to be sent. */
@@ -29,7 +29,7 @@ export interface Row {
 
 export interface Comparison {
   /** One for each path in the volumes. */
-  readonly rows: Spool<Row>;
+  readonly rows: Spool<ComparisonRow>;
   /** Paths that only the receiver has. */
   readonly gone: Spool<string>;
   readonly renames: readonly {
@@ -65,8 +65,16 @@ export function fileStampsDigest(base: string): string {
   return stamps.digest('hex');
 }
 
-export function compare(base: string, before: Spool<Row>, nowMs: () => number): Comparison {
-  const [rows, gone, stamps] = [new Spool<Row>(), new Spool<string>(), createHash('sha256')];
+export function compare(
+  base: string,
+  before: Spool<ComparisonRow>,
+  nowMs: () => number,
+): Comparison {
+  const [rows, gone, stamps] = [
+    new Spool<ComparisonRow>(),
+    new Spool<string>(),
+    createHash('sha256'),
+  ];
   const [oldNames, newNames] = [new Map<string, [string, SentEntry]>(), new Map<string, string>()];
   const isWorthRenaming = ({ type, size }: Entry) => type === 'file' && size >= RENAMED_BYTES_MIN;
   for (const [entry, row] of joinSorted([copiedFiles(base), before.drain()], scanOrder)) {

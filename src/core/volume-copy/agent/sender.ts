@@ -1,6 +1,6 @@
 // The sender of a copy. It gets the receiver's file list once and then updates its own copy of that
 // list, so each pass is one stream of changes without round trips.
-import { compare, fileStampsDigest, type Row } from './comparison.ts';
+import { compare, fileStampsDigest, type ComparisonRow } from './comparison.ts';
 import type { Frame, Send } from './frames.ts';
 import { SendingPass, STAMP_SETTLE_MS } from './sending-pass.ts';
 import { Spool } from './spool.ts';
@@ -15,7 +15,7 @@ export interface SenderOptions {
 
 export async function runSender(frames: AsyncIterable<Frame>, options: SenderOptions) {
   const { base, send, nowMs, wait } = options;
-  let rows = new Spool<Row>();
+  let rows = new Spool<ComparisonRow>();
   let [key, isFirst] = [Buffer.alloc(0), true];
   for await (const { message } of frames) {
     if (message.op === 'key') key = Buffer.from(message.key, 'base64');

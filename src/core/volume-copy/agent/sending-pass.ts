@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, statfsSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { BLOCK_BYTES, blockReader, hashOf, isEmpty, openToRead } from './blocks.ts';
-import type { Comparison, Row, SentEntry } from './comparison.ts';
+import type { Comparison, ComparisonRow, SentEntry } from './comparison.ts';
 import type { Entry, Send } from './frames.ts';
 import { inodeOf, type ScannedEntry } from './scan.ts';
 import { inBatches, Spool } from './spool.ts';
@@ -42,7 +42,7 @@ interface PassOptions {
 type File = Omit<ScannedEntry, 'path'>;
 
 /** A row while it is being sent. */
-interface Item extends Row {
+interface Item extends ComparisonRow {
   sent?: SentEntry | undefined;
   found?: File | undefined;
   isSure?: true | undefined;
@@ -79,7 +79,7 @@ export class SendingPass {
   }
 
   /** Returns what the receiver has afterwards. */
-  async run({ rows, gone, renames }: Comparison): Promise<Spool<Row>> {
+  async run({ rows, gone, renames }: Comparison): Promise<Spool<ComparisonRow>> {
     const { send, key } = this.#options;
     // Derive the temporary names from the key, which is new for each copy, so that they cannot
     // collide with existing files.
@@ -94,7 +94,7 @@ export class SendingPass {
     // Remove deleted files first, because the volume may have no room for both the old and the new
     // files.
     for (const path of gone.drain()) await send({ op: 'remove', path });
-    const after = new Spool<Row>();
+    const after = new Spool<ComparisonRow>();
     for (const batch of inBatches<Item>(rows.drain(), BATCH_FILES)) {
       await this.#sendBatch(batch);
       for (const { path, sent, found, sinceMs } of batch) {

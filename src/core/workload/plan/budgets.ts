@@ -3,7 +3,7 @@ import type { PodDisruptionBudget } from '../../api/generated/types.ts';
 import { matches } from '../../api/meta/labels.ts';
 import { parsedSelector } from './selector.ts';
 
-export function selects(
+export function budgetSelectsLabels(
   { spec }: PodDisruptionBudget,
   labels: Readonly<Record<string, string>> | undefined,
 ): boolean {

@@ -4,16 +4,16 @@ import type { Node, Pod, Taint } from '../../api/generated/types.ts';
 
 /** The first taint that forbids the pod to be placed on the node. */
 export function forbiddingTaint(pod: Pod, node: Node): Taint | undefined {
-  return untolerated(pod, node, ['NoSchedule', 'NoExecute'])[0];
+  return untoleratedTaints(pod, node, ['NoSchedule', 'NoExecute'])[0];
 }
 
 /** Counts the PreferNoSchedule taints that the pod does not tolerate. */
 export function avoidedTaints(pod: Pod, node: Node): number {
-  return untolerated(pod, node, ['PreferNoSchedule']).length;
+  return untoleratedTaints(pod, node, ['PreferNoSchedule']).length;
 }
 
 /** Taints with one of the effects that the pod does not tolerate. */
-export function untolerated(pod: Pod, node: Node, effects: readonly string[]): Taint[] {
+export function untoleratedTaints(pod: Pod, node: Node, effects: readonly string[]): Taint[] {
   const tolerations = pod.spec?.tolerations ?? [];
   return (node.spec?.taints ?? []).filter(
     (taint) =>

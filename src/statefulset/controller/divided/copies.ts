@@ -14,7 +14,7 @@ import { ignoring, isConflict, isNotFound } from '../../../core/api/meta/status-
 import {
   type AnySet,
   type AnySetSpec,
-  type Division,
+  type ClusterAssignment,
   isDivided,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
@@ -45,7 +45,7 @@ export async function setFinalizer(
 }
 
 /** A bad edit does not reach the copies, so that a copy can take over. Fences do reach them. */
-function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: Division) {
+function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: ClusterAssignment) {
   const { replicas, clusters, template } = specOfCopies(stalled, division) ?? {};
   const spec = copy?.spec ?? { ...stallOf(stalled)?.record.spec, template };
   return { ...spec, replicas, clusters } as AnySetSpec;
@@ -54,7 +54,7 @@ function specWhileStalled(stalled: AnySet, copy: AnySet | undefined, division: D
 /** Updates the copies in all reachable clusters. Returns the errors by cluster. */
 export async function syncSetCopies(
   sync: MultiClusterSync,
-  division: Division,
+  division: ClusterAssignment,
 ): Promise<Map<string, string>> {
   const { observation, memory } = sync;
   const troubles = new Map<string, string>();
@@ -86,7 +86,7 @@ export async function syncSetCopies(
 async function writeCopy(
   { observation, memory }: MultiClusterSync,
   context: string,
-  division: Division,
+  division: ClusterAssignment,
 ) {
   const api = memory.clientOf(context).resource(ordinalSets);
   const own = storedSet(observation);
@@ -126,7 +126,10 @@ async function deleteCopy(
 /**
  * Deletes the copies of a terminating set, which stays until each is gone or its cluster is fenced.
  */
-export async function deleteCopies(sync: MultiClusterSync, division: Division): Promise<void> {
+export async function deleteCopies(
+  sync: MultiClusterSync,
+  division: ClusterAssignment,
+): Promise<void> {
   const { observation } = sync;
   const { self, set, seen } = observation;
   const known = division.clusters.map(({ context }) => context).filter((one) => one !== self);
@@ -163,7 +166,7 @@ async function leavesOrphans({ observation: { set }, engine }: MultiClusterSync)
  */
 export async function deleteStrayPods(
   { observation, memory }: MultiClusterSync,
-  division: Division,
+  division: ClusterAssignment,
   context: string,
 ) {
   const api = memory.clientOf(context).resource(pods);

@@ -10,7 +10,7 @@ import {
   isForbidden,
   isNotFound,
 } from '../../../core/api/meta/status-error.ts';
-import type { Division } from '../../../core/api/ordinal/any-set.ts';
+import type { ClusterAssignment } from '../../../core/api/ordinal/any-set.ts';
 import { endpointSlices, services } from '../../../core/api/resources.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -26,7 +26,10 @@ import type { MultiClusterSync } from './multi-cluster-sync.ts';
 const REFRESH_MS = 30_000;
 
 /** Never throws, because members that use other names must keep running. */
-export async function syncMemberNames(sync: MultiClusterSync, division: Division): Promise<void> {
+export async function syncMemberNames(
+  sync: MultiClusterSync,
+  division: ClusterAssignment,
+): Promise<void> {
   const { observation, engine, memory } = sync;
   if (!engine.writesNames) return;
   const others = observation.set.spec?.serviceName
@@ -78,7 +81,7 @@ function obstacleOf({ name, peerPods }: { name: string; peerPods?: string | unde
 
 async function writeSlices(
   { observation, engine: { client } }: MultiClusterSync,
-  division: Division,
+  division: ClusterAssignment,
   contexts: readonly string[],
 ): Promise<void> {
   const { set } = observation;

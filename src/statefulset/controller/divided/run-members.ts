@@ -8,7 +8,11 @@ import {
   namespaceOf,
 } from '../../../core/api/meta/object.ts';
 import { isConflict } from '../../../core/api/meta/status-error.ts';
-import { type Division, isDivided, ordinalSets } from '../../../core/api/ordinal/any-set.ts';
+import {
+  type ClusterAssignment,
+  isDivided,
+  ordinalSets,
+} from '../../../core/api/ordinal/any-set.ts';
 import { controllerRevisions, pods } from '../../../core/api/resources.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
@@ -35,7 +39,7 @@ import { reportStatus, type MultiClusterSync } from './multi-cluster-sync.ts';
 /** Plans and applies the changes to the members. `troubles` has the errors so far, by cluster. */
 export async function runMembers(
   sync: MultiClusterSync,
-  division: Division,
+  division: ClusterAssignment,
   troubles: Map<string, string>,
 ) {
   const { observation, engine, memory } = sync;
@@ -102,7 +106,11 @@ async function ownRevisions({
 /** Writes one cluster's PDB and its pods' dependencies, before the plan is applied. */
 async function prepareCluster(
   sync: MultiClusterSync,
-  { context, division, decided }: { context: string; division: Division; decided: MembersPlan },
+  {
+    context,
+    division,
+    decided,
+  }: { context: string; division: ClusterAssignment; decided: MembersPlan },
 ): Promise<void> {
   const { observation, engine, memory } = sync;
   const { set: copy, budget, budgets } = observation.seen.get(context) ?? {};

@@ -2,7 +2,7 @@
 // that it runs for that set. None of this state needs to survive a restart.
 import type { PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import { isTerminating, keyOf, nameOf, uidOf } from '../../../core/api/meta/object.ts';
-import type { AnySet, Division, SetHook } from '../../../core/api/ordinal/any-set.ts';
+import type { AnySet, ClusterAssignment, SetHook } from '../../../core/api/ordinal/any-set.ts';
 import { steadyMs } from '../../../core/base/clock.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
@@ -60,7 +60,7 @@ export class SetMemory {
       }
     | undefined;
   /** The last division that all clusters were seen to have. */
-  agreed: Division | undefined;
+  agreed: ClusterAssignment | undefined;
   /** The error of the previous syncs, if they keep failing. */
   failure: string | undefined;
   readonly failures: SyncFailures;
@@ -120,7 +120,7 @@ export class SetMemory {
    * Runs the `fence` hook in the background for each lost cluster. Skips clusters that have never
    * answered this controller, because they may have fenced the local cluster.
    */
-  fenceLost(observation: ClusterObservation, division: Division): void {
+  fenceLost(observation: ClusterObservation, division: ClusterAssignment): void {
     const hook = observation.set.spec?.hooks?.fence;
     const nowMs = steadyMs(this.#engine.clock);
     for (const context of dueFences(observation, division)) {

@@ -8,7 +8,7 @@ import {
   type AnySetCondition,
   type AnySetStatus,
   AWAITS_RESTORE,
-  type Division,
+  type ClusterAssignment,
   ordinalSets,
 } from '../../../core/api/ordinal/any-set.ts';
 import {
@@ -81,7 +81,7 @@ function membersOf({ observation, memory }: MultiClusterSync): Members {
   };
 }
 
-async function decide(sync: MultiClusterSync, division: Division): Promise<void> {
+async function decide(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
   const isFencedByPeer = [...seen.values()].some(
@@ -129,7 +129,7 @@ async function endRestore({ observation, engine }: MultiClusterSync): Promise<vo
  * Stores a new division in the status. A member that moves to another cluster gets new volumes
  * there, so it is dropped from `status.members` and joins as a new member.
  */
-async function divide(sync: MultiClusterSync, division: Division): Promise<void> {
+async function divide(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
   const { observation, engine } = sync;
   const { set } = observation;
   const before = set.status?.division;
@@ -195,7 +195,7 @@ async function learn(
  * Syncs a copy of the set. Its status mirrors the home cluster's replica counts as long as those
  * can be read.
  */
-async function follow(sync: MultiClusterSync, division: Division): Promise<void> {
+async function follow(sync: MultiClusterSync, division: ClusterAssignment): Promise<void> {
   const { observation, memory } = sync;
   const { self, set, seen } = observation;
   if (isFenced(division, self)) await deleteStrayPods(sync, division, self);

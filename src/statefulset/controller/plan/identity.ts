@@ -12,7 +12,7 @@ export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 export const REVISION_LABEL = 'controller-revision-hash';
 
 /** OS-204: identifies the override that the pod was built with. */
-export { OVERRIDE } from '../../../core/api/ordinal/overrides.ts';
+export { OVERRIDE_ANNOTATION } from '../../../core/api/ordinal/overrides.ts';
 /**
  * OS-316: the annotation with the target revision of a pod that is being resized in place. Until
  * the resize is done, the pod counts as having neither the old nor the new revision, so reverting

@@ -21,7 +21,7 @@ import {
 import {
   identityLabels,
   identityMatches,
-  OVERRIDE,
+  OVERRIDE_ANNOTATION,
   podNameOf,
   RESIZING,
   REVISION_LABEL,
@@ -82,7 +82,9 @@ function annotationsOf(
   { metadata }: PodTemplateSpec,
 ): Record<string, string> | undefined {
   const mark = overrideMark(set, ordinal);
-  return mark === '' ? metadata?.annotations : { ...metadata?.annotations, [OVERRIDE]: mark };
+  return mark === ''
+    ? metadata?.annotations
+    : { ...metadata?.annotations, [OVERRIDE_ANNOTATION]: mark };
 }
 
 /**
@@ -90,7 +92,7 @@ function annotationsOf(
  * volumes, regardless of the pod's revision.
  */
 export function matchesOverridesAndVolumes(set: AnySet, pod: Pod, ordinal: number): boolean {
-  const mark = pod.metadata.annotations?.[OVERRIDE] ?? '';
+  const mark = pod.metadata.annotations?.[OVERRIDE_ANNOTATION] ?? '';
   const fits = mark === overrideMark(set, ordinal) || mark === legacyOverrideMark(set, ordinal);
   return fits && hasExpectedVolumes(set, pod, ordinal);
 }

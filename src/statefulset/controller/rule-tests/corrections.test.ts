@@ -9,7 +9,7 @@ import { legacyOverrideMark } from '../../../core/api/ordinal/overrides.ts';
 import { persistentVolumeClaims, pods } from '../../../core/api/resources.ts';
 import { namespace, useController } from '../testing/controller-test-kit.ts';
 import { CLAIM_TEMPLATE_ANNOTATION, templateMark } from '../plan/volumes/claim-marks.ts';
-import { OVERRIDE } from '../plan/identity.ts';
+import { OVERRIDE_ANNOTATION } from '../plan/identity.ts';
 import { claimTemplate } from '../plan/testing/rules-test-kit.ts';
 import { DEFAULT_OPTIONS } from '../plan/testing/set-builder.ts';
 import { ordinalSetKind } from '../set-kind.ts';
@@ -40,7 +40,7 @@ describe('an OrdinalSet', () => {
     await kit.create({ replicas: 1, overrides: annotated({ z: '1', a: '2' }) });
     await kit.ready('web-0');
     const uid = uidOf(kit.pod('web-0'));
-    const annotations = { [OVERRIDE]: legacyOverrideMark(kit.set(), 0) };
+    const annotations = { [OVERRIDE_ANNOTATION]: legacyOverrideMark(kit.set(), 0) };
     expect(kit.pod('web-0').metadata.annotations).not.toMatchObject(annotations);
     await kit.restart(() => kit.patchPod('web-0', { metadata: { annotations } }));
     await kit.change(setting({ replicas: 2, overrides: annotated({ a: '2', z: '1' }) }));

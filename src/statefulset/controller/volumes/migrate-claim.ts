@@ -16,7 +16,7 @@ import { DATA_ORIGIN, originMark } from '../../../core/api/ordinal/data-origin.t
 import { persistentVolumeClaims } from '../../../core/api/resources.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { admitHelper, type Admission } from '../../../core/volume-copy/admission.ts';
+import { admitHelper, type HelperAdmissionRequest } from '../../../core/volume-copy/admission.ts';
 import { userOf } from '../../../core/volume-copy/plan/member.ts';
 import {
   beginVolumeReturn,
@@ -145,7 +145,7 @@ async function check(migration: ClaimMigration, context: MigrationContext): Prom
  * again.
  */
 async function examine(
-  request: Admission,
+  request: HelperAdmissionRequest,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },
   context: MigrationContext,
 ): Promise<void> {
@@ -199,7 +199,7 @@ async function copy(migration: ClaimMigration, context: MigrationContext): Promi
  * returns undefined and reports the pod's problems as events.
  */
 async function outputOf(
-  request: Admission,
+  request: HelperAdmissionRequest,
   { migration, next }: { migration: ClaimMigration; next: PersistentVolumeClaim },
   { client, events }: MigrationContext,
 ): Promise<string | undefined> {

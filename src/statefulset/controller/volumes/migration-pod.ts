@@ -13,8 +13,8 @@ import {
 import { ignoring, isNotFound, isNotFoundOrConflict } from '../../../core/api/meta/status-error.ts';
 import { pods } from '../../../core/api/resources.ts';
 import type { Client } from '../../../core/client/client.ts';
-import { admitHelper, type Admission } from '../../../core/volume-copy/admission.ts';
-import { CHECK_COPY, copyScript } from '../../../core/volume-copy/copy-scripts.ts';
+import { admitHelper, type HelperAdmissionRequest } from '../../../core/volume-copy/admission.ts';
+import { COPY_PREFLIGHT_SCRIPT, copyScript } from '../../../core/volume-copy/copy-scripts.ts';
 import { dropMemberLabels } from '../../../core/volume-copy/member-labels.ts';
 import { isReadWriteOncePod } from '../../../core/volume-copy/plan/helper-pod.ts';
 import { progressOf, type HelperProgress } from '../../../core/volume-copy/plan/pod-progress.ts';
@@ -40,7 +40,10 @@ export const OWN_COPY_REASON = { is: 'own-copy', of: 'the migration' } as const;
 const BUILT_FROM = 'apps.ordinal.dev/built-from';
 
 /** The pod that checks whether the new volume is empty or, after that check, copies the data. */
-export function copyPodOf(migration: ClaimMigration, next?: PersistentVolumeClaim): Admission {
+export function copyPodOf(
+  migration: ClaimMigration,
+  next?: PersistentVolumeClaim,
+): HelperAdmissionRequest {
   const [step, script] =
     next && !isUnexamined(next)
       ? ['copy', copyScript(writable('/new', OWN_COPY_REASON))]
@@ -69,18 +72,25 @@ export function copyPodOf(migration: ClaimMigration, next?: PersistentVolumeClai
 /**
  * The pod that shows, while the member still runs, that the image works and can read every file.
  */
-export function trialPodOf(migration: ClaimMigration, old: PersistentVolumeClaim): Admission {
+export function trialPodOf(
+  migration: ClaimMigration,
+  old: PersistentVolumeClaim,
+): HelperAdmissionRequest {
   const copier = copyPodOf(migration);
   return {
     ...copier,
     placement: 'beside-member',
-    container: { name: 'check', image: migration.image, command: ['sh', '-c', CHECK_COPY] },
+    container: {
+      name: 'check',
+      image: migration.image,
+      command: ['sh', '-c', COPY_PREFLIGHT_SCRIPT],
+    },
     volumes: isReadWriteOncePod(old) ? [] : copier.volumes.slice(0, 1),
   };
 }
 
 /** The pod that checks a new PVC which was bound while the member still runs. */
-export function emptinessCheckPodOf(migration: ClaimMigration): Admission {
+export function emptinessCheckPodOf(migration: ClaimMigration): HelperAdmissionRequest {
   const look = copyPodOf(migration);
   return { ...look, placement: 'near-member', volumes: look.volumes.slice(1, 2) };
 }
@@ -88,7 +98,7 @@ export function emptinessCheckPodOf(migration: ClaimMigration): Admission {
 /** Creates the pod, or replaces one that is outdated or lost, and returns how far it has come. */
 export async function runHelper(
   client: Client,
-  request: Admission,
+  request: HelperAdmissionRequest,
   next: PersistentVolumeClaim,
 ): Promise<HelperProgress> {
   const { namespace, name, container, member } = request;

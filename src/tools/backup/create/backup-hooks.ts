@@ -15,7 +15,7 @@ import { isTemporaryObject } from '../objects/stored-objects.ts';
 import { listPods } from '../objects/list-pods.ts';
 import { hookOf, type BackupHooks, type PodHook, whySkipped } from './plan-hooks.ts';
 import { StreamFailure } from '../../../core/client/exec-stream.ts';
-import { Outages, Unavailable } from '../../../core/client/outage.ts';
+import { Outages, ServerUnavailableError } from '../../../core/client/outage.ts';
 
 export interface ClaimsWithHooks {
   readonly claims: readonly PersistentVolumeClaim[];
@@ -224,6 +224,6 @@ async function tryHook({ client, connection }: OpenCluster, call: Call, work: Op
     if (deadline.aborted) return `timed out after ${humanDuration(timeoutMs)}`;
     const isUnsent = error instanceof StreamFailure && NOT_STARTED.test(error.message);
     if (isUnsent || !(signal.aborted || error instanceof StreamFailure)) call.running = undefined;
-    throw isUnsent ? new Unavailable(error) : error;
+    throw isUnsent ? new ServerUnavailableError(error) : error;
   }
 }

@@ -2,7 +2,11 @@
 import { namespaceOf } from '../../../core/api/meta/object.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { createHelper, mountAll } from '../../../core/volume-copy/helper-job.ts';
-import type { Helper, HelperNeeds, HelperRequest } from '../../../core/volume-copy/helper-job.ts';
+import type {
+  Helper,
+  HelperPodRequirements,
+  HelperRequest,
+} from '../../../core/volume-copy/helper-job.ts';
 import type { LeasedJob } from '../../../core/volume-copy/leased-job.ts';
 import { runningUserOf } from '../../../core/volume-copy/running-user.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
@@ -14,7 +18,7 @@ export const copyName = (job: string, at: number) => `${job}-${at}`;
 export function snapshotReaderRequest(
   cluster: OpenCluster,
   { member, claims }: ClaimUser,
-  needs: HelperNeeds,
+  needs: HelperPodRequirements,
 ): HelperRequest {
   return {
     ...needs,
@@ -30,7 +34,7 @@ export function snapshotReaderRequest(
 export class Readers {
   readonly #cluster: OpenCluster;
   readonly #job: LeasedJob;
-  readonly #needs: HelperNeeds;
+  readonly #needs: HelperPodRequirements;
   readonly #work: OperationContext;
   #current: { readonly user: ClaimUser; readonly helper: Promise<Helper | undefined> } | undefined;
   #count = 0;
@@ -38,7 +42,7 @@ export class Readers {
   /** `job` owns the helpers. */
   constructor(
     cluster: OpenCluster,
-    { job, needs }: { job: LeasedJob; needs: HelperNeeds },
+    { job, needs }: { job: LeasedJob; needs: HelperPodRequirements },
     work: OperationContext,
   ) {
     this.#needs = needs;

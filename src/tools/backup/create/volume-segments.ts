@@ -2,7 +2,7 @@
 // The next backup reuses the parts of every segment whose files have not changed.
 import { createHash } from 'node:crypto';
 import { OMITTED_FILE_BYTES } from '../../../core/api/storage/volume-disk.ts';
-import type { Selection } from '../../../core/volume-copy/archive-scripts.ts';
+import type { FileSelection } from '../../../core/volume-copy/archive-scripts.ts';
 import { ContentsCounter } from './volume-contents.ts';
 
 /** A large file is a segment by itself, and smaller ones fill segments of about this size. */
@@ -22,7 +22,7 @@ const SETTLED_SECONDS = 2;
 export const reliableCtimeBefore = (frozenMs: number) =>
   Math.floor(frozenMs / 1000) - SETTLED_SECONDS;
 
-export interface Segment extends Selection {
+export interface Segment extends FileSelection {
   /** The size of its files. */
   readonly bytes: number;
   /** A digest of names, sizes and modification times. If it differs, the segment has changed. */

@@ -11,7 +11,7 @@ import { LOCAL_PROVISIONER } from '../../../core/api/storage/volume-disk.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { noGnuPrograms, skipWithout } from '../../../cluster/node/runtime/needs-tools.fixture.ts';
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
-import { localShell, scratch } from '../../../core/volume-copy/local-shell.fixture.ts';
+import { localShell, writableTestPath } from '../../../core/volume-copy/local-shell.fixture.ts';
 import { checkTools, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
 import { operationContextOf } from '../../../core/volume-copy/operation-context.ts';
 import { folderLocation } from '../storage/folder-place.ts';
@@ -114,7 +114,10 @@ async function expectRestorable(options?: ReadOptions) {
   sh('rm -rf restored; mkdir restored');
   const backup = await read(options);
   const [volume] = backup.volumes;
-  const target = { path: scratch(join(root, 'restored')), tools: await checkTools(shell, ['tar']) };
+  const target = {
+    path: writableTestPath(join(root, 'restored')),
+    tools: await checkTools(shell, ['tar']),
+  };
   await writeArchive(shell, { ...volume!, ...target, data: backup.data(volume!) }, work);
   expect(listing('restored')).toBe(listing('volume'));
 }

@@ -3,8 +3,8 @@ import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
 import type { Shell } from '../../../core/volume-copy/helper-job.ts';
 import {
   checkReplacement,
-  replace,
-  stage,
+  replaceVolumeContents,
+  stageArchive,
   removeStagedFiles,
 } from '../../../core/volume-copy/replace-volume.ts';
 import { checkTools, emptyVolume, writeArchive } from '../../../core/volume-copy/volume-archive.ts';
@@ -59,12 +59,16 @@ function targetOf(
       const checked = await checkReplacement(shell, mounted, work);
       let isStaged = false;
       return {
-        stage: async () => void (isStaged = await stage(shell, checked, work)),
+        stage: async () => void (isStaged = await stageArchive(shell, checked, work)),
         unstage: (steady) => removeStagedFiles(steady, checked),
         async replace(steady, reason) {
           if (!isStaged && volume.kind === 'tar')
             work.warn(`PVC ${claim} has no room for two copies, so its old data is deleted first`);
-          await replace(steady, { ...checked, isStaged, path: writable(path, reason) }, work);
+          await replaceVolumeContents(
+            steady,
+            { ...checked, isStaged, path: writable(path, reason) },
+            work,
+          );
         },
       };
     },

@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim } from '../../../core/api/generated/types.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { HelperPodRequirements, Shell } from '../../../core/volume-copy/helper-job.ts';
 import type { UserIds } from '../../../core/volume-copy/plan/member.ts';
 import type { WithWritablePath } from '../../../core/volume-copy/volume-archive.ts';
 import type { OperationContext } from '../../../core/volume-copy/operation-context.ts';
@@ -38,7 +38,7 @@ export interface StoppableClaims {
 
 /** Puts volumes into one new backup. */
 export interface VolumeWriter {
-  readonly helper: HelperNeeds;
+  readonly helper: HelperPodRequirements;
   /** Throws if this helper pod could not store the volumes. They need not be mounted. */
   check(shell: Shell, claims: Claims, work: OperationContext): Promise<void>;
   /**
@@ -72,7 +72,7 @@ export interface WriteTotals {
 
 /** Gets volumes out of one backup. Damage is reported as OrdinalError `ORD_BACKUP_DAMAGED`. */
 export interface VolumeReader {
-  readonly helper: HelperNeeds;
+  readonly helper: HelperPodRequirements;
   /** The data does not pass through this machine. */
   readonly isFetchedByHelper: boolean;
   /**

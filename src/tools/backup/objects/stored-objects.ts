@@ -21,12 +21,12 @@ import { ORDINAL_GROUP } from '../../../core/api/ordinal/any-set.ts';
 import { withoutBreakage } from '../../../core/api/ordinal/breakage.ts';
 import { DATA_ORIGIN } from '../../../core/api/ordinal/data-origin.ts';
 import {
-  INCOMPLETE,
+  INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_UID,
-  RESTORING,
-  KEPT_UID,
+  RESTORING_ANNOTATION,
+  KEPT_DATA_UID_ANNOTATION,
 } from '../../../core/api/ordinal/restore-marks.ts';
-import { REPLACE } from '../../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../../core/api/storage/lost-volume.ts';
 import { BACKUP_MANAGER, MANAGED_BY } from '../../../core/volume-copy/leased-job.ts';
 import { UNEXAMINED } from '../../../core/volume-guard/plan/reason.ts';
 import { statusToBackUp } from '../../catalog/plan/judge-recovery.ts';
@@ -183,14 +183,14 @@ function isBuiltIn(object: KubernetesObject): boolean {
 
 /** These annotations are valid only in the cluster that wrote them. */
 const LOCAL_ANNOTATIONS = [
-  RESTORING,
-  INCOMPLETE,
+  RESTORING_ANNOTATION,
+  INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_UID,
-  KEPT_UID,
+  KEPT_DATA_UID_ANNOTATION,
   UNEXAMINED,
   REPLACED_DATA,
   DATA_ORIGIN,
-  REPLACE,
+  REPLACE_VOLUME_ANNOTATION,
   'kubernetes.io/service-account.uid',
   'pv.kubernetes.io/bind-completed',
   'pv.kubernetes.io/bound-by-controller',

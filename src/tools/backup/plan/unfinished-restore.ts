@@ -10,7 +10,10 @@ import {
 } from '../../../core/api/meta/object.ts';
 import { isBlocker } from '../../../core/api/ordinal/restore-blocker.ts';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
-import { INCOMPLETE, RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
+import {
+  INCOMPLETE_RESTORE_ANNOTATION,
+  RESTORING_ANNOTATION,
+} from '../../../core/api/ordinal/restore-marks.ts';
 import { listOf } from '../../../core/volume-copy/plan/tar-messages.ts';
 import { isUnexamined } from '../../../core/volume-guard/plan/reason.ts';
 import {
@@ -72,7 +75,7 @@ export function findUnfinished(all: Objects): UnfinishedRestore[] {
   // Finds incomplete PVCs that no stopped member or blocker protects, because somebody has deleted
   // those pods.
   const unguarded = all.claims.flatMap((claim): UnfinishedRestore[] => {
-    const backup = annotationOf(claim, INCOMPLETE);
+    const backup = annotationOf(claim, INCOMPLETE_RESTORE_ANNOTATION);
     if (backup === undefined || found.some(({ claims }) => claims.includes(claim))) return [];
     const own = { namespace: namespaceOf(claim), claims: [claim], claimNames: [nameOf(claim)] };
     return [{ ...own, backup, record: undefined, pods: [], data: 'replaced', suspended: [] }];
@@ -87,7 +90,7 @@ export const backupBeingWritten = (
 ) =>
   [
     ...pods.map((pod) => annotationOf(pod, FILLED_FROM)),
-    ...claims.map((claim) => annotationOf(claim, INCOMPLETE)),
+    ...claims.map((claim) => annotationOf(claim, INCOMPLETE_RESTORE_ANNOTATION)),
   ].find(Boolean);
 
 /** True if the volumes may have a directory with unpacked files beside their data. */
@@ -99,7 +102,7 @@ export function mayHaveUnpackedFiles({ metadata: { annotations = {} } }: Pod): b
 }
 
 const backupOf = (pod: Pod) =>
-  annotationOf(pod, RESTORING) ?? annotationOf(pod, FILLED_FROM) ?? 'an unknown backup';
+  annotationOf(pod, RESTORING_ANNOTATION) ?? annotationOf(pod, FILLED_FROM) ?? 'an unknown backup';
 
 function restoreOf(pods: readonly Pod[], all: Objects): UnfinishedRestore {
   const first = pods[0]!;

@@ -4,7 +4,11 @@ import { shellQuote } from '../../../core/base/pure/shell-words.ts';
 import { OrdinalError } from '../../../core/base/errors.ts';
 import type { ExecOutcome } from '../../../core/client/exec.ts';
 import { repeatIfBroken } from '../../../core/volume-copy/broken-script.ts';
-import { outputOf, type HelperNeeds, type Shell } from '../../../core/volume-copy/helper-job.ts';
+import {
+  outputOf,
+  type HelperPodRequirements,
+  type Shell,
+} from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { NAMESPACE_ACCESS_NAME, RESTIC_IMAGE, RESTIC_LABELS } from '../plan/restic-names.ts';
 import { scriptWaitingForFile } from './gate.ts';
@@ -38,7 +42,7 @@ const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
 const PROGRAMS = ['awk', 'find', 'grep', 'stat', 'sync', 'tail', 'timeout', 'mktemp'];
 const CHOOSE_IMAGE = `set ORDINAL_RESTIC_IMAGE to a copy of ${RESTIC_IMAGE}; on the embedded cluster, install restic in /usr/local/bin`;
 
-export const helperNeeds = ({ environment }: Repositories): HelperNeeds => ({
+export const helperNeeds = ({ environment }: Repositories): HelperPodRequirements => ({
   image: environment['ORDINAL_RESTIC_IMAGE'] || undefined,
   defaultImage: RESTIC_IMAGE,
   memoryLimit: MEMORY_LIMIT,

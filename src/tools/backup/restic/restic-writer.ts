@@ -6,9 +6,12 @@ import { keyOf, nameOf, namespaceOf, uidOf } from '../../../core/api/meta/object
 import { OrdinalError } from '../../../core/base/errors.ts';
 import { nameSuffix, systemRandom } from '../../../core/base/random.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
-import { findPruneExpression, STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import {
+  findPruneExpression,
+  STAGING_DIRECTORY,
+} from '../../../core/volume-copy/archive-scripts.ts';
 import { mountPathOf, outputOf, outputOrThrow } from '../../../core/volume-copy/helper-job.ts';
-import type { HelperNeeds, Shell } from '../../../core/volume-copy/helper-job.ts';
+import type { HelperPodRequirements, Shell } from '../../../core/volume-copy/helper-job.ts';
 import { timeoutOf, type OperationContext } from '../../../core/volume-copy/operation-context.ts';
 import { RESTIC_FORMAT, sha256, namespaceIn } from '../format/backup-format.ts';
 import { isSnapshot, namespaceOfSnapshot, RAW_FILE } from '../format/restic-snapshot.ts';
@@ -75,7 +78,7 @@ interface Pass extends Preparation, Pick<MountedClaims, 'snapshotMs' | 'isStoppe
 }
 
 export class ResticWriter implements VolumeWriter {
-  readonly helper: HelperNeeds;
+  readonly helper: HelperPodRequirements;
   readonly #store: ResticStore;
   readonly #wanted: NewBackup;
   readonly #connections = new WeakMap<Shell, Promise<HelperKeys>>();
@@ -191,7 +194,7 @@ export class ResticWriter implements VolumeWriter {
     const restic = helperRestic(shell, await this.#connect(shell, claims, work), work);
     return claims.map((claim, index): Volume => {
       const own = ignoresExclusions ? [] : excludedPaths(claim);
-      const excluded = ['lost+found', STAGING, ...own];
+      const excluded = ['lost+found', STAGING_DIRECTORY, ...own];
       return { shell, restic, claim, path: mountPathOf(index), excluded };
     });
   }

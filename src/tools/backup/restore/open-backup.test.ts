@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { RESTORE_FINALIZER } from '../../../core/api/ordinal/restore-finalizer.ts';
-import { RESTORING } from '../../../core/api/ordinal/restore-marks.ts';
+import { RESTORING_ANNOTATION } from '../../../core/api/ordinal/restore-marks.ts';
 import { INFO_FILE, sha256, SUMS_FILE } from '../format/backup-format.ts';
 import { openBackup } from './open-backup.ts';
 
@@ -17,7 +17,7 @@ test("a tenant's pod cannot choose an older backup for all namespaces", async ()
     writeFileSync(join(from, name, SUMS_FILE), `${sha256('format: 1')}  ${INFO_FILE}\n`);
   }
   const pod = {
-    metadata: { annotations: { [RESTORING]: older }, finalizers: [RESTORE_FINALIZER] },
+    metadata: { annotations: { [RESTORING_ANNOTATION]: older }, finalizers: [RESTORE_FINALIZER] },
     spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
   };
   const client = {

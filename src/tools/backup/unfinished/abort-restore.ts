@@ -8,7 +8,7 @@ import { OrdinalError, errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { OpenCluster } from '../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../core/client/until-seen.ts';
-import { STAGING } from '../../../core/volume-copy/archive-scripts.ts';
+import { STAGING_DIRECTORY } from '../../../core/volume-copy/archive-scripts.ts';
 import {
   planHelper,
   mountAll,
@@ -176,7 +176,7 @@ async function removeUnpacked(
   }).catch((error: unknown) => {
     work.signal.throwIfAborted();
     work.warn(
-      `the directory ${STAGING} may be left in the volumes of ${member.name}, so delete it: ${errorMessage(error)}`,
+      `the directory ${STAGING_DIRECTORY} may be left in the volumes of ${member.name}, so delete it: ${errorMessage(error)}`,
     );
   });
 }

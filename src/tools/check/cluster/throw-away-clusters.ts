@@ -6,7 +6,7 @@ import { nodes } from '../../../core/api/resources.ts';
 import { silentLogger } from '../../../core/base/logger.ts';
 import { saveCheckpoint } from '../../../cluster/checkpoint/save.ts';
 import { startTemporaryCluster } from '../../../cluster/host/lifecycle/tied-cluster.ts';
-import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { CheckedCluster, ClusterSource } from '../checked-cluster.ts';
 import { provideStorageClasses, useCloudDisks } from './cloud-storage.ts';
 
@@ -78,8 +78,8 @@ async function startCluster(options: readonly string[]): Promise<CheckedCluster>
       const down = ordinalCommand('down', '--now', '--wipe', '--data-dir', dataDir);
       return [
         'The cluster is still running. To look at it, and to delete it:',
-        `  export KUBECONFIG=${word(kubeconfigPath)}`,
-        `  ${down} && rm -r ${word(folder)}`,
+        `  export KUBECONFIG=${quoteForUserShell(kubeconfigPath)}`,
+        `  ${down} && rm -r ${quoteForUserShell(folder)}`,
       ].join('\n');
     },
   };

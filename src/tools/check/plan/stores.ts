@@ -1,6 +1,6 @@
 // Says for each store what the check will verify, and afterwards what it has verified.
 import { formatBytes } from '../../../core/api/meta/byte-size.ts';
-import { counted } from '../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../core/base/pure/text.ts';
 import { PROTOCOLS } from '../../catalog/plan/catalog.ts';
 import { comparedCountOf, isPassing, weakestEvidenceOf } from './evidence.ts';
 import type { History } from './history.ts';
@@ -126,10 +126,10 @@ function filesText(store: string, runs: readonly JudgedRun[]): string {
     Math.max(...runs.map(({ result }) => comparedCountOf(result.compared, store, what)));
   const [databases, rows] = [most('sqlite-databases'), most('sqlite-rows')];
   const contents =
-    rows > 0 ? `integrity, tables and ${counted(rows, 'row')}` : 'integrity and tables';
+    rows > 0 ? `integrity, tables and ${countWithNoun(rows, 'row')}` : 'integrity and tables';
   const sqlite =
-    databases > 0 ? `, and the ${contents} of ${counted(databases, 'SQLite database')}` : '';
-  return `the presence of ${counted(most('files'), 'file')} (${formatBytes(most('bytes'))})${sqlite}`;
+    databases > 0 ? `, and the ${contents} of ${countWithNoun(databases, 'SQLite database')}` : '';
+  return `the presence of ${countWithNoun(most('files'), 'file')} (${formatBytes(most('bytes'))})${sqlite}`;
 }
 
 function writesOf({ object, isStore, members: own }: GroupLayout, runs: readonly JudgedRun[]) {

@@ -1,5 +1,5 @@
 // The report of `ordinal check` as text.
-import { counted } from '../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../core/base/pure/text.ts';
 import { terminalLine } from '../../../core/base/terminal-text.ts';
 import { isPassing } from '../plan/evidence.ts';
 import type {
@@ -97,7 +97,7 @@ function acceptanceLines({ scenarios, stores, hasWorkload }: CheckReport): strin
 }
 
 export function explorationLines({ seed, schedules, errors, failure }: Exploration): string[] {
-  const ran = `Ran ${counted(schedules, 'random schedule')} with the seed ${seed}${errors > 0 ? `, and ${errors} more ended with an error` : ''}.`;
+  const ran = `Ran ${countWithNoun(schedules, 'random schedule')} with the seed ${seed}${errors > 0 ? `, and ${errors} more ended with an error` : ''}.`;
   const caveat =
     'The seed fixes the schedules, but not the timing, so another run can end differently.';
   if (!failure) return [`${ran} None of them failed.`, caveat];
@@ -107,7 +107,7 @@ export function explorationLines({ seed, schedules, errors, failure }: Explorati
       ? `They failed again in ${reproduced} of ${repetitions} repetitions.`
       : 'The check ended before it had repeated them, and fewer steps may fail too.';
   return [
-    `${ran} One with ${counted(foundSteps, 'step')} failed with ${reason}. The fewest of its steps that still failed are:`,
+    `${ran} One with ${countWithNoun(foundSteps, 'step')} failed with ${reason}. The fewest of its steps that still failed are:`,
     ...steps.map((step, index) => terminalLine(`  ${index + 1}. ${stepText(step)}`)),
     `${repeated} ${caveat}`,
   ];

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubernetesObject } from '../../../core/api/meta/object.ts';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { kubectl } from '../../explain/plan/command.ts';
 import { makeReason } from '../../explain/plan/reason.ts';
 import { commandText } from '../../explain/written.ts';
@@ -16,7 +16,10 @@ const workload = workloadOf(
   { pods: [0, 1], claims: [0, 1] },
 );
 const { set } = workload;
-const [pod, claim] = [present(workload.pods[1], 'a pod'), present(workload.claims[1], 'a claim')];
+const [pod, claim] = [
+  assertDefined(workload.pods[1], 'a pod'),
+  assertDefined(workload.claims[1], 'a claim'),
+];
 const advised = [kubectl('delete', pod), kubectl('delete', claim), kubectl('edit', set)];
 
 function jobOf(object: KubernetesObject, action: Omit<Action, 'target'>) {

@@ -6,7 +6,11 @@ import type { JsonObject, KubernetesObject } from '../../../core/api/meta/object
 import { parseYaml } from '../../../core/api/meta/parse-yaml.ts';
 import { createMergePatch } from '../../../core/api/meta/patch/merge-patch.ts';
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
-import { BREAKAGES, BROKEN_TEXT, breakageNames } from '../../../core/api/ordinal/breakage.ts';
+import {
+  BREAKAGES,
+  FAULT_DESCRIPTIONS,
+  breakageNames,
+} from '../../../core/api/ordinal/breakage.ts';
 import type { VolumeSnapshot } from '../../../core/api/snapshot/snapshot-resources.ts';
 import { discarded } from '../../../core/volume-guard/plan/reason.ts';
 import { claimNames } from '../../../statefulset/controller/plan/claims.ts';
@@ -255,7 +259,7 @@ const breakIt: Maker = ({ object }, value) => {
     note:
       how === 'kill'
         ? `The containers of ${nameOf(object)} get SIGKILL, and restart in place.`
-        : `${nameOf(object)} ${BROKEN_TEXT[how]} until you heal it.`,
+        : `${nameOf(object)} ${FAULT_DESCRIPTIONS[how]} until you heal it.`,
   };
 };
 

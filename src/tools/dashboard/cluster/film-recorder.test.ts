@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { present } from '../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../core/base/pure/assert.ts';
 import { workloadOf } from '../views/workloads.fixture.ts';
 import { TimelineRecorder } from './film-recorder.ts';
 
 test('the timeline keeps the order of changes within one millisecond, and skips unchanged states', () => {
   const { ref, pods } = workloadOf({ replicas: 2 }, { pods: [0, 1], claims: [] });
-  const [first, second] = [present(pods[0], 'db-0'), present(pods[1], 'db-1')];
+  const [first, second] = [assertDefined(pods[0], 'db-0'), assertDefined(pods[1], 'db-1')];
   const film = new TimelineRecorder();
   film.note(second, { isGone: false, atMs: 1000 });
   film.note(second, { isGone: false, atMs: 1000 });

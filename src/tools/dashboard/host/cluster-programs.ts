@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
 import type { Invocation, Programs } from '../actions/job.ts';
 import { stepWriter } from '../../explain/write-step.ts';
-import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 import { isInPath } from '../../../core/shell/is-in-path.ts';
 
 export interface ClusterPrograms extends Programs {
@@ -46,7 +46,7 @@ function argvOf({ program, args }: Invocation, { kubeconfig, context }: ClusterO
     ...(context === undefined ? [] : ['--context', context]),
   ];
   return program === 'ordinal'
-    ? [process.execPath, PROGRAM, ...args, ...cluster]
+    ? [process.execPath, ENTRY_SCRIPT_PATH, ...args, ...cluster]
     : [program, ...cluster, ...args];
 }
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { HttpConnection } from '../../../core/client/connection/http-transport.ts';
-import { PROGRAM } from '../../../core/shell/printed-commands.ts';
+import { ENTRY_SCRIPT_PATH } from '../../../core/shell/printed-commands.ts';
 
 const LISTENING_MS = 1000;
 
@@ -23,7 +23,7 @@ export function isListening({ server, proxyUrl }: HttpConnection): Promise<boole
 }
 
 export function readPageFile(name: string): Buffer | undefined {
-  const path = join(dirname(PROGRAM), '../dist/ui', `${name}.gz`);
+  const path = join(dirname(ENTRY_SCRIPT_PATH), '../dist/ui', `${name}.gz`);
   return existsSync(path) ? readFileSync(path) : undefined;
 }
 

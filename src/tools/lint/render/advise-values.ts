@@ -7,7 +7,7 @@ import {
   type RecommendedChange,
 } from '../../catalog/plan/wanted-change.ts';
 import type { Finding, RuleName } from '../plan/finding.ts';
-import { word } from '../../../core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { ChartSource, Tools } from './application-source.ts';
 import { findSettings } from './find-settings.ts';
 
@@ -37,7 +37,7 @@ export async function adviseValues<T extends { readonly findings: readonly Findi
     const wanted = wantedBy(finding);
     const [first, ...others] = finding.steps;
     if (!wanted || !first) return finding;
-    const how = withSettings(first.how, settings[keyOfChange(wanted)], word);
+    const how = withSettings(first.how, settings[keyOfChange(wanted)], quoteForUserShell);
     return { ...finding, steps: [{ ...first, how }, ...others] };
   });
   return { ...judgement, findings };

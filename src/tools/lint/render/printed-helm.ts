@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { withoutLogin } from '../../catalog/plan/hide-secrets.ts';
 import type { ClusterOptions } from '../../../core/client/open-cluster.ts';
 import { UNKNOWN_REVISION } from '../report/report.ts';
-import { word } from '../../../core/shell/printed-commands.ts';
+import { quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import { lacksDependencies } from './chart-dependencies.ts';
 import { isLocalChart, remoteName } from './locate-chart.ts';
 import { previousValuesOf, type ApplicationFlags, type ValueFlags } from './resolve-sources.ts';
@@ -61,7 +61,7 @@ export function upgradeCommand(
     ...optionArguments({ '--values': details.valuesFiles }),
     ...clusterArguments(flags, '--kube-context'),
   ];
-  return ['helm', 'upgrade', ...words].map(word).join(' ');
+  return ['helm', 'upgrade', ...words].map(quoteForUserShell).join(' ');
 }
 
 function chartWords(
@@ -93,7 +93,9 @@ function applyCommand(flags: PrintedCommandFlags): string | undefined {
     ...optionArguments({ '-n': flags.namespace }),
     ...clusterArguments(flags, '--context'),
   ];
-  return ['kubectl', 'apply', ...manifestArguments(flags), ...place].map(word).join(' ');
+  return ['kubectl', 'apply', ...manifestArguments(flags), ...place]
+    .map(quoteForUserShell)
+    .join(' ');
 }
 
 /** `revision` is that of the installed release. */
@@ -114,7 +116,7 @@ export function rollbackCommand(flags: PrintedCommandFlags, revision?: number): 
     ...optionArguments({ '-n': namespace }),
     ...clusterArguments(flags, '--kube-context'),
   ];
-  return ['helm', 'rollback', ...words].map(word).join(' ');
+  return ['helm', 'rollback', ...words].map(quoteForUserShell).join(' ');
 }
 
 export function manifestArguments({

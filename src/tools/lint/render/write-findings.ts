@@ -5,7 +5,7 @@ import type { Command, Finding, Step } from '../plan/finding.ts';
 import { labelOf, listText } from '../plan/object-names.ts';
 import { withoutSecrets } from '../plan/without-secrets.ts';
 import type { LintReport, WrittenFinding, WrittenStep } from '../report/report.ts';
-import { ordinalCommand, word } from '../../../core/shell/printed-commands.ts';
+import { ordinalCommand, quoteForUserShell } from '../../../core/shell/printed-commands.ts';
 import type { LintResult } from './lint-sources.ts';
 import {
   clusterArguments,
@@ -139,9 +139,9 @@ function writeFinding(finding: Finding, flags: PrintedCommandFlags): WrittenFind
 function commandText({ program, args, outputFile }: Command, flags: PrintedCommandFlags): string {
   const words = [...args, ...clusterArguments(flags, '--context')];
   if (program === 'ordinal') return ordinalCommand(...words);
-  const text = [program, ...words].map(word).join(' ');
+  const text = [program, ...words].map(quoteForUserShell).join(' ');
   if (outputFile === undefined) return text;
-  const saving = `${text} >${word(outputFile)}`;
+  const saving = `${text} >${quoteForUserShell(outputFile)}`;
   // The file contains a password, so only the user may read it.
   return process.platform === 'win32' ? saving : `(umask 077 && ${saving})`;
 }

@@ -5,7 +5,7 @@ import { controllerOf, isTerminating, nameOf } from '../../../core/api/meta/obje
 import type { AnySet } from '../../../core/api/ordinal/any-set.ts';
 import { isRunningReady, isTerminal } from '../../../core/workload/plan/pod-state.ts';
 import { requiredReadyCount } from '../../../core/api/policy/kept-ready.ts';
-import { selects } from '../../../core/workload/plan/budgets.ts';
+import { budgetSelectsLabels } from '../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../core/api/meta/share.ts';
 import {
   isOfflineMember,
@@ -26,7 +26,7 @@ type Labels = Readonly<Record<string, string>> | undefined;
 export function budgetsFor(set: AnySet, all: readonly PodDisruptionBudget[], labels: Labels) {
   const isOfPeople = (budget: PodDisruptionBudget) =>
     nameOf(budget) !== drainBudgetNameOf(set) && controllerOf(budget)?.kind !== set.kind;
-  return all.filter((budget) => isOfPeople(budget) && selects(budget, labels));
+  return all.filter((budget) => isOfPeople(budget) && budgetSelectsLabels(budget, labels));
 }
 
 /** An availability rule with its current counts. */
@@ -57,9 +57,11 @@ export function budgetCountsFor(
   );
   const isMember = (pod: Pod) => names.has(nameOf(pod));
   const counts = budgetsFor(set, budgets, labels).map((budget): Count => {
-    const chosen = pods.filter((pod) => selects(budget, pod.metadata.labels) && !isTerminal(pod));
+    const chosen = pods.filter(
+      (pod) => budgetSelectsLabels(budget, pod.metadata.labels) && !isTerminal(pod),
+    );
     // If the PDB covers all members, those without a pod count as unavailable.
-    const isForAll = selects(budget, set.spec?.template.metadata?.labels);
+    const isForAll = budgetSelectsLabels(budget, set.spec?.template.metadata?.labels);
     const most = isForAll
       ? names.size + chosen.filter((pod) => !isMember(pod)).length
       : chosen.length;

@@ -14,7 +14,7 @@ import {
 } from '../../../core/volume-guard/plan/reason.ts';
 import { drainBudgetNameOf } from './budgets.ts';
 import {
-  COPY_OF,
+  COPY_OF_ANNOTATION,
   OVERRIDDEN_FIELDS,
   overriddenFieldsOf,
   podNameOf,
@@ -88,7 +88,8 @@ export function reasonToOverwrite(
   { source, original }: { source: PersistentVolumeClaim; original: AnySet },
 ): LossReason | undefined {
   if (isUnexamined(target)) return undefined;
-  if (annotationOf(target, COPY_OF) === uidOf(original)) return { is: 'own-copy', of: 'the move' };
+  if (annotationOf(target, COPY_OF_ANNOTATION) === uidOf(original))
+    return { is: 'own-copy', of: 'the move' };
   // Moves by earlier versions of Ordinal did not record the source PVC, so a missing annotation
   // counts as a match.
   const isLeftBehind = (annotationOf(source, COPIED_FROM) ?? uidOf(target)) === uidOf(target);
@@ -113,7 +114,7 @@ export function claimFor(
   const { dataSource: _none, dataSourceRef: _neither, ...plain } = spec ?? {};
   const marks = {
     ...annotations,
-    [COPY_OF]: uidOf(original),
+    [COPY_OF_ANNOTATION]: uidOf(original),
     [COPIED_FROM]: uidOf(portable),
     [UNEXAMINED]: 'move',
   };

@@ -6,7 +6,7 @@ import type { Progress, SideView, View } from './view.ts';
 import {
   runningOnSide,
   type MoveRecord,
-  type Side,
+  type MoveSide,
 } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 import { specForRunning } from './shape.ts';
@@ -15,7 +15,7 @@ import { hashesOf } from './updates.ts';
 /** Three members; both clusters are as the record asks. */
 function viewOf(
   given: Partial<MoveRecord> = {},
-  changed: Partial<Record<Side, Partial<SideView>>> = {},
+  changed: Partial<Record<MoveSide, Partial<SideView>>> = {},
 ) {
   const plain = { to: 'b', awayUid: 'b', own: { replicas: 3 }, shared: [], isAtOnce: false };
   const hashes = hashesOf(setWith({}));
@@ -25,7 +25,7 @@ function viewOf(
     specs: { home: hashes, away: hashes },
     ...given,
   };
-  const side = (name: Side): SideView => {
+  const side = (name: MoveSide): SideView => {
     const running = runningOnSide(record, name);
     const set = setWith(specForRunning('StatefulSet', record.own, running, name === 'home'));
     const claims = [0, 1, 2].map((ordinal) => claim(`data-web-${ordinal}`));
@@ -45,7 +45,7 @@ function viewOf(
 }
 
 const copiedClaims = ['data-web-0', 'data-web-1', 'data-web-2'];
-const stepOf = (view: View, goal: Side = 'away', copy: Progress['copy'] = 'close') =>
+const stepOf = (view: View, goal: MoveSide = 'away', copy: Progress['copy'] = 'close') =>
   nextStep(view, goal, { copy, copiedClaims });
 const stopped = { ordinals: [2], nodes: ['n'] };
 const node = (status: string, taints: object[] = []) =>
@@ -173,7 +173,7 @@ test.each(['home', 'away'] as const)('a PVC that another pod uses (%s) is not co
 });
 
 /** The same view, in which the template of one side has changed since the record was written. */
-function updated(view: View, side: Side, image = 'v2'): View {
+function updated(view: View, side: MoveSide, image = 'v2'): View {
   const { set } = view[side];
   const template = { spec: { containers: [{ name: 'c', image }] } };
   return { ...view, [side]: { ...view[side], set: { ...set, spec: { ...set.spec, template } } } };

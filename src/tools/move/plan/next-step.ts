@@ -21,7 +21,7 @@ import {
   otherSide,
   podNameOf,
 } from '../../../core/api/ordinal/move-record.ts';
-import { runningOnSide, type Side } from '../../../core/api/ordinal/move-record.ts';
+import { runningOnSide, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
 import { assertKeepsData } from './invariants.ts';
 import { claimsToKeep } from './kept-claims.ts';
 import { hasOverriddenFields, specForRunning } from './shape.ts';
@@ -33,13 +33,13 @@ const SIDES = ['home', 'away'] as const;
 const wait = (what: string): Step => ({ type: 'wait', what });
 
 /** With an undefined `goal`, no member moves, and stopped members are restarted. */
-export function nextStep(view: View, goal: Side | undefined, progress: Progress): Step {
+export function nextStep(view: View, goal: MoveSide | undefined, progress: Progress): Step {
   const step = chooseStep(view, goal, progress);
   assertKeepsData(view, step);
   return step;
 }
 
-function chooseStep(view: View, goal: Side | undefined, progress: Progress): Step {
+function chooseStep(view: View, goal: MoveSide | undefined, progress: Progress): Step {
   const { record } = view;
   if (record.isEnding) return { type: goal ? 'end' : 'rest' };
   const { stopped } = record;
@@ -205,7 +205,7 @@ function strayPod(view: View): Step | undefined {
  * Deletes the pod directly. An ordered set would first wait for lower members, which may depend on
  * this one.
  */
-function untilGone(view: View, side: Side, pod: Pod): Step {
+function untilGone(view: View, side: MoveSide, pod: Pod): Step {
   if (isTerminating(pod)) return wait(`pod ${nameOf(pod)} has stopped`);
   return untilObserved(view[side]) ?? { type: 'delete-pod', side, pod };
 }
@@ -229,7 +229,7 @@ function holdDrains(view: View): Step | undefined {
   const { set, budgets } = view.home;
   const hasBudget = budgetsFor(set, budgets, set.spec?.template.metadata?.labels).length > 0;
   if (!hasBudget && view.record.own.minAvailable === undefined) return undefined;
-  const isHeld = (side: Side) =>
+  const isHeld = (side: MoveSide) =>
     view[side].budgets.some((one) => nameOf(one) === drainBudgetNameOf(set));
   const side = SIDES.find((one) => !isHeld(one));
   return side && { type: 'hold-drains', side };
@@ -240,7 +240,7 @@ function keepClaims(view: View, { from: side }: Transfer, progress: Progress): S
   return claims.length > 0 ? { type: 'keep-claims', side, claims } : undefined;
 }
 
-function untilAvailable(view: View, side: Side): Step | undefined {
+function untilAvailable(view: View, side: MoveSide): Step | undefined {
   const { set } = view[side];
   const running = runningOnSide(view.record, side);
   const late = running.find((ordinal) => !isPodWorking(podOf(view[side], ordinal)));
@@ -306,7 +306,7 @@ function prepare(view: View, transfer: Transfer, progress: Progress): Step {
 }
 
 /** Returns the `handOver` hook if the pod is the leader and is not the only running member. */
-function handOverOf(view: View, { metadata }: Pod, side: Side): SetHook | undefined {
+function handOverOf(view: View, { metadata }: Pod, side: MoveSide): SetHook | undefined {
   const selector = parsedSelector(view.record.own.leader?.selector);
   const leads = selector !== undefined && matches(selector, metadata.labels);
   const running = SIDES.flatMap((one) => runningOnSide(view.record, one));

@@ -3,7 +3,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { claimFor, emptyTargetSet } from './new-objects.ts';
 import type { SideView } from './view.ts';
 import { obstaclesOf, moveWarningsOf, type Survey, type MoveSettings } from './obstacles.ts';
-import { COPY_OF } from '../../../core/api/ordinal/move-record.ts';
+import { COPY_OF_ANNOTATION } from '../../../core/api/ordinal/move-record.ts';
 import { budget, claim, pod, setWith, sideOf } from './views.fixture.ts';
 
 type Changes = Partial<Omit<Survey, 'source' | 'target'>> & {
@@ -34,7 +34,7 @@ const role = { kind: 'Role', metadata: { name: 'db' }, rules } as unknown as Kub
 const tight = { source: { budgets: [budget({ minAvailable: '100%' })] } };
 const left = {
   ...claim('data-web-1'),
-  metadata: { name: 'data-web-1', annotations: { [COPY_OF]: 'set' } },
+  metadata: { name: 'data-web-1', annotations: { [COPY_OF_ANNOTATION]: 'set' } },
 };
 
 test.each<[string, Changes, MoveSettings?]>([

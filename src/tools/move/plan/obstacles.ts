@@ -14,7 +14,7 @@ import {
   annotationOf,
   requiredOrdinalsOf,
   claimNamesOf,
-  COPY_OF,
+  COPY_OF_ANNOTATION,
   overriddenFieldsOf,
   hasMovedGate,
 } from '../../../core/api/ordinal/move-record.ts';
@@ -71,7 +71,7 @@ export interface Obstacle {
 }
 
 export const isCopyOf = (claim: PersistentVolumeClaim, set: AnySet) =>
-  annotationOf(claim, COPY_OF) === uidOf(set);
+  annotationOf(claim, COPY_OF_ANNOTATION) === uidOf(set);
 
 /**
  * The PVCs that the pod template references by name, unless the target cluster already has an

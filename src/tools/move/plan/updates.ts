@@ -9,7 +9,7 @@ import {
   membersOnSide,
   runningOnSide,
 } from '../../../core/api/ordinal/move-record.ts';
-import type { Side, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
+import type { MoveSide, SpecHashes } from '../../../core/api/ordinal/move-record.ts';
 import type { SideView, Step, View } from './view.ts';
 
 /** The spec fields that decide which program runs on a volume. */
@@ -45,9 +45,9 @@ const revisionsOf = ({ set, pods }: Pick<SideView, 'set' | 'pods'>) =>
     .map(({ metadata }) => metadata.labels?.['controller-revision-hash']);
 
 interface Changes {
-  readonly now: Readonly<Record<Side, SpecHashes>>;
+  readonly now: Readonly<Record<MoveSide, SpecHashes>>;
   /** By side, the fields that were changed only there and that differ now. */
-  readonly ahead: Readonly<Record<Side, readonly string[]>>;
+  readonly ahead: Readonly<Record<MoveSide, readonly string[]>>;
   /** The fields that were changed on both sides, in different ways. */
   readonly onBoth: readonly string[];
 }
@@ -57,7 +57,8 @@ function changesOf({ home, away, record }: View): Changes {
   const noted = record.specs ?? now;
   const fields = Object.keys({ ...now.home, ...now.away });
   const differing = fields.filter((field) => now.home[field] !== now.away[field]);
-  const changed = (side: Side) => differing.filter((one) => now[side][one] !== noted[side][one]);
+  const changed = (side: MoveSide) =>
+    differing.filter((one) => now[side][one] !== noted[side][one]);
   const [atHome, atTarget] = [changed('home'), changed('away')];
   const onBoth = atHome.filter((field) => atTarget.includes(field));
   const only = (list: string[]) => list.filter((field) => !onBoth.includes(field));
@@ -68,14 +69,14 @@ function changesOf({ home, away, record }: View): Changes {
  * True if the stopped members must restart where they were, because the set at their destination
  * may have an outdated spec.
  */
-export function mayHaveOutdatedSpec(view: View, goal: Side): boolean {
+export function mayHaveOutdatedSpec(view: View, goal: MoveSide): boolean {
   const { ahead } = changesOf(view);
   if (goal === 'away' && view.home.set.kind === 'OrdinalSet') return false;
   return ahead[goal === 'away' ? 'home' : 'away'].some((field) => POD_FIELDS.includes(field));
 }
 
 /** What has to happen before the next member stops, or before the move ends. */
-export function nextSpecUpdateStep(view: View, goal: Side): Step | undefined {
+export function nextSpecUpdateStep(view: View, goal: MoveSide): Step | undefined {
   const changes = changesOf(view);
   return noteChanges(view, changes) ?? (goal === 'away' ? toTarget : toHome)(view, changes);
 }
@@ -85,7 +86,7 @@ export function nextSpecUpdateStep(view: View, goal: Side): Step | undefined {
  * reached the other side.
  */
 function noteChanges({ record }: View, { now, ahead, onBoth }: Changes): Step | undefined {
-  const kept = (side: Side, fields: readonly string[]): SpecHashes => {
+  const kept = (side: MoveSide, fields: readonly string[]): SpecHashes => {
     const all = {
       ...now[side],
       ...Object.fromEntries(fields.map((one) => [one, record.specs?.[side][one]])),

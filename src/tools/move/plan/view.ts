@@ -2,7 +2,11 @@
 import type { Node, PersistentVolumeClaim, Pod } from '../../../core/api/generated/types.ts';
 import type { PodDisruptionBudget } from '../../../core/api/generated/types.ts';
 import type { AnySet, SetHook } from '../../../core/api/ordinal/any-set.ts';
-import type { OverriddenFields, MoveRecord, Side } from '../../../core/api/ordinal/move-record.ts';
+import type {
+  OverriddenFields,
+  MoveRecord,
+  MoveSide,
+} from '../../../core/api/ordinal/move-record.ts';
 
 /** One cluster's objects in the set's namespace. */
 export interface SideView {
@@ -18,7 +22,7 @@ export interface SideView {
   readonly nodes: readonly Node[];
 }
 
-export interface View extends Readonly<Record<Side, SideView>> {
+export interface View extends Readonly<Record<MoveSide, SideView>> {
   readonly record: MoveRecord;
 }
 
@@ -43,24 +47,24 @@ export interface Progress {
 
 /** The members in transit. */
 export interface Transfer {
-  readonly from: Side;
+  readonly from: MoveSide;
   readonly ordinals: readonly number[];
 }
 
 export type Step =
   | { type: 'wait'; what: string }
   | { type: 'refuse'; message: string; action: string }
-  | { type: 'shape'; side: Side; shape: OverriddenFields; warning?: string | undefined }
-  | { type: 'create-placeholder'; side: Side; ordinal: number }
+  | { type: 'shape'; side: MoveSide; shape: OverriddenFields; warning?: string | undefined }
+  | { type: 'create-placeholder'; side: MoveSide; ordinal: number }
   | { type: 'copy-update'; fields: readonly string[] }
-  | { type: 'hold-drains'; side: Side }
-  | { type: 'keep-claims'; side: Side; claims: readonly PersistentVolumeClaim[] }
+  | { type: 'hold-drains'; side: MoveSide }
+  | { type: 'keep-claims'; side: MoveSide; claims: readonly PersistentVolumeClaim[] }
   | { type: 'tell-joined'; members: string }
   | { type: 'open-copy'; transfer: Transfer }
   | { type: 'try-out'; transfer: Transfer }
   | { type: 'copy'; transfer: Transfer; isLast: boolean }
-  | { type: 'hand-over'; side: Side; pod: Pod; hook: SetHook }
-  | { type: 'delete-pod'; side: Side; pod: Pod }
+  | { type: 'hand-over'; side: MoveSide; pod: Pod; hook: SetHook }
+  | { type: 'delete-pod'; side: MoveSide; pod: Pod }
   | { type: 'stop' | 'restart'; record: MoveRecord; transfer?: Transfer }
   | { type: 'give'; record: MoveRecord; transfer: Transfer; warning?: string | undefined }
   | { type: 'note'; record: MoveRecord; warning?: string | undefined }

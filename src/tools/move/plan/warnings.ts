@@ -1,7 +1,7 @@
 // What a move cannot repair, and has to tell the user.
 import { nameOf } from '../../../core/api/meta/object.ts';
 import { claimNamesOf, membersOnSide, otherSide } from '../../../core/api/ordinal/move-record.ts';
-import { podNameOf, type Side } from '../../../core/api/ordinal/move-record.ts';
+import { podNameOf, type MoveSide } from '../../../core/api/ordinal/move-record.ts';
 import type { Transfer, View } from './view.ts';
 
 /**
@@ -9,7 +9,8 @@ import type { Transfer, View } from './view.ts';
  * if there is one, because nothing else is left.
  */
 export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): string | undefined {
-  const has = (side: Side, name: string) => view[side].claims.some((one) => nameOf(one) === name);
+  const has = (side: MoveSide, name: string) =>
+    view[side].claims.some((one) => nameOf(one) === name);
   // A missing PVC is a loss only if the member has run, because a member that never ran may never
   // have had a PVC.
   const hasRun = ordinals.length === 1 && !!view.record.stopped?.nodes.length;
@@ -22,7 +23,7 @@ export function warnOfDeletedClaims(view: View, { from, ordinals }: Transfer): s
 }
 
 /** A sentence for each member that was started on this side although its data is on the other. */
-export function duplicateMemberWarnings(view: View, side: Side): string[] {
+export function duplicateMemberWarnings(view: View, side: MoveSide): string[] {
   const { set, pods } = view[side];
   const others = membersOnSide(view.record, otherSide(side)).map((one) => podNameOf(set, one));
   const where = side === 'home' ? 'the cluster where the move began' : view.record.to;

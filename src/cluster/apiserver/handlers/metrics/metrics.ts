@@ -19,7 +19,7 @@ import {
 import { notFound } from '../../../../core/api/meta/status-error.ts';
 import { groupVersion, type ResourceDefinition } from '../../../../core/api/resource-definition.ts';
 import { nodes, pods } from '../../../../core/api/resources.ts';
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { asSynthesizedObject, type ApiRequest, type ApiResponse } from '../../api-request.ts';
 import type { NodeUsage, Usage } from '../../../../core/base/node-connection.ts';
@@ -66,7 +66,7 @@ function selected<T extends KubernetesObject>(
   { request, info, source }: Question,
 ): T[] {
   const options = parseListOptions(request.query, 'list');
-  const rules = present(rulesFor(source), `rules of ${source.resource}`);
+  const rules = assertDefined(rulesFor(source), `rules of ${source.resource}`);
   const { selects } = parseSelection({ request, info, resource: source, rules }, options);
   const { entries } = store.list(collectionPrefix(source, info.namespace));
   return entries

@@ -4,7 +4,7 @@ import { setCondition } from '../../../../core/api/meta/conditions.ts';
 import { forbidden, statusError } from '../../../../core/api/meta/status-error.ts';
 import type { StatusError } from '../../../../core/api/meta/status-error.ts';
 import { podDisruptionBudgets } from '../../../../core/api/resources.ts';
-import { managedByUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
+import { managedFieldsAfterUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
 import { fieldManagement, setManagedFields } from '../field-tracking.ts';
 import { changeObject } from '../../registry/object-store.ts';
 import { ruleContextAt } from '../handler-context.ts';
@@ -50,7 +50,7 @@ function owned(
   const target = { resource: podDisruptionBudgets, info, rules: { hasStatus: true } };
   const management = fieldManagement(context, target);
   const tracked = { ...object, metadata: { ...object.metadata } };
-  const entries = managedByUpdate(management, { live, object: tracked, manager: SERVER });
+  const entries = managedFieldsAfterUpdate(management, { live, object: tracked, manager: SERVER });
   setManagedFields(tracked, entries);
   return tracked;
 }

@@ -1,5 +1,5 @@
 // Eviction: a deletion that disruption budgets may refuse (API-703, SS-961 … SS-967).
-import { define } from '../../../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../../../core/api/define-resource.ts';
 import type {
   Eviction,
   Pod,
@@ -27,7 +27,9 @@ import { parseWriteOptions } from '../write-options.ts';
 import { consumeDisruptionBudget, tooManyRequests } from './disruption.ts';
 import { createdStatus } from './status-reply.ts';
 
-const evictionResource = define('policy/v1', ['evictions', 'Eviction'], { verbs: [] });
+const evictionResource = defineBuiltinResource('policy/v1', ['evictions', 'Eviction'], {
+  verbs: [],
+});
 
 /** Throws 404, 409, 429 if a PDB forbids the eviction, and 500 if several PDBs match. */
 export async function handleEviction(

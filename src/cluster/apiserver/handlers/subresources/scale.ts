@@ -1,9 +1,9 @@
 // The scale subresource of workloads (API-702, API-626), a small object through which clients read
 // and write spec.replicas.
-import { define } from '../../../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../../../core/api/define-resource.ts';
 import { textAt, valueAt, withValueAt } from '../../../../core/api/apiextensions/member-path.ts';
 import type { LabelSelector, Scale } from '../../../../core/api/generated/types.ts';
-import { managedByUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
+import { managedFieldsAfterUpdate } from '../../../../core/api/meta/apply/field-manager.ts';
 import type { FieldManagement } from '../../../../core/api/meta/apply/field-manager.ts';
 import { fieldElement } from '../../../../core/api/meta/apply/path-element.ts';
 import { ownersOfParent, ownersOfScale } from '../../../../core/api/meta/apply/scale-mapping.ts';
@@ -26,7 +26,7 @@ import { mainStrategy, updateObject } from '../update-object.ts';
 import { parseWriteOptions } from '../write-options.ts';
 
 /** Scale as a resource of its own, for decoding and messages. */
-const scaleResource = define('autoscaling/v1', ['scales', 'Scale'], { verbs: [] });
+const scaleResource = defineBuiltinResource('autoscaling/v1', ['scales', 'Scale'], { verbs: [] });
 
 /** What the kinds with a scale have in common. */
 interface Scalable extends KubernetesObject {
@@ -123,7 +123,7 @@ function tracked(
   const live = ownedScale(target, current);
   const manager = managerOf(target.request);
   const request = { live, object: wanted, manager };
-  setManagedFields(wanted, managedByUpdate(scaleManagement(context), request));
+  setManagedFields(wanted, managedFieldsAfterUpdate(scaleManagement(context), request));
   return wanted;
 }
 

@@ -1,5 +1,5 @@
 // Tokens of service accounts (API-707).
-import { define } from '../../../../core/api/define-resource.ts';
+import { defineBuiltinResource } from '../../../../core/api/define-resource.ts';
 import type {
   BoundObjectReference,
   Node,
@@ -31,9 +31,13 @@ import type { HandlerContext, ResourceRequest } from '../handler-context.ts';
 import { withWarningsOnError } from '../warned.ts';
 import { parseWriteOptions } from '../write-options.ts';
 
-const tokenResource = define('authentication.k8s.io/v1', ['tokenrequests', 'TokenRequest'], {
-  verbs: [],
-});
+const tokenResource = defineBuiltinResource(
+  'authentication.k8s.io/v1',
+  ['tokenrequests', 'TokenRequest'],
+  {
+    verbs: [],
+  },
+);
 
 const DEFAULT_SECONDS = 3600;
 const SECONDS_MIN = 600;

@@ -10,7 +10,7 @@ import type {
 import { nameOf } from '../../../../core/api/meta/object.ts';
 import { matchesPodAffinityToNode } from '../../../../core/api/core/node/node-affinity.ts';
 import { podFromTemplate } from '../../../../core/workload/plan/pod-template.ts';
-import { untolerated } from '../../../../core/workload/plan/taints.ts';
+import { untoleratedTaints } from '../../../../core/workload/plan/taints.ts';
 
 /** The label with the hash of a pod's revision. */
 export const HASH_LABEL = 'controller-revision-hash';
@@ -91,8 +91,8 @@ export function nodeFitOf({ spec }: DaemonSet, node: Node): NodeFit {
   const isOther = (podSpec.nodeName ?? nameOf(node)) !== nameOf(node);
   if (isOther || !matchesPodAffinityToNode(pod, node)) return { runs: false, mayStay: false };
   return {
-    runs: untolerated(pod, node, ['NoSchedule', 'NoExecute']).length === 0,
-    mayStay: untolerated(pod, node, ['NoExecute']).length === 0,
+    runs: untoleratedTaints(pod, node, ['NoSchedule', 'NoExecute']).length === 0,
+    mayStay: untoleratedTaints(pod, node, ['NoExecute']).length === 0,
   };
 }
 

@@ -7,7 +7,11 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { compareQuantities, parseQuantity } from '../../../../core/api/meta/quantity.ts';
-import { CLOUD, DISK_TYPE, isCloudClass } from '../../../../core/api/storage/cloud-disk.ts';
+import {
+  CLOUD_DISK_TYPE,
+  DISK_TYPE,
+  isCloudClass,
+} from '../../../../core/api/storage/cloud-disk.ts';
 import {
   LOCAL_PROVISIONER,
   PROVISIONED_BY,
@@ -28,7 +32,7 @@ export function localVolume(
   // The API requires a node affinity for a `local` volume. A cloud disk gets an affinity that
   // matches every node.
   const nodes = isCloud ? { operator: 'Exists' } : { operator: 'In', values: [hostName] };
-  const type = isCloud ? { [DISK_TYPE]: CLOUD } : {};
+  const type = isCloud ? { [DISK_TYPE]: CLOUD_DISK_TYPE } : {};
   const mode = options.isWorldWritable && !isCloud ? { [WORLD_WRITABLE]: 'true' } : {};
   return {
     apiVersion: 'v1',

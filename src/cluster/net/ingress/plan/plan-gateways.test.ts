@@ -8,7 +8,7 @@ import {
   type RouteRule,
 } from '../../../../core/api/gateway/gateway-resources.ts';
 import { provideRegexEngine } from '../../../../core/api/meta/pattern.ts';
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { changedPath, redirectLocation } from './change-request.ts';
 import {
   routingLookupsWith,
@@ -30,7 +30,7 @@ const opened = { ports: { http: 8080, https: 8443 }, whyClosed: () => undefined,
 function plan(gateway: Gateway, routes: Route[], facts = routingLookupsWith()) {
   const all = planGateways({ gateways: [gateway], routes }, facts);
   return {
-    own: present(all.gateways[0], 'a plan'),
+    own: assertDefined(all.gateways[0], 'a plan'),
     site: sharedPortRoutes('http', { ...all, ingresses: [] }),
     parents: all.routes.flatMap((route) => parentStatuses(route, 'now')),
   };
@@ -188,7 +188,7 @@ test("a Gateway's status has its own address only if its ports can be opened the
 
 describe('filters', () => {
   const { site } = withRules({ matches: [{ path: { value: '/old/' } }] });
-  const rule = present(site.rules[0], 'a rule');
+  const rule = assertDefined(site.rules[0], 'a rule');
 
   test.each([
     ['/old/a', '/new', '/new/a'],

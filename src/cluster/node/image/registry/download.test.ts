@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { parseImageReference } from '../reference.ts';
 import type { RegistryClient } from './client.ts';
 import type { ImagePullError } from './pull-error.ts';
@@ -56,7 +56,7 @@ const download = async (signal = new AbortController().signal, image = resolve()
   const found = await image;
   registry.requests.length = 0;
   const onProgress = (bytes: number) => void progress.push(bytes);
-  const layer = present(found.layers[0], 'the layer');
+  const layer = assertDefined(found.layers[0], 'the layer');
   await client.download(found, layer, { file, signal, onProgress });
   expect((await readFile(file)).equals(content)).toBe(true);
 };

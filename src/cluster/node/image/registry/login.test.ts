@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { parseImageReference } from '../reference.ts';
 import type { RegistryClient, RemoteImage } from './client.ts';
 import type { Credential } from './credentials.ts';
@@ -56,7 +56,7 @@ let files = 0;
 const download = (image: RemoteImage) => {
   const signal = new AbortController().signal;
   const file = join(folder, String(++files));
-  const layer = present(image.layers[0], 'the layer');
+  const layer = assertDefined(image.layers[0], 'the layer');
   return client.download(image, layer, { file, signal, onProgress: () => {} });
 };
 const failure = async (promise: Promise<unknown>) =>

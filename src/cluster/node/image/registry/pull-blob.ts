@@ -1,5 +1,5 @@
 // Pulls a blob from the image's endpoints or its manifest's URLs. The digest verifies any source.
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import type { Clock } from '../../../../core/base/clock.ts';
 import type { ImageReference } from '../reference.ts';
 import { downloadBlob, type BlobSource } from './download.ts';
@@ -42,7 +42,7 @@ export async function pullBlob(
   { file, signal, onProgress }: BlobOptions,
 ): Promise<void> {
   const { reference, places, clock, tries } = options;
-  const { endpoint } = present(places[0], 'an endpoint');
+  const { endpoint } = assertDefined(places[0], 'an endpoint');
   const from = new URL(endpoint.base);
   const sources = [
     ...places.map(({ open }) => sessionSource(blob.digest, open)),

@@ -15,7 +15,7 @@ import { pipeline } from 'node:stream/promises';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { decompress } from './decompress.ts';
 import { splitArchivePath } from './layer-view.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
 export interface ArchiveFiles {
@@ -100,7 +100,7 @@ function openTar(path: string): ArchiveFiles {
     },
     open(name) {
       const file = find(name);
-      if (!file) throw damaged(`the archive refers to a missing file: ${name}`);
+      if (!file) throw damagedArchiveError(`the archive refers to a missing file: ${name}`);
       return open(file);
     },
   };
@@ -150,5 +150,5 @@ function isPlainTar(path: string): boolean {
 
 function checkSmall(name: string, size: number): string {
   if (size <= SMALL_BYTES_MAX) return name;
-  throw damaged(`${name} has ${size} bytes, which is too much for a list of layers`);
+  throw damagedArchiveError(`${name} has ${size} bytes, which is too much for a list of layers`);
 }

@@ -6,7 +6,7 @@ import { digestOf } from '../digest.ts';
 import { choosePlatform, formatPlatform, type Platform } from '../platform.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { digestName, isDigest } from './digest.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface ArchivedImage {
   readonly config: Buffer;
@@ -84,7 +84,8 @@ async function dockerImage(
 ): Promise<ArchivedImage> {
   const { Config, Layers, RepoTags } = isJsonObject(entry) ? entry : {};
   const config = typeof Config === 'string' ? await files.read(Config) : undefined;
-  if (!config || !Array.isArray(Layers)) throw damaged('manifest.json refers to missing files');
+  if (!config || !Array.isArray(Layers))
+    throw damagedArchiveError('manifest.json refers to missing files');
   const names = Array.isArray(RepoTags) ? RepoTags.map(String) : [];
   const manifestDigest = digests.get(digestOf(config));
   return { config, layers: Layers.map(String), names, manifestDigest };
@@ -119,11 +120,11 @@ async function ociImage(
 ): Promise<ArchivedImage> {
   const manifest = JSON.parse((await readBlob(files, descriptor.digest)).toString()) as unknown;
   if (!isJsonObject(manifest))
-    throw damaged(`the manifest ${descriptor.digest} is not a JSON object`);
+    throw damagedArchiveError(`the manifest ${descriptor.digest} is not a JSON object`);
   const { manifests, layers, config } = manifest;
   // CVE-2021-41190: reject a document that is both an index and a manifest.
   if (manifests !== undefined && layers !== undefined) {
-    throw damaged(`the manifest ${descriptor.digest} is both a list and an image`);
+    throw damagedArchiveError(`the manifest ${descriptor.digest} is both a list and an image`);
   }
   if (manifests !== undefined && depth < INDEX_DEPTH_MAX) {
     const inner = chooseOne(descriptorsOf(manifests), platform);
@@ -132,7 +133,7 @@ async function ociImage(
   }
   const [configDescriptor] = descriptorsOf([config]);
   if (!configDescriptor)
-    throw damaged(`the manifest ${descriptor.digest} does not specify a configuration`);
+    throw damagedArchiveError(`the manifest ${descriptor.digest} does not specify a configuration`);
   return {
     config: await readBlob(files, configDescriptor.digest),
     layers: descriptorsOf(layers).map(({ digest }) => blobPath(digest)),
@@ -175,9 +176,9 @@ function blobPath(digest: string): string {
 
 async function readBlob(files: ArchiveFiles, digest: string): Promise<Buffer> {
   const content = await files.read(blobPath(digest));
-  if (!content) throw damaged(`the archive refers to a missing file: ${digest}`);
+  if (!content) throw damagedArchiveError(`the archive refers to a missing file: ${digest}`);
   if (!digest.startsWith('sha256:') || digestOf(content) === digest) return content;
-  throw damaged(`a file in the archive is damaged: ${digest}`);
+  throw damagedArchiveError(`a file in the archive is damaged: ${digest}`);
 }
 
 async function readJson(files: ArchiveFiles, name: string): Promise<unknown> {
@@ -186,6 +187,6 @@ async function readJson(files: ArchiveFiles, name: string): Promise<unknown> {
   try {
     return JSON.parse(content.toString());
   } catch {
-    throw damaged(`${name} in the archive is not valid JSON`);
+    throw damagedArchiveError(`${name} in the archive is not valid JSON`);
   }
 }

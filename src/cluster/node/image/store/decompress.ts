@@ -5,7 +5,7 @@ import type { Duplex, Readable, Writable } from 'node:stream';
 import * as zlib from 'node:zlib';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import { commandRunner, missingTools } from '../../runtime/command-runner.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 /** The size of decompressed chunks. Larger chunks need fewer round trips between threads. */
 const CHUNK_BYTES = 256 * 1024;
@@ -52,7 +52,7 @@ export async function* decompress(source: Readable): AsyncGenerator<Buffer> {
   } catch (error) {
     if (sourceError || error instanceof OrdinalError) throw sourceError ?? error;
     if (unpacker.readsOneFrame) throw zstdMissing(SEVERAL_FRAMES);
-    throw damaged(`the ${compression} data is damaged: ${errorMessage(error)}`);
+    throw damagedArchiveError(`the ${compression} data is damaged: ${errorMessage(error)}`);
   } finally {
     source.unpipe(unpacker.input);
     unpacker.input.destroy();
@@ -67,7 +67,8 @@ async function peek(source: Readable): Promise<Buffer> {
     if (chunk) head = Buffer.concat([head, chunk]);
     else await Promise.race([once(source, 'readable'), once(source, 'end')]);
   }
-  if (source.readableEnded && head.length > 0) throw damaged('the archive is truncated');
+  if (source.readableEnded && head.length > 0)
+    throw damagedArchiveError('the archive is truncated');
   if (head.length > 0) source.unshift(head);
   return head;
 }
@@ -80,7 +81,7 @@ function compressionOf(head: Buffer): Compression {
   if (startsWith([0x28, 0xb5, 0x2f, 0xfd]) || isSkippable) return 'zstd';
   const foreign = FOREIGN.find(([, magic]) => startsWith(magic));
   if (foreign)
-    throw damaged(
+    throw damagedArchiveError(
       `images compressed with ${foreign[0]} are not supported; decompress the file first`,
     );
   return 'none';
@@ -129,7 +130,8 @@ function zstdProgram(): Unpacker {
   child.stdin?.on('error', () => {});
   const end = async () => {
     await closed;
-    if (child.exitCode !== 0) throw damaged(`the zstd data is damaged: ${errors.trim()}`);
+    if (child.exitCode !== 0)
+      throw damagedArchiveError(`the zstd data is damaged: ${errors.trim()}`);
   };
   return { input: child.stdin as Writable, output: child.stdout as Readable, end };
 }

@@ -1,7 +1,7 @@
 // Mount options must fit into one page, which allows about 60 layers. The lowest layers of a deeper
 // image are merged into one directory of hard links.
 import { join } from 'node:path';
-import { present } from '../../../../core/base/pure/assert.ts';
+import { assertDefined } from '../../../../core/base/pure/assert.ts';
 import { digestName } from './digest.ts';
 import { DEFAULT_ATTRIBUTES, DirectoryNode, SymlinkNode } from './layer-tree.ts';
 import {
@@ -100,7 +100,7 @@ function* mergedEntries(
     if (node instanceof DirectoryNode) yield* mergedEntries(node, chain, at);
     else {
       const layer = node instanceof SymlinkNode ? node.layer : node;
-      const linkName = lowerFile(present(chain[layer], 'a layer of the chain'), at);
+      const linkName = lowerFile(assertDefined(chain[layer], 'a layer of the chain'), at);
       yield { name: at, type: 'link', linkName, attributes: DEFAULT_ATTRIBUTES };
     }
   }

@@ -1,6 +1,6 @@
 // Parses an image configuration. It is untrusted, so a field of the wrong type counts as absent.
 import { isJsonObject, stringItems } from '../../../../core/api/meta/object.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface ImageConfig {
   readonly architecture: string | undefined;
@@ -37,7 +37,8 @@ export function parseImageConfig(text: string): ParsedConfig {
   const image = parseObject(text);
   const { rootfs } = image;
   const diffIds = isJsonObject(rootfs) ? rootfs['diff_ids'] : undefined;
-  if (!Array.isArray(diffIds)) throw damaged('the configuration of the image lists no layers');
+  if (!Array.isArray(diffIds))
+    throw damagedArchiveError('the configuration of the image lists no layers');
   const config = isJsonObject(image['config']) ? image['config'] : {};
   return {
     diffIds: diffIds.map(String),
@@ -66,7 +67,7 @@ function parseObject(text: string): Json {
   } catch {
     // Reported below.
   }
-  throw damaged('the configuration of the image is not a JSON object');
+  throw damagedArchiveError('the configuration of the image is not a JSON object');
 }
 
 function nonEmptyString(value: unknown): string | undefined {

@@ -15,7 +15,11 @@ import {
   encodeEntry,
   type OutgoingEntry,
 } from '../../../../core/archive/tar-encode.ts';
-import { damaged, type FileAttributes, type TarEntry } from '../../../../core/archive/tar-entry.ts';
+import {
+  damagedArchiveError,
+  type FileAttributes,
+  type TarEntry,
+} from '../../../../core/archive/tar-entry.ts';
 import type { TarHandler } from '../../../../core/archive/tar-reader.ts';
 import { listHidden } from './whiteouts.ts';
 
@@ -87,7 +91,7 @@ export class LayerRewriter implements TarHandler {
   entry(entry: TarEntry): void {
     this.#dataSize = undefined;
     if (++this.#entries > this.#options.entriesMax) {
-      throw damaged(`the layer has more than ${this.#options.entriesMax} entries`);
+      throw damagedArchiveError(`the layer has more than ${this.#options.entriesMax} entries`);
     }
     const parts = splitArchivePath(entry.name);
     const name = parts.pop();
@@ -124,7 +128,8 @@ export class LayerRewriter implements TarHandler {
   }
 
   #setRoot({ type, attributes }: TarEntry): void {
-    if (type !== 'directory') throw damaged(`the archive makes the root of the image a ${type}`);
+    if (type !== 'directory')
+      throw damagedArchiveError(`the archive makes the root of the image a ${type}`);
     this.own.attributes = attributes;
   }
 
@@ -138,7 +143,7 @@ export class LayerRewriter implements TarHandler {
 
   #whiteout({ place, name, path }: Target): void {
     if (name === WHITEOUT_PREFIX) {
-      throw damaged(`the archive has a whiteout without a name: ${path}`);
+      throw damagedArchiveError(`the archive has a whiteout without a name: ${path}`);
     }
     if (name !== OPAQUE) this.#hide(place, name.slice(WHITEOUT_PREFIX.length));
     // An opaque marker is ignored if the lower layers have no such directory.
@@ -162,7 +167,7 @@ export class LayerRewriter implements TarHandler {
     else if (type === 'link') this.#addLink(target, linkName);
     else if (type === 'symlink') {
       if (linkName === '' || linkName.length > TARGET_BYTES_MAX) {
-        throw damaged(`the archive has a link with an invalid target: ${path}`);
+        throw damagedArchiveError(`the archive has a link with an invalid target: ${path}`);
       }
       this.#replace(target, new SymlinkNode(linkName, this.#options.layer));
       this.#emit({ name: path, type, attributes, linkName });
@@ -197,7 +202,9 @@ export class LayerRewriter implements TarHandler {
     const node = name === undefined ? this.own : entryAt(place, name);
     if (node === undefined || node === WHITEOUT || node instanceof DirectoryNode) {
       const what = node instanceof DirectoryNode ? 'a directory' : 'missing';
-      throw damaged(`the archive has a hard link, ${link.path}, to ${path}, which is ${what}`);
+      throw damagedArchiveError(
+        `the archive has a hard link, ${link.path}, to ${path}, which is ${what}`,
+      );
     }
     if (path === link.path) return;
     const { layer, lowerFile } = this.#options;

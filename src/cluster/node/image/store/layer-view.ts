@@ -1,6 +1,6 @@
 // A view of the image while a layer is being written: the new layer's tree on top of the merged
 // tree of the lower layers. Paths are resolved as they would be in a container with this root.
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { DirectoryNode, SymlinkNode, WHITEOUT, type TreeNode } from './layer-tree.ts';
 
 /** A place where a directory is, or would be. */
@@ -32,11 +32,15 @@ export function splitArchivePath(name: string): string[] {
     if (part === '' || part === '.') continue;
     if (part !== '..') parts.push(part);
     else if (parts.pop() === undefined) {
-      throw damaged(`the archive has a path that points outside the image: ${name.slice(0, 200)}`);
+      throw damagedArchiveError(
+        `the archive has a path that points outside the image: ${name.slice(0, 200)}`,
+      );
     }
   }
   if (name.length > PATH_BYTES_MAX) {
-    throw damaged(`the archive has a name of ${name.length} bytes: ${name.slice(0, 100)}…`);
+    throw damagedArchiveError(
+      `the archive has a name of ${name.length} bytes: ${name.slice(0, 100)}…`,
+    );
   }
   return parts;
 }
@@ -79,7 +83,7 @@ export function resolveDirectory(
       continue;
     }
     if (++links > LINKS_MAX)
-      throw damaged(`the archive has a path with a symbolic link loop: ${name}`);
+      throw damagedArchiveError(`the archive has a path with a symbolic link loop: ${name}`);
     if (node.target.startsWith('/')) place = root;
     pending.push(...node.target.split('/').reverse());
   }
@@ -90,7 +94,7 @@ export function resolveDirectory(
 export function pathOf({ path: directory }: DirectoryPosition, name = ''): string {
   const path = directory === '' || name === '' ? directory + name : `${directory}/${name}`;
   if (path.length <= PATH_BYTES_MAX) return path;
-  throw damaged(`the archive has a path that resolves to ${path.length} bytes`);
+  throw damagedArchiveError(`the archive has a path that resolves to ${path.length} bytes`);
 }
 
 function step(parent: DirectoryPosition, name: string): DirectoryPosition {

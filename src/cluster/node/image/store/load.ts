@@ -10,7 +10,7 @@ import { parseImageConfig } from './image-config.ts';
 import type { ImageImport } from './image-import.ts';
 import type { StoredImage } from './image-records.ts';
 import type { ImageStore } from './image-store.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface LoadOptions {
   /** Path of an archive or of an OCI layout's directory, or a stream of the archive. */
@@ -66,7 +66,9 @@ async function loadImage(into: ImageImport, options: LoadedImage): Promise<Store
   const { config, layers, manifestDigest } = image;
   const { diffIds } = parseImageConfig(config.toString());
   if (layers.length !== diffIds.length) {
-    throw damaged(`the archive has ${layers.length} of ${diffIds.length} layers of an image`);
+    throw damagedArchiveError(
+      `the archive has ${layers.length} of ${diffIds.length} layers of an image`,
+    );
   }
   const chain = chainIdsOf(diffIds);
   for (const [index, diffId] of diffIds.entries()) {

@@ -2,7 +2,7 @@
 // unpacked once it is complete and the layers below it are unpacked.
 import { chainIdsOf } from './digest.ts';
 import type { ImageImport } from './image-import.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 
 export interface PullOptions<Descriptor extends { readonly digest: string }> {
   readonly into: Pick<ImageImport, 'addLayer' | 'blobFile' | 'dropBlob' | 'hasLayer'>;
@@ -33,7 +33,7 @@ export async function pullLayers<Descriptor extends { readonly digest: string }>
   const { into, layers, diffIds, signal, onLayer } = options;
   if (layers.length !== diffIds.length) {
     const counts = `${layers.length} and ${diffIds.length}`;
-    throw damaged(`the manifest and the configuration have ${counts} layers`);
+    throw damagedArchiveError(`the manifest and the configuration have ${counts} layers`);
   }
   const chain = chainIdsOf(diffIds);
   const isPresent = await Promise.all(chain.map((id) => into.hasLayer(id)));

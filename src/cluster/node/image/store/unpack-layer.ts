@@ -8,7 +8,7 @@ import { decompress } from './decompress.ts';
 import { LayerRewriter, type RewriterOptions } from './layer-rewriter.ts';
 import type { DirectoryNode } from './layer-tree.ts';
 import { TarExtraction } from './tar-extraction.ts';
-import { damaged } from '../../../../core/archive/tar-entry.ts';
+import { damagedArchiveError } from '../../../../core/archive/tar-entry.ts';
 import { TarReader } from '../../../../core/archive/tar-reader.ts';
 
 export interface LayerLimits {
@@ -91,11 +91,13 @@ async function transfer(stream: Readable, options: Transfer): Promise<number> {
   for await (const chunk of decompress(stream)) {
     bytes += chunk.length;
     if (bytes > limits.layerBytes) {
-      throw damaged(`the layer is larger than ${limits.layerBytes} bytes when it is unpacked`);
+      throw damagedArchiveError(
+        `the layer is larger than ${limits.layerBytes} bytes when it is unpacked`,
+      );
     }
     if (reader.ended) afterEnd += chunk.length;
     if (afterEnd > AFTER_END_BYTES_MAX)
-      throw damaged('the layer has data after the end of its archive');
+      throw damagedArchiveError('the layer has data after the end of its archive');
     // The digest includes the bytes after the end of the archive.
     hash.update(chunk);
     reader.write(chunk);

@@ -1,7 +1,7 @@
 // The runtime cost of CEL calls, counted as upstream does (API-1010).
 import { CelMap, CelObject, CelOptional } from './values.ts';
 
-export interface RunCall {
+export interface EvaluatedCall {
   readonly name: string;
   /** The ID of the overload; empty when several match. */
   readonly id: string;
@@ -52,7 +52,7 @@ export function selectorCost(size: number): number {
 }
 
 /** The cost of a call with its values. */
-export function callCost({ name, id, args, result }: RunCall): number {
+export function callCost({ name, id, args, result }: EvaluatedCall): number {
   const [first, second] = args;
   const one = sizeOfValue(first);
   switch (name) {

@@ -15,7 +15,7 @@ import * as t from './types.ts';
 import { showType, unwrapOptional } from './types.ts';
 import type { CelType } from './types.ts';
 import { assign, assignAll, mostGeneral, substitute } from './unify.ts';
-import type { Mapping } from './unify.ts';
+import type { TypeBindings } from './unify.ts';
 
 /** The functions, variables and structs that an expression may use. */
 export interface Declarations {
@@ -57,7 +57,7 @@ class Checker {
   readonly #declarations: Declarations;
   readonly #scopes: Map<string, CelType>[] = [];
   readonly #nodes: CelNode[] = [];
-  #mapping: Mapping = new Map();
+  #mapping: TypeBindings = new Map();
   #freeParameters = 0;
 
   constructor(declarations: Declarations) {
@@ -256,7 +256,7 @@ class Checker {
 
   /** The result of an overload; undefined when its parameters don't fit. */
   #fit({ parameters, result, typeParameters }: Overload, types: readonly CelType[]) {
-    const fresh: Mapping = new Map(typeParameters.map((name) => [name, this.#newParameter()]));
+    const fresh: TypeBindings = new Map(typeParameters.map((name) => [name, this.#newParameter()]));
     const own = parameters.map((type) => substitute(fresh, type));
     const mapping = assignAll(this.#mapping, types, own);
     if (!mapping) return undefined;

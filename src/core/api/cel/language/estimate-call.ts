@@ -1,6 +1,6 @@
 // Estimates the cost of a CEL call by its function or overload, as upstream does (API-1010).
 import { CHECK_COST, PATTERN_FACTOR, selectorCost, TEXT_FACTOR } from './call-cost.ts';
-import { add, fixed, scaled, times, union } from './range.ts';
+import { add, exactRange, scaled, times, union } from './range.ts';
 import type { Range } from './range.ts';
 import type { CelType } from './types.ts';
 
@@ -28,9 +28,9 @@ export interface Estimate {
   readonly size?: Range | undefined;
 }
 
-const ONE = fixed(1);
-const ZERO = fixed(0);
-const LIST_COST = fixed(10);
+const ONE = exactRange(1);
+const ZERO = exactRange(0);
+const LIST_COST = exactRange(10);
 const NAME_FORMAT_SIZE = 128;
 
 /** The cost of a call, its arguments included. */
@@ -64,7 +64,7 @@ function ofFunction(call: EstimatedCall): Estimate | undefined {
   const [first] = args;
   switch (name) {
     case 'check':
-      return { cost: fixed(CHECK_COST) };
+      return { cost: exactRange(CHECK_COST) };
     case 'fieldSelector':
     case 'labelSelector':
       return (
@@ -246,10 +246,10 @@ function ofListFunction(
     case 'list_slice': {
       if (!target) return undefined;
       const start = wholeOf(first, 0);
-      return allocated(fixed(Math.max(wholeOf(second, target.size.max) - start, 0)), 1);
+      return allocated(exactRange(Math.max(wholeOf(second, target.size.max) - start, 0)), 1);
     }
     case 'lists_range':
-      return allocated(fixed(wholeOf(first, 2 ** 64)), 1);
+      return allocated(exactRange(wholeOf(first, 2 ** 64)), 1);
     case 'list_reverse':
       return target && allocated(target.size, 1);
     case 'list_flatten':

@@ -5,7 +5,7 @@ import type { Operand } from './estimate-call.ts';
 import { childrenOf } from './node.ts';
 import type { CallNode, CelNode, FoldNode, ListNode, MapNode } from './node.ts';
 import { ACCUMULATOR } from './macros.ts';
-import { add, fixed, times, union, UNKNOWN } from './range.ts';
+import { add, exactRange, times, union, UNBOUNDED_RANGE } from './range.ts';
 import type { Range } from './range.ts';
 import { DYN } from './types.ts';
 import type { CelType } from './types.ts';
@@ -33,11 +33,11 @@ export function estimateCost(root: CelNode, sizeAt: SizeAt): Range {
   return new Estimator(sizeAt).cost(root);
 }
 
-const ONE = fixed(1);
-const ZERO = fixed(0);
-const LIST_COST = fixed(10);
-const MAP_COST = fixed(30);
-const STRUCT_COST = fixed(40);
+const ONE = exactRange(1);
+const ZERO = exactRange(0);
+const LIST_COST = exactRange(10);
+const MAP_COST = exactRange(30);
+const STRUCT_COST = exactRange(40);
 
 class Estimator {
   readonly #sizeAt: SizeAt;
@@ -96,14 +96,15 @@ class Estimator {
   #operand(node: CelNode): Operand {
     const path = this.#pathOf(node);
     const type = node.type ?? DYN;
-    const size = this.#sizeOf(node) ?? UNKNOWN;
+    const size = this.#sizeOf(node) ?? UNBOUNDED_RANGE;
     const [item] = type.parameters;
     return {
       type,
       size,
       literal: node.kind === 'literal' ? node.value : undefined,
       itemType: item,
-      itemSize: () => (path.length > 0 ? this.#sizeAt([...path, '@items']) : undefined) ?? UNKNOWN,
+      itemSize: () =>
+        (path.length > 0 ? this.#sizeAt([...path, '@items']) : undefined) ?? UNBOUNDED_RANGE,
     };
   }
 
@@ -169,7 +170,7 @@ class Estimator {
   }
 
   #unionOf(nodes: readonly CelNode[]): Range {
-    const sizes = nodes.map((node) => this.#sizeOf(node) ?? UNKNOWN);
+    const sizes = nodes.map((node) => this.#sizeOf(node) ?? UNBOUNDED_RANGE);
     return sizes.reduce((all, one) => union(all, one), sizes[0] ?? ZERO);
   }
 
@@ -192,7 +193,7 @@ class Estimator {
     this.#locals.splice(-names.length);
     const after = this.cost(result);
     this.#locals.pop();
-    const count = this.#sizeOf(range) ?? UNKNOWN;
+    const count = this.#sizeOf(range) ?? UNBOUNDED_RANGE;
     this.#keepResult(node, count);
     return add(add(before, after), times(count, each));
   }
@@ -255,12 +256,12 @@ class Estimator {
 }
 
 function sizeOfLiteral(node: CelNode): Range | undefined {
-  if (node.kind === 'list') return fixed(node.items.length);
-  if (node.kind === 'map') return fixed(node.entries.length);
+  if (node.kind === 'list') return exactRange(node.items.length);
+  if (node.kind === 'map') return exactRange(node.entries.length);
   if (node.kind !== 'literal') return undefined;
   const { value } = node;
-  if (typeof value === 'string') return fixed(Array.from(value).length);
-  return fixed(value instanceof Uint8Array ? value.length : 1);
+  if (typeof value === 'string') return exactRange(Array.from(value).length);
+  return exactRange(value instanceof Uint8Array ? value.length : 1);
 }
 
 function isScalar({ kind, name, parameters: [inner] }: CelType): boolean {

@@ -5,9 +5,9 @@ import type { ExtraMacros } from './macros.ts';
 import { childrenOf } from './node.ts';
 import type { CelNode } from './node.ts';
 import {
-  EXPRESSION,
-  EXPRESSION_OR_END,
-  Mismatch,
+  EXPECTED_EXPRESSION_TOKENS,
+  EXPECTED_EXPRESSION_OR_END_TOKENS,
+  GrammarMismatchError,
   startsOperand,
   TokenReader,
 } from './token-reader.ts';
@@ -32,11 +32,11 @@ const RESERVED: ReadonlySet<string> = new Set([
 ]);
 
 /** The tree of an expression, or its faults. */
-export type Parsed =
+export type ParsedExpression =
   | { readonly root: CelNode; readonly faults?: undefined }
   | { readonly root?: undefined; readonly faults: readonly CelFault[] };
 
-export function parseExpression(text: string, macros: ExtraMacros = {}): Parsed {
+export function parseExpression(text: string, macros: ExtraMacros = {}): ParsedExpression {
   const size = Array.from(text).length;
   if (size > TEXT_MAX) {
     const message = `expression code point size exceeds limit: size: ${size}, limit ${TEXT_MAX}`;
@@ -80,7 +80,8 @@ class Parser {
     } catch (error) {
       if (error instanceof TooDeep) {
         reader.faults.push({ message: error.message, offset: undefined });
-      } else if (!(error instanceof Mismatch) && reader.faults.length === 0) throw error;
+      } else if (!(error instanceof GrammarMismatchError) && reader.faults.length === 0)
+        throw error;
       return nothing(0);
     }
   }
@@ -94,7 +95,7 @@ class Parser {
     try {
       return this.#conditional();
     } catch (error) {
-      if (!(error instanceof Mismatch)) throw error;
+      if (!(error instanceof GrammarMismatchError)) throw error;
       this.#reader.recover();
       return nothing(start);
     } finally {
@@ -157,7 +158,7 @@ class Parser {
       if (count % 2 === 0) return operand;
       return { kind: 'call', offset, name: `${sign}_`, args: [operand] };
     } catch (error) {
-      if (!(error instanceof Mismatch)) throw error;
+      if (!(error instanceof GrammarMismatchError)) throw error;
       reader.recover();
       return nothing(offset);
     }
@@ -191,7 +192,7 @@ class Parser {
           ? `mismatched input '${text}' expecting IDENTIFIER`
           : `no viable alternative at input '${shown}'`,
       );
-      throw new Mismatch();
+      throw new GrammarMismatchError();
     }
     const name = reader.take();
     if (!isOptional && reader.is('(')) return this.#call(name.text, operand);
@@ -217,8 +218,8 @@ class Parser {
   #arguments(): CelNode[] {
     const reader = this.#reader;
     if (reader.is(')')) return [];
-    if (!startsOperand(reader.token) && !reader.skipOne(EXPRESSION_OR_END)) {
-      reader.mismatch(EXPRESSION_OR_END);
+    if (!startsOperand(reader.token) && !reader.skipOne(EXPECTED_EXPRESSION_OR_END_TOKENS)) {
+      reader.mismatch(EXPECTED_EXPRESSION_OR_END_TOKENS);
     }
     return reader.within(',', () => {
       const args = [this.#expression()];
@@ -237,7 +238,8 @@ class Parser {
 
   #primary(): CelNode {
     const reader = this.#reader;
-    if (!startsOperand(reader.token) && !reader.skipOne(EXPRESSION)) reader.mismatch(EXPRESSION);
+    if (!startsOperand(reader.token) && !reader.skipOne(EXPECTED_EXPRESSION_TOKENS))
+      reader.mismatch(EXPECTED_EXPRESSION_TOKENS);
     const { token } = reader;
     if (token.type === 'identifier') return this.#named('');
     if (token.type !== 'symbol') return this.#literal('');
@@ -255,11 +257,11 @@ class Parser {
       case '-':
         if (!isNumber(reader.token)) {
           reader.report("no viable alternative at input '-'");
-          throw new Mismatch();
+          throw new GrammarMismatchError();
         }
         return this.#literal('-', token.offset);
       case '!':
-        return reader.mismatch(EXPRESSION);
+        return reader.mismatch(EXPECTED_EXPRESSION_TOKENS);
       default:
         return constant(token);
     }

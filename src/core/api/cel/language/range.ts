@@ -7,9 +7,9 @@ export interface Range {
 
 const MOST = 2 ** 64;
 
-export const UNKNOWN: Range = { min: 0, max: MOST };
+export const UNBOUNDED_RANGE: Range = { min: 0, max: MOST };
 
-export const fixed = (value: number): Range => ({ min: value, max: value });
+export const exactRange = (value: number): Range => ({ min: value, max: value });
 
 const capped = (value: number): number => Math.min(value, MOST);
 

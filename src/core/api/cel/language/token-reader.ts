@@ -4,14 +4,14 @@ import type { CelFault } from './faults.ts';
 import type { Token } from './tokenize.ts';
 
 /** The rule that was being read does not match. */
-export class Mismatch extends Error {}
+export class GrammarMismatchError extends Error {}
 
 /** Parsing stops after this many errors. */
 const FAULTS_MAX = 30;
 
 const STARTS = "'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER";
-export const EXPRESSION = `{'[', '{', '(', '.', '-', '!', ${STARTS}}`;
-export const EXPRESSION_OR_END = `{'[', '{', '(', ')', '.', '-', '!', ${STARTS}}`;
+export const EXPECTED_EXPRESSION_TOKENS = `{'[', '{', '(', '.', '-', '!', ${STARTS}}`;
+export const EXPECTED_EXPRESSION_OR_END_TOKENS = `{'[', '{', '(', ')', '.', '-', '!', ${STARTS}}`;
 
 const OPERATORS: ReadonlySet<string> = new Set([
   '==',
@@ -106,7 +106,7 @@ export class TokenReader {
   /** Stops the rule that is being read. */
   mismatch(expected: string): never {
     this.report(`mismatched input '${this.token.text}' expecting ${expected}`);
-    throw new Mismatch();
+    throw new GrammarMismatchError();
   }
 
   /**

@@ -3,33 +3,41 @@ import { DYN, isSameType, NULL } from './types.ts';
 import type { CelType } from './types.ts';
 
 /** The bindings of type parameters, by name. */
-export type Mapping = Map<string, CelType>;
+export type TypeBindings = Map<string, CelType>;
 
 function isAny({ kind }: CelType): boolean {
   return kind === 'dyn' || kind === 'error';
 }
 
 /** The mapping under which one type is assignable to another; undefined if there is none. */
-export function assign(mapping: Mapping, one: CelType, other: CelType): Mapping | undefined {
+export function assign(
+  mapping: TypeBindings,
+  one: CelType,
+  other: CelType,
+): TypeBindings | undefined {
   return assignAll(mapping, [one], [other]);
 }
 
 /** Like `assign`, pairwise for two lists of types. */
 export function assignAll(
-  mapping: Mapping,
+  mapping: TypeBindings,
   types: readonly CelType[],
   others: readonly CelType[],
-): Mapping | undefined {
+): TypeBindings | undefined {
   const copy = new Map(mapping);
   return fitAll(copy, types, others) ? copy : undefined;
 }
 
-function fitAll(mapping: Mapping, types: readonly CelType[], others: readonly CelType[]): boolean {
+function fitAll(
+  mapping: TypeBindings,
+  types: readonly CelType[],
+  others: readonly CelType[],
+): boolean {
   if (types.length !== others.length) return false;
   return types.every((type, index) => fit(mapping, type, others[index] ?? DYN));
 }
 
-function fit(mapping: Mapping, one: CelType, other: CelType): boolean {
+function fit(mapping: TypeBindings, one: CelType, other: CelType): boolean {
   if (other.kind === 'param') {
     const { isValid, isKnown } = bind(mapping, one, other);
     if (isValid) return true;
@@ -57,7 +65,7 @@ function isNullable({ kind }: CelType): boolean {
 }
 
 function bind(
-  mapping: Mapping,
+  mapping: TypeBindings,
   type: CelType,
   param: CelType,
 ): { readonly isValid: boolean; readonly isKnown: boolean } {
@@ -76,7 +84,7 @@ function bind(
 }
 
 /** The occurs check: true if the parameter does not occur in the type. */
-function isFree(mapping: Mapping, param: CelType, type: CelType): boolean {
+function isFree(mapping: TypeBindings, param: CelType, type: CelType): boolean {
   if (isSameType(param, type)) return false;
   if (type.kind === 'param') {
     const known = mapping.get(type.name);
@@ -103,7 +111,7 @@ function isLessSpecific(one: CelType, other: CelType): boolean {
 }
 
 /** Substitutes the type parameters. With `isFinal`, unbound ones become `dyn`. */
-export function substitute(mapping: Mapping, type: CelType, isFinal = false): CelType {
+export function substitute(mapping: TypeBindings, type: CelType, isFinal = false): CelType {
   if (type.kind === 'param') {
     const known = mapping.get(type.name);
     if (known) return substitute(mapping, known, isFinal);

@@ -8,7 +8,7 @@ import { controllerOf, isTerminating } from '../../meta/object.ts';
 export const TERMINATION_BY_KUBELET = 'TerminationByKubelet';
 
 /** The status of a pod that a node shutdown terminated. */
-export const SHUTDOWN = {
+export const NODE_SHUTDOWN_POD_STATUS = {
   reason: 'Terminated',
   message: 'Pod was terminated in response to imminent node shutdown.',
 };
@@ -33,7 +33,7 @@ function shutdownCondition(pod: Pod, now: string): PodCondition | undefined {
     type: 'DisruptionTarget',
     status: 'True',
     reason: TERMINATION_BY_KUBELET,
-    message: SHUTDOWN.message,
+    message: NODE_SHUTDOWN_POD_STATUS.message,
     lastTransitionTime: now,
     observedGeneration: metadata.generation,
   };

@@ -9,7 +9,7 @@ import type {
 } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { forbidden } from '../../meta/field-errors.ts';
-import { APP_ARMOR, LOCALHOST } from './app-armor.ts';
+import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
 import type { Causes } from '../field-rules.ts';
 import { locatedContainers } from './located-containers.ts';
 
@@ -64,13 +64,16 @@ function compare(
   const agrees = {
     Unconfined: annotation === 'unconfined',
     RuntimeDefault: defaults.includes(annotation),
-    Localhost: annotation.startsWith(LOCALHOST),
+    Localhost: annotation.startsWith(LOCALHOST_PROFILE_PREFIX),
   };
   const { type, localhostProfile } = profile;
   const causes: StatusCause[] = [];
   if (!(agrees[type as keyof typeof agrees] ?? true)) {
     causes.push(forbidden(path.child('type'), `${what} type in annotation and field must match`));
-  } else if (type === 'Localhost' && annotation.slice(LOCALHOST.length) !== localhostProfile) {
+  } else if (
+    type === 'Localhost' &&
+    annotation.slice(LOCALHOST_PROFILE_PREFIX.length) !== localhostProfile
+  ) {
     const message = `${what} profile in annotation and field must match`;
     causes.push(forbidden(path.child('localhostProfile'), message));
   }

@@ -7,7 +7,7 @@ import { semanticEqual } from '../../meta/json-equal.ts';
 /** The annotation prefix, followed by the container name. */
 export const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 /** The prefix of an annotation value that names a profile on the node. */
-export const LOCALHOST = 'localhost/';
+export const LOCALHOST_PROFILE_PREFIX = 'localhost/';
 
 type Annotations = Readonly<Record<string, string>> | undefined;
 
@@ -15,8 +15,8 @@ type Annotations = Readonly<Record<string, string>> | undefined;
 function profileOfAnnotation(annotation: string): AppArmorProfile | undefined {
   if (annotation === 'unconfined') return { type: 'Unconfined' };
   if (annotation === 'runtime/default') return { type: 'RuntimeDefault' };
-  if (!annotation.startsWith(LOCALHOST)) return undefined;
-  const localhostProfile = annotation.slice(LOCALHOST.length);
+  if (!annotation.startsWith(LOCALHOST_PROFILE_PREFIX)) return undefined;
+  const localhostProfile = annotation.slice(LOCALHOST_PROFILE_PREFIX.length);
   const usable = localhostProfile !== '' && localhostProfile.trim() === localhostProfile;
   return usable ? { type: 'Localhost', localhostProfile } : undefined;
 }

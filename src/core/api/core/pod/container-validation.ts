@@ -133,7 +133,7 @@ function validateEphemeralContainers(pod: EnclosingPod, path: FieldPath): Causes
   for (const [i, container] of (spec.ephemeralContainers ?? []).entries()) {
     const containerPath = path.index(i);
     addAll(causes, validateCommon(container, containerPath, pod));
-    addAll(causes, validateImageSpace(container, containerPath));
+    addAll(causes, validateImageWhitespace(container, containerPath));
     if (names.has(container.name))
       causes.push(duplicate(containerPath.child('name'), container.name));
     names.add(container.name);
@@ -259,7 +259,10 @@ function validateResizePolicy(
 }
 
 /** Pods, unlike templates, refuse images with white space around them. */
-export function validateImageSpace(container: Pick<Container, 'image'>, path: FieldPath): Causes {
+export function validateImageWhitespace(
+  container: Pick<Container, 'image'>,
+  path: FieldPath,
+): Causes {
   const image = container.image ?? '';
   const causes: StatusCause[] = [];
   if (image.trim() !== image) {

@@ -2,8 +2,8 @@
 import type { Pod } from '../../generated/types.ts';
 
 /** The annotation that marks a mirror pod. */
-export const MIRROR = 'kubernetes.io/config.mirror';
+export const MIRROR_POD_ANNOTATION = 'kubernetes.io/config.mirror';
 
 export function isMirrorPod({ metadata }: Pick<Pod, 'metadata'>): boolean {
-  return metadata.annotations?.[MIRROR] !== undefined;
+  return metadata.annotations?.[MIRROR_POD_ANNOTATION] !== undefined;
 }

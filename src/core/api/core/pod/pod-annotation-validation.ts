@@ -3,11 +3,11 @@ import { addAll } from '../../meta/add-all.ts';
 import type { PodSpec, StatusCause } from '../../generated/types.ts';
 import type { FieldPath } from '../../meta/field-errors.ts';
 import { forbidden, invalidValue } from '../../meta/field-errors.ts';
-import { APP_ARMOR, LOCALHOST } from './app-armor.ts';
+import { APP_ARMOR, LOCALHOST_PROFILE_PREFIX } from './app-armor.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank, sortedEntries } from '../field-rules.ts';
 import { goQuote } from '../../meta/go-quote.ts';
-import { MIRROR } from './mirror-pod.ts';
+import { MIRROR_POD_ANNOTATION } from './mirror-pod.ts';
 import { validateDescendingPath } from '../path-validation.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
@@ -24,11 +24,11 @@ export function validatePodAnnotations(
   spec: PodSpec | undefined,
   path: FieldPath,
 ): Causes {
-  const mirror = annotations?.[MIRROR];
+  const mirror = annotations?.[MIRROR_POD_ANNOTATION];
   const causes: StatusCause[] = [];
   if (mirror !== undefined && isBlank(spec?.nodeName)) {
     const message = 'must set spec.nodeName if mirror pod annotation is set';
-    causes.push(invalidValue(path.key(MIRROR), mirror, message));
+    causes.push(invalidValue(path.key(MIRROR_POD_ANNOTATION), mirror, message));
   }
   const cost = annotations?.[DELETION_COST];
   if (cost !== undefined && !isInt32(cost)) {
@@ -46,8 +46,8 @@ function validateSeccompAnnotations(annotations: Annotations, path: FieldPath): 
     if (key !== SECCOMP_POD && !key.startsWith(SECCOMP_CONTAINER)) continue;
     if (SECCOMP_PROFILES.includes(value)) continue;
     const keyPath = path.child(key);
-    if (value.startsWith(LOCALHOST))
-      addAll(causes, validateDescendingPath(value.slice(LOCALHOST.length), keyPath));
+    if (value.startsWith(LOCALHOST_PROFILE_PREFIX))
+      addAll(causes, validateDescendingPath(value.slice(LOCALHOST_PROFILE_PREFIX.length), keyPath));
     else causes.push(invalidValue(keyPath, value, 'must be a valid seccomp profile'));
   }
   return causes;
@@ -66,7 +66,7 @@ function validateAppArmorAnnotations(
     const name = key.slice(APP_ARMOR.length);
     if (!names.includes(name))
       causes.push(invalidValue(path.key(key), name, 'container not found'));
-    if (APP_ARMOR_PROFILES.includes(value) || value.startsWith(LOCALHOST)) continue;
+    if (APP_ARMOR_PROFILES.includes(value) || value.startsWith(LOCALHOST_PROFILE_PREFIX)) continue;
     const message = `invalid AppArmor profile name: ${goQuote(value)}`;
     causes.push(invalidValue(path.key(key), value, message));
   }
@@ -90,7 +90,7 @@ export function validatePodAnnotationUpdate(
     if (key.startsWith(APP_ARMOR)) {
       causes.push(forbidden(path.key(key), 'may not remove or update AppArmor annotations'));
     }
-    if (key === MIRROR) {
+    if (key === MIRROR_POD_ANNOTATION) {
       causes.push(forbidden(path.key(key), 'may not remove or update mirror pod annotation'));
     }
   }
@@ -98,8 +98,11 @@ export function validatePodAnnotationUpdate(
     if (!key.startsWith(APP_ARMOR) || old?.[key] !== undefined) continue;
     causes.push(forbidden(path.key(key), 'may not add AppArmor annotations'));
   }
-  if (annotations?.[MIRROR] !== undefined && old?.[MIRROR] === undefined) {
-    causes.push(forbidden(path.key(MIRROR), 'may not add mirror pod annotation'));
+  if (
+    annotations?.[MIRROR_POD_ANNOTATION] !== undefined &&
+    old?.[MIRROR_POD_ANNOTATION] === undefined
+  ) {
+    causes.push(forbidden(path.key(MIRROR_POD_ANNOTATION), 'may not add mirror pod annotation'));
   }
   return causes;
 }

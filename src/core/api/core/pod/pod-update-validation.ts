@@ -19,7 +19,7 @@ import {
 } from '../../meta/field-errors.ts';
 import { decodedEqual, semanticEqual } from '../../meta/json-equal.ts';
 import { validateRange } from '../../meta/names.ts';
-import { validateImageSpace } from './container-validation.ts';
+import { validateImageWhitespace } from './container-validation.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank } from '../field-rules.ts';
 import { asInternalGoTerm } from '../node/node-selector-validation.ts';
@@ -86,7 +86,7 @@ function validateImages(containers: readonly Container[], path: FieldPath): Caus
   const causes: StatusCause[] = [];
   for (const [i, container] of containers.entries()) {
     if (isBlank(container.image)) causes.push(required(path.index(i).child('image')));
-    addAll(causes, validateImageSpace(container, path.index(i)));
+    addAll(causes, validateImageWhitespace(container, path.index(i)));
   }
   return causes;
 }

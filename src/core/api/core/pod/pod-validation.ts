@@ -3,7 +3,7 @@ import { addAll } from '../../meta/add-all.ts';
 import type { Pod, PodSpec, StatusCause } from '../../generated/types.ts';
 import { fieldPath, forbidden } from '../../meta/field-errors.ts';
 import { validateAnnotatedProfiles } from './annotated-profiles.ts';
-import { validateImageSpace } from './container-validation.ts';
+import { validateImageWhitespace } from './container-validation.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank } from '../field-rules.ts';
 import { subdomainName, validateMetadata } from '../object-meta-validation.ts';
@@ -37,7 +37,7 @@ export function validateMetadataAndSpec(pod: Pod): Causes {
   if (isBlank(spec.serviceAccountName)) addAll(causes, forbidTokens(spec));
   for (const field of ['containers', 'initContainers'] as const) {
     for (const [i, container] of (spec[field] ?? []).entries()) {
-      addAll(causes, validateImageSpace(container, SPEC.child(field).index(i)));
+      addAll(causes, validateImageWhitespace(container, SPEC.child(field).index(i)));
     }
   }
   return causes;

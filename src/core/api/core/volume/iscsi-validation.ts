@@ -6,7 +6,7 @@ import { invalidValue, required } from '../../meta/field-errors.ts';
 import { stringOrUndefined } from '../../meta/object.ts';
 import type { Causes } from '../field-rules.ts';
 import { isBlank, requiredText } from '../field-rules.ts';
-import { validateLun, type Source, type SourceOwner } from './volume-source.ts';
+import { validateLun, type VolumeSourceFields, type SourceOwner } from './volume-source.ts';
 
 const KINDS = {
   iqn: /iqn\.\d{4}-\d{2}\.([A-Za-z0-9\-.]+)(:[^,;*&$|\s]+)$/,
@@ -15,7 +15,11 @@ const KINDS = {
 };
 const PORTAL_LIMIT = 64;
 
-export function validateIscsi(source: Source, path: FieldPath, owner: SourceOwner): Causes {
+export function validateIscsi(
+  source: VolumeSourceFields,
+  path: FieldPath,
+  owner: SourceOwner,
+): Causes {
   const portal = stringOrUndefined(source['targetPortal']) ?? '';
   const iqn = stringOrUndefined(source['iqn']);
   const causes: StatusCause[] = [];
@@ -43,7 +47,7 @@ export function validateIscsi(source: Source, path: FieldPath, owner: SourceOwne
 
 /** Limits the combined length of volume name and portal, which become a file name. */
 export function validatePortalLength(
-  source: Source,
+  source: VolumeSourceFields,
   path: FieldPath,
   { name, persistent }: SourceOwner,
 ): Causes {

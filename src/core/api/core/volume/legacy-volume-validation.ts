@@ -9,7 +9,7 @@ import type { Causes } from '../field-rules.ts';
 import { dnsLabel, isBlank, requiredText, sortedEntries } from '../field-rules.ts';
 import { validateIscsi } from './iscsi-validation.ts';
 import { validateDescendingPath } from '../path-validation.ts';
-import { validateLun, type Source, type SourceOwner } from './volume-source.ts';
+import { validateLun, type VolumeSourceFields, type SourceOwner } from './volume-source.ts';
 
 /** Fields that must not be empty. */
 const REQUIRED: Readonly<Record<string, readonly string[]>> = {
@@ -31,7 +31,7 @@ const REQUIRED: Readonly<Record<string, readonly string[]>> = {
 const HOST_PORTS = 'must be a host:port pair or multiple pairs separated by commas';
 const TENANT_LIMIT = 64;
 
-type Check = (source: Source, path: FieldPath, owner: SourceOwner) => Causes;
+type Check = (source: VolumeSourceFields, path: FieldPath, owner: SourceOwner) => Causes;
 
 /** Checks besides REQUIRED. */
 const CHECKS: Readonly<Record<string, Check>> = {
@@ -59,7 +59,7 @@ export function validateLegacySource(
 ): Causes {
   const source: unknown = Reflect.get(volume, kind);
   if (typeof source !== 'object' || source === null) return [];
-  const fields: Source = { ...source };
+  const fields: VolumeSourceFields = { ...source };
   const causes: StatusCause[] = [];
   for (const field of REQUIRED[kind] ?? []) {
     const value = fields[field];
@@ -70,14 +70,18 @@ export function validateLegacySource(
   return causes;
 }
 
-function validatePartition(source: Source, path: FieldPath): Causes {
+function validatePartition(source: VolumeSourceFields, path: FieldPath): Causes {
   const partition = source['partition'];
   return typeof partition === 'number' && (partition < 0 || partition > 255)
     ? [invalidValue(path.child('partition'), partition, 'must be between 1 and 255, inclusive')]
     : [];
 }
 
-function validateGlusterfs(source: Source, path: FieldPath, { persistent }: SourceOwner): Causes {
+function validateGlusterfs(
+  source: VolumeSourceFields,
+  path: FieldPath,
+  { persistent }: SourceOwner,
+): Causes {
   const namespace = stringOrUndefined(source['endpointsNamespace']);
   if (namespace === undefined || !persistent) return [];
   const namespacePath = path.child('endpointsNamespace');
@@ -87,7 +91,11 @@ function validateGlusterfs(source: Source, path: FieldPath, { persistent }: Sour
 }
 
 /** A `secretRef` needs a name. In a PersistentVolume, it also needs a namespace. */
-function validateSecretRef(source: Source, path: FieldPath, { persistent }: SourceOwner): Causes {
+function validateSecretRef(
+  source: VolumeSourceFields,
+  path: FieldPath,
+  { persistent }: SourceOwner,
+): Causes {
   const reference = source['secretRef'];
   if (typeof reference !== 'object' || reference === null) return [];
   const causes: StatusCause[] = [];
@@ -98,7 +106,7 @@ function validateSecretRef(source: Source, path: FieldPath, { persistent }: Sour
   return causes;
 }
 
-function validateFibreChannel(source: Source, path: FieldPath): Causes {
+function validateFibreChannel(source: VolumeSourceFields, path: FieldPath): Causes {
   const names = Array.isArray(source['targetWWNs']) ? source['targetWWNs'] : [];
   const ids = Array.isArray(source['wwids']) ? source['wwids'] : [];
   const namesPath = path.child('targetWWNs');
@@ -116,7 +124,7 @@ function validateFibreChannel(source: Source, path: FieldPath): Causes {
   return causes;
 }
 
-function validateFlocker(source: Source, path: FieldPath): Causes {
+function validateFlocker(source: VolumeSourceFields, path: FieldPath): Causes {
   const name = stringOrUndefined(source['datasetName']) ?? '';
   const uuid = stringOrUndefined(source['datasetUUID']) ?? '';
   const causes: StatusCause[] = [];
@@ -132,7 +140,7 @@ function validateFlocker(source: Source, path: FieldPath): Causes {
   return causes;
 }
 
-function validateQuobyte(source: Source, path: FieldPath): Causes {
+function validateQuobyte(source: VolumeSourceFields, path: FieldPath): Causes {
   const registry = stringOrUndefined(source['registry']) ?? '';
   const causes: StatusCause[] = [];
   if (registry === '') causes.push(required(path.child('registry'), HOST_PORTS));
@@ -149,7 +157,7 @@ function validateQuobyte(source: Source, path: FieldPath): Causes {
   return causes;
 }
 
-function validateFlexOptions(source: Source, path: FieldPath): Causes {
+function validateFlexOptions(source: VolumeSourceFields, path: FieldPath): Causes {
   const options = (source['options'] ?? {}) as Record<string, string>;
   const causes: StatusCause[] = [];
   for (const [key] of sortedEntries(options)) {
@@ -161,13 +169,17 @@ function validateFlexOptions(source: Source, path: FieldPath): Causes {
   return causes;
 }
 
-function validateAzureFile(source: Source, path: FieldPath, { persistent }: SourceOwner): Causes {
+function validateAzureFile(
+  source: VolumeSourceFields,
+  path: FieldPath,
+  { persistent }: SourceOwner,
+): Causes {
   return persistent && source['secretNamespace'] === ''
     ? [required(path.child('secretNamespace'))]
     : [];
 }
 
-function validateAzureDisk(source: Source, path: FieldPath): Causes {
+function validateAzureDisk(source: VolumeSourceFields, path: FieldPath): Causes {
   const supported = {
     cachingMode: ['None', 'ReadOnly', 'ReadWrite'],
     kind: ['Dedicated', 'Managed', 'Shared'],
@@ -190,7 +202,11 @@ function validateAzureDisk(source: Source, path: FieldPath): Causes {
   return causes;
 }
 
-function validateStorageOs(source: Source, path: FieldPath, owner: SourceOwner): Causes {
+function validateStorageOs(
+  source: VolumeSourceFields,
+  path: FieldPath,
+  owner: SourceOwner,
+): Causes {
   const name = stringOrUndefined(source['volumeName']) ?? '';
   const namespace = stringOrUndefined(source['volumeNamespace']) ?? '';
   const causes: StatusCause[] = [];

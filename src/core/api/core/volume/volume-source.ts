@@ -4,7 +4,7 @@ import { invalidValue } from '../../meta/field-errors.ts';
 import type { Causes } from '../field-rules.ts';
 
 /** A source with its members by name. */
-export type Source = Readonly<Record<string, unknown>>;
+export type VolumeSourceFields = Readonly<Record<string, unknown>>;
 
 /** The volume to which a source belongs. */
 export interface SourceOwner {

@@ -7,8 +7,8 @@ import { fieldSetWithChildren } from './whole-field.ts';
 import type { FieldSet, FieldSetBuilder } from './field-set.ts';
 import { groupItems } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { formOf } from './type-schema.ts';
-import type { Form, ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
+import { valueShapeOf } from './type-schema.ts';
+import type { ValueShape, ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
 /**
  * The fields that differ between two objects. A list item that had a duplicate and is now unique
@@ -84,8 +84,8 @@ class Comparer implements Comparison {
       placeField(this.added, this.#path, fieldSetWithChildren(schema, right));
       return;
     }
-    const leftForm = formOf(schema, left);
-    const rightForm = formOf(schema, right);
+    const leftForm = valueShapeOf(schema, left);
+    const rightForm = valueShapeOf(schema, right);
     if (left !== undefined && right !== undefined && leftForm !== rightForm) {
       this.#form(leftForm, schema, { left, right });
     }
@@ -96,7 +96,7 @@ class Comparer implements Comparison {
   }
 
   /** True when the values were compared as a whole. */
-  #form(form: Form, { map, list }: TypeSchema, { left, right }: Pair): boolean {
+  #form(form: ValueShape, { map, list }: TypeSchema, { left, right }: Pair): boolean {
     if (form === 'map' && map && !map.atomic) {
       const before = asMap(left);
       const after = asMap(right);

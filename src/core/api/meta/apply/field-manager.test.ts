@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ManagedFieldsEntry } from '../../generated/types.ts';
 import type { JsonObject, KubernetesObject } from '../object.ts';
 import { builtinSchema, emptyObject } from './builtin-schema.ts';
-import { managedByApply, managedByUpdate, sameOwners } from './field-manager.ts';
+import { applyWithManagedFields, managedFieldsAfterUpdate, sameOwners } from './field-manager.ts';
 import type { FieldManagement } from './field-manager.ts';
 import { resetFilter } from './reset-fields.ts';
 import { ownersOfParent, ownersOfScale } from './scale-mapping.ts';
@@ -39,7 +39,7 @@ class Subject {
   update(manager: string, data: Record<string, string>, sent?: object[]): this {
     const object = configMap(data, sent ? { managedFields: sent } : {});
     this.now += 1;
-    const managedFields = managedByUpdate(management(this.now), {
+    const managedFields = managedFieldsAfterUpdate(management(this.now), {
       live: this.object,
       object,
       manager,
@@ -62,7 +62,7 @@ class Subject {
     };
     this.now += 1;
     const request = { live: live as JsonObject, stored, config, manager, force };
-    const outcome = managedByApply(management(this.now), request);
+    const outcome = applyWithManagedFields(management(this.now), request);
     return this.#keep(outcome.object, outcome.managedFields);
   }
 
@@ -205,7 +205,7 @@ describe('applies', () => {
     const last = '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"cm"},"data":{"x":"1"}}';
     const subject = new Subject();
     const client = configMap({ x: '1', y: '1' }, { annotations: { [name]: last } });
-    const managedFields = managedByUpdate(management(0), {
+    const managedFields = managedFieldsAfterUpdate(management(0), {
       live: undefined,
       object: client,
       manager: 'kubectl-client-side-apply',

@@ -20,9 +20,9 @@ import {
 } from './managers.ts';
 import type { Manager, Managers } from './managers.ts';
 import { ApplyConflictError, applyConfiguration, takeOverChangedFields } from './updater.ts';
-import type { Applied, Typing } from './updater.ts';
+import type { AppliedConfiguration, WriteSchemaContext } from './updater.ts';
 
-export interface FieldManagement extends Typing {
+export interface FieldManagement extends WriteSchemaContext {
   readonly subresource: string;
   /** The time of the request, RFC 3339 with whole seconds. */
   readonly now: string;
@@ -65,7 +65,7 @@ export interface UpdateRequest {
  * Computes the managedFields after a create, update or patch (API-645). If the old and new objects
  * cannot be compared, returns the stored managedFields.
  */
-export function managedByUpdate(
+export function managedFieldsAfterUpdate(
   management: FieldManagement,
   { live, object, manager }: UpdateRequest,
 ): Entries {
@@ -169,7 +169,7 @@ export interface ApplyOutcome {
  * The object after an apply, and its owners (API-644). The configuration must be valid for the
  * schema. Throws ApplyConflictError, and TypedValueError for a live object that can't be merged.
  */
-export function managedByApply(
+export function applyWithManagedFields(
   management: FieldManagement,
   { live, stored, config, manager, force }: ApplyRequest,
 ): ApplyOutcome {
@@ -194,7 +194,7 @@ function applyTakingOver(
   management: FieldManagement,
   managers: Managers,
   { live, config, manager, force }: Attempt,
-): Applied {
+): AppliedConfiguration {
   const { apiVersion, subresource } = management;
   const applier = withManagerId({ manager, operation: 'Apply', apiVersion, subresource } as const);
   const attempt = (forced: boolean) =>
@@ -214,7 +214,11 @@ function applyTakingOver(
  * Removes the fields that no manager may own from the applier's entry, and updates the entry's time
  * if the object changed.
  */
-function stamped(management: FieldManagement, applied: Applied, manager: string): Managers {
+function stamped(
+  management: FieldManagement,
+  applied: AppliedConfiguration,
+  manager: string,
+): Managers {
   const { managers } = applied;
   const { apiVersion, subresource, now } = management;
   const { id } = withManagerId({ manager, operation: 'Apply', apiVersion, subresource } as const);
@@ -248,7 +252,7 @@ function sameOwner(left: ManagedFieldsEntry, right: ManagedFieldsEntry): boolean
 }
 
 /** True if an applied configuration sets managedFields. */
-export function namesOwners(config: JsonObject): boolean {
+export function setsManagedFields(config: JsonObject): boolean {
   const { metadata } = config;
   return isJsonObject(metadata) && (metadata['managedFields'] ?? null) !== null;
 }

@@ -1,7 +1,7 @@
 // The algebra of field sets, and their text form.
 import { describe, expect, test } from 'vitest';
 import {
-  below,
+  fieldsBelow,
   difference,
   differenceBelow,
   fieldPathText,
@@ -10,7 +10,7 @@ import {
   hasField,
   intersection,
   isEmptySet,
-  matching,
+  fieldsMatching,
   parseFieldSet,
   sameFields,
   sortedSet,
@@ -55,14 +55,14 @@ describe('field sets', () => {
     const item = ['f:l', 'k:{"n":1}'];
     const set = fieldSetOf([...item, 'f:r', 'f:cpu'], [...item, 'f:i'], item, x);
     const pattern = fieldSetOf([...item, 'f:r']);
-    expect(matching(set, pattern)).toEqual(fieldSetOf([...item, 'f:r', 'f:cpu'], item));
+    expect(fieldsMatching(set, pattern)).toEqual(fieldSetOf([...item, 'f:r', 'f:cpu'], item));
   });
 
   test('hasField(), below() and sameFields() inspect a set', () => {
     const set = fieldSetOf(ab, abc);
     expect([hasField(set, a), hasField(set, ab), hasField(set, abc)]).toEqual([false, true, true]);
-    expect(below(set, 'f:a')).toEqual({ 'f:b': { '.': {}, 'f:c': {} } });
-    expect(below(below(set, 'f:a'), 'f:b')).toEqual({ 'f:c': {} });
+    expect(fieldsBelow(set, 'f:a')).toEqual({ 'f:b': { '.': {}, 'f:c': {} } });
+    expect(fieldsBelow(fieldsBelow(set, 'f:a'), 'f:b')).toEqual({ 'f:c': {} });
     expect(sameFields(set, fieldSetOf(abc, ab))).toBe(true);
     expect(sameFields(set, fieldSetOf(abc))).toBe(false);
   });
@@ -104,5 +104,5 @@ test('API-642: a set in canonical form is taken as it is', () => {
 test('API-642: a set with 50,000 keys in one map is built without timing out', () => {
   const paths = Array.from({ length: 50_000 }, (_, index) => ['f:labels', `f:${index}`]);
   const set = fieldSetOf(...paths);
-  expect(Object.keys(below(set, 'f:labels'))).toHaveLength(50_000);
+  expect(Object.keys(fieldsBelow(set, 'f:labels'))).toHaveLength(50_000);
 });

@@ -136,7 +136,7 @@ export function differenceBelow(left: FieldSet, right: FieldSet): FieldSet {
     const other = right[element];
     if (other === undefined) result[element] = node;
     else if (!isMember(other)) {
-      const branches = differenceBelow(below(left, element), other);
+      const branches = differenceBelow(fieldsBelow(left, element), other);
       if (!isEmptySet(branches)) {
         result[element] = isMember(node) ? { [SELF]: LEAF, ...branches } : branches;
       } else if (isMember(node)) result[element] = LEAF;
@@ -149,13 +149,13 @@ export function differenceBelow(left: FieldSet, right: FieldSet): FieldSet {
  * Returns the members of `set` that lie on a path of `pattern` or below one of the pattern's
  * leaves.
  */
-export function matching(set: FieldSet, pattern: FieldSet): FieldSet {
+export function fieldsMatching(set: FieldSet, pattern: FieldSet): FieldSet {
   if (isEmptySet(pattern)) return set;
   const result: Record<string, FieldSet> = {};
   for (const [element, node] of Object.entries(set)) {
     const inside = element === SELF ? undefined : pattern[element];
     if (inside === undefined) continue;
-    const branches = matching(below(set, element), inside);
+    const branches = fieldsMatching(fieldsBelow(set, element), inside);
     if (!isEmptySet(branches)) {
       result[element] = isMember(node) ? { [SELF]: LEAF, ...branches } : branches;
     } else if (isMember(node)) result[element] = LEAF;
@@ -176,7 +176,7 @@ export function hasElement(set: FieldSet, element: string): boolean {
 }
 
 /** The part of the set below an element; the element itself is not in it. */
-export function below(set: FieldSet, element: string): FieldSet {
+export function fieldsBelow(set: FieldSet, element: string): FieldSet {
   const node = set[element];
   if (node === undefined || !(SELF in node)) return node ?? EMPTY_SET;
   const { [SELF]: _, ...branches } = node;
@@ -202,7 +202,7 @@ export function fieldPaths(set: FieldSet): string[][] {
   const elements = elementsOf(set);
   const own = elements.filter((element) => isMember(set[element])).map((element) => [element]);
   const deeper = elements.flatMap((element) =>
-    fieldPaths(below(set, element)).map((path) => [element, ...path]),
+    fieldPaths(fieldsBelow(set, element)).map((path) => [element, ...path]),
   );
   return [...own, ...deeper];
 }

@@ -9,7 +9,7 @@ import { EMPTY_SET, difference, union } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 import { TypedValueError } from './list-items.ts';
 import { fieldsOf } from './typed-fields.ts';
-import type { Typing } from './updater.ts';
+import type { WriteSchemaContext } from './updater.ts';
 import { validateTyped } from './validate-typed.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -26,7 +26,10 @@ function annotationsOf(object: Json): JsonObject {
 }
 
 /** Returns the fields of the last client-side apply whose values have not changed since. */
-export function lastAppliedFields({ schema, apiVersion }: Typing, live: Json): FieldSet {
+export function lastAppliedFields(
+  { schema, apiVersion }: WriteSchemaContext,
+  live: Json,
+): FieldSet {
   const config = parsed(annotationsOf(live)[LAST_APPLIED]);
   if (!config || config['apiVersion'] !== apiVersion) return EMPTY_SET;
   try {

@@ -6,14 +6,14 @@ import type { Json } from '../object.ts';
 import { isEmptySet, parseFieldSet, sortedSet, union } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 
-export interface Identity {
+export interface ManagerIdentity {
   readonly manager: string;
   readonly operation: 'Apply' | 'Update';
   readonly apiVersion: string;
   readonly subresource: string;
 }
 
-export interface Manager extends Identity {
+export interface Manager extends ManagerIdentity {
   /** Unique among the managers of an object. */
   readonly id: string;
   /** RFC 3339; undefined where upstream keeps none. */
@@ -34,20 +34,23 @@ const UPDATE_MANAGERS_MAX = 10;
 const ANCIENT = 'ancient-changes';
 
 /** An applier has one entry for all API versions; an updater has one for each. */
-function idOf({ manager, operation, apiVersion, subresource }: Identity): string {
+function idOf({ manager, operation, apiVersion, subresource }: ManagerIdentity): string {
   const version = operation === 'Apply' ? '' : apiVersion;
   return `${operation}\n${manager}\n${version}\n${subresource}`;
 }
 
 /** A manager with its identity. */
-export function withManagerId<T extends Identity>(owner: T): T & { id: string } {
+export function withManagerId<T extends ManagerIdentity>(owner: T): T & { id: string } {
   return Object.assign({}, owner, { id: idOf(owner) });
 }
 
 type Owned = Pick<Manager, 'time' | 'fields' | 'entry'>;
 
 /** Builds a Manager field by field, because properties after a spread are slow in V8. */
-export function buildManager(owner: Identity & { readonly id: string }, owned: Owned): Manager {
+export function buildManager(
+  owner: ManagerIdentity & { readonly id: string },
+  owned: Owned,
+): Manager {
   const { id, manager, operation, apiVersion, subresource } = owner;
   const { time, fields, entry } = owned;
   return { id, manager, operation, apiVersion, subresource, time, fields, entry };

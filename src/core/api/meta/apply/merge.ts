@@ -3,7 +3,7 @@
 import { isJsonObject, memberOf, setMember } from '../object.ts';
 import type { Json, JsonObject } from '../object.ts';
 import { elementAt, groupItems } from './list-items.ts';
-import { formOf } from './type-schema.ts';
+import { valueShapeOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
 type Value = Json | undefined;
@@ -14,7 +14,7 @@ type Value = Json | undefined;
  */
 export function mergeTyped(schema: TypeSchema, live: Value, applied: Value): Value {
   if (applied === undefined) return live;
-  const form = formOf(schema, applied === null ? live : applied);
+  const form = valueShapeOf(schema, applied === null ? live : applied);
   if (form === 'map' && schema.map && !schema.map.atomic) {
     return mergeMaps(schema.map, live, applied);
   }

@@ -1,5 +1,5 @@
 // Fields that a write through a (sub)resource can't set, and so can't own (API-648).
-import { differenceBelow, fieldSetOf, matching } from './field-set.ts';
+import { differenceBelow, fieldSetOf, fieldsMatching } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 
 /** Leaves out what the writer can't own. */
@@ -75,7 +75,8 @@ function makeFilter(name: string, subresource: string, hasStatus: boolean): Fiel
   const certificateKept = name === certificates ? certificateKeeps.get(subresource) : undefined;
   if (certificateKept) return without(certificateKept);
   if (subresource === 'status') return without(statusKeeps.get(name) ?? spec);
-  if (subresource === 'ephemeralcontainers') return (set) => matching(set, ephemeralContainers);
+  if (subresource === 'ephemeralcontainers')
+    return (set) => fieldsMatching(set, ephemeralContainers);
   return unfiltered.has(subresource) || !hasStatus ? keepsNothing : keepsStatus;
 }
 

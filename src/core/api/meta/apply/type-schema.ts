@@ -40,13 +40,16 @@ export interface ListSchema {
   readonly element: TypeSchema;
 }
 
-export type Form = 'map' | 'scalar' | 'list';
+export type ValueShape = 'map' | 'scalar' | 'list';
 
 /**
  * Classifies a value as a list, map or scalar. If the schema does not allow the value's form,
  * returns a form that the schema allows.
  */
-export function formOf({ map, scalar, list }: TypeSchema, value: Json | undefined): Form {
+export function valueShapeOf(
+  { map, scalar, list }: TypeSchema,
+  value: Json | undefined,
+): ValueShape {
   if (Array.isArray(value) && list) return 'list';
   if (isJsonObject(value) && map) return 'map';
   if (typeof value !== 'object' && value !== undefined && scalar) return 'scalar';

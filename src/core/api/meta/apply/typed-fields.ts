@@ -2,11 +2,11 @@
 // (API-644, API-651).
 import { isJsonObject, setMember } from '../object.ts';
 import type { Json, JsonObject } from '../object.ts';
-import { addField, below, hasElement, isEmptySet } from './field-set.ts';
+import { addField, fieldsBelow, hasElement, isEmptySet } from './field-set.ts';
 import type { FieldSet, FieldSetBuilder } from './field-set.ts';
 import { groupItems, itemElement } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { formOf } from './type-schema.ts';
+import { valueShapeOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
 /** Every leaf and every item that a value of the type mentions. */
@@ -22,7 +22,7 @@ interface Walk {
 }
 
 function addFields(walk: Walk, schema: TypeSchema, value: Json): void {
-  const form = formOf(schema, value);
+  const form = valueShapeOf(schema, value);
   if (form === 'map' && schema.map && !schema.map.atomic) {
     if (isJsonObject(value)) addMembers(walk, schema.map, value);
   } else if (form === 'list' && schema.list && !schema.list.atomic) {
@@ -56,7 +56,7 @@ function addItems(walk: Walk, schema: ListSchema, list: readonly Json[]): void {
 
 /** Returns the value without the fields in `gone`. Lists and maps that become empty are kept. */
 export function removeFields(schema: TypeSchema, value: Json, gone: FieldSet): Json | undefined {
-  const form = formOf(schema, value);
+  const form = valueShapeOf(schema, value);
   if (form === 'map' && schema.map) return removeMembers(schema.map, value, gone);
   if (form === 'list' && schema.list) return removeItems(schema.list, value, gone);
   return value;
@@ -70,7 +70,7 @@ function removeMembers(schema: MapSchema, value: Json, gone: FieldSet): Json | u
     const element = fieldElement(name);
     if (member === undefined || hasElement(gone, element)) continue;
     const type = schema.field(name)?.type ?? schema.element;
-    const inside = below(gone, element);
+    const inside = fieldsBelow(gone, element);
     const rest = type && !isEmptySet(inside) ? removeFields(type, member, inside) : member;
     setMember(result, name, rest ?? emptied(member));
   }
@@ -88,7 +88,7 @@ function removeItems(schema: ListSchema, value: Json, gone: FieldSet): Json | un
   const items = value.flatMap((item): Json[] => {
     const element = itemElement(schema, item);
     if (hasElement(gone, element)) return [];
-    const inside = below(gone, element);
+    const inside = fieldsBelow(gone, element);
     if (isEmptySet(inside)) return [item];
     return [removeFields(schema.element, item, inside) ?? emptied(item)];
   });
@@ -102,7 +102,7 @@ export function withDeclaredParents(schema: TypeSchema, set: FieldSet): FieldSet
     if (element === '.') continue;
     const isField = element.startsWith('f:');
     const field = isField ? schema.map?.field(element.slice(2)) : undefined;
-    const inside = below(set, element);
+    const inside = fieldsBelow(set, element);
     const type = isField ? (field?.type ?? schema.map?.element) : schema.list?.element;
     const branches = type ? withDeclaredParents(type, inside) : inside;
     const owned = hasElement(set, element) || field !== undefined;

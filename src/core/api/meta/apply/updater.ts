@@ -7,7 +7,7 @@ import type { Comparison } from './compare.ts';
 import { EMPTY_SET, difference, fieldPaths, intersection, isEmptySet, union } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 import { dropIfEmpty, withOwnedFields } from './managers.ts';
-import type { Identity, Manager, Managers } from './managers.ts';
+import type { ManagerIdentity, Manager, Managers } from './managers.ts';
 import { mergeTyped } from './merge.ts';
 import type { FieldFilter } from './reset-fields.ts';
 import { fieldsOf, removeFields, withDeclaredParents } from './typed-fields.ts';
@@ -16,7 +16,7 @@ import type { TypeSchema } from './type-schema.ts';
 /**
  * The schema and API version of an object, and the filter for the fields that this write may own.
  */
-export interface Typing {
+export interface WriteSchemaContext {
   readonly schema: TypeSchema;
   readonly apiVersion: string;
   /** Versions whose field sets are understood; entries of other versions are dropped. */
@@ -53,7 +53,7 @@ interface Change {
 
 /** Removes the changed fields from all other managers. Throws ApplyConflictError unless forced. */
 function takeFromOthers(
-  typing: Typing,
+  typing: WriteSchemaContext,
   managers: Map<string, Manager>,
   { live, object, writer, force }: Change,
 ): Comparison {
@@ -90,7 +90,7 @@ function takeFromOthers(
  * all owners. Modifies `managers`.
  */
 export function takeOverChangedFields(
-  typing: Typing,
+  typing: WriteSchemaContext,
   managers: Map<string, Manager>,
   { live, object, writer }: Omit<Change, 'force'>,
 ): FieldSet {
@@ -104,14 +104,14 @@ export function takeOverChangedFields(
   return union(compared.modified, compared.added);
 }
 
-export interface Application {
+export interface ApplyInput {
   readonly live: Json;
   readonly config: Json;
-  readonly applier: Identity & { readonly id: string };
+  readonly applier: ManagerIdentity & { readonly id: string };
   readonly force: boolean;
 }
 
-export interface Applied {
+export interface AppliedConfiguration {
   /** Undefined when nothing changes. */
   readonly object: Json | undefined;
   readonly managers: Map<string, Manager>;
@@ -119,10 +119,10 @@ export interface Applied {
 
 /** Merges a configuration into the live object. Throws ApplyConflictError, TypedValueError. */
 export function applyConfiguration(
-  typing: Typing,
+  typing: WriteSchemaContext,
   owners: Managers,
-  { live, config, applier, force }: Application,
-): Applied {
+  { live, config, applier, force }: ApplyInput,
+): AppliedConfiguration {
   const managers = new Map(owners);
   const { id } = applier;
   const last = managers.get(id);
@@ -140,7 +140,7 @@ export function applyConfiguration(
  * unless another manager owns them.
  */
 function prune(
-  { schema, versions }: Typing,
+  { schema, versions }: WriteSchemaContext,
   managers: Managers,
   { merged, last }: { merged: Json; last: FieldSet },
 ): Json {

@@ -4,7 +4,7 @@ import { isJsonObject, isNumber } from '../object.ts';
 import type { Json } from '../object.ts';
 import { TypedValueError, elementAt } from './list-items.ts';
 import { elementText, fieldElement } from './path-element.ts';
-import { formOf } from './type-schema.ts';
+import { valueShapeOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, ScalarSchema, TypeSchema } from './type-schema.ts';
 
 /** Validates a value against its schema. Throws one TypedValueError that lists all errors. */
@@ -22,7 +22,7 @@ export function validateTyped(schema: TypeSchema, value: Json): void {
  */
 function errorsOf(schema: TypeSchema, value: Json): string[] {
   if (value === null) return [];
-  const form = formOf(schema, value);
+  const form = valueShapeOf(schema, value);
   if (form === 'map' && schema.map) return mapErrors(schema.map, value);
   if (form === 'list' && schema.list) return listErrors(schema.list, value);
   return scalarErrors(schema.scalar ?? 'untyped', value);

@@ -6,7 +6,7 @@ import { EMPTY_SET, sortTexts } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 import { groupItems } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
-import { formOf } from './type-schema.ts';
+import { valueShapeOf } from './type-schema.ts';
 import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
 
 /**
@@ -14,7 +14,7 @@ import type { ListSchema, MapSchema, TypeSchema } from './type-schema.ts';
  * that cannot be identified.
  */
 export function fieldSetWithChildren(schema: TypeSchema, value: Json): FieldSet {
-  const form = formOf(schema, value);
+  const form = valueShapeOf(schema, value);
   const { map, list } = schema;
   if (form === 'map' && map && !map.atomic && isJsonObject(value)) return withMembers(map, value);
   if (form === 'list' && list && !list.atomic && Array.isArray(value))

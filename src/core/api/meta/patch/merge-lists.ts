@@ -29,7 +29,7 @@ export function objectItem(item: Json): JsonObject {
  * Returns the value that identifies a list item: the value of its merge key, or the item itself if
  * it is a scalar.
  */
-export function identity(item: Json, mergeKey: string): Json {
+export function mergeKeyValueOf(item: Json, mergeKey: string): Json {
   if (mergeKey === '') return item;
   const object = objectItem(item);
   const value = object[mergeKey];
@@ -41,7 +41,7 @@ export function identity(item: Json, mergeKey: string): Json {
 function positions(items: readonly Json[], mergeKey: string): Map<Json, number> {
   const found = new Map<Json, number>();
   items.forEach((item, index) => {
-    const id = identity(item, mergeKey);
+    const id = mergeKeyValueOf(item, mergeKey);
     if (!found.has(id)) found.set(id, index);
   });
   return found;
@@ -49,8 +49,8 @@ function positions(items: readonly Json[], mergeKey: string): Map<Json, number> 
 
 function sortBy(items: readonly Json[], order: Map<Json, number>, mergeKey: string): Json[] {
   return [...items].sort((left, right) => {
-    const a = order.get(identity(left, mergeKey));
-    const b = order.get(identity(right, mergeKey));
+    const a = order.get(mergeKeyValueOf(left, mergeKey));
+    const b = order.get(mergeKeyValueOf(right, mergeKey));
     return a === undefined || b === undefined ? 0 : a - b;
   });
 }
@@ -67,7 +67,7 @@ export interface ListOrder {
 export function orderItems(merged: readonly Json[], { wanted, live, mergeKey }: ListOrder): Json[] {
   const wantedAt = positions(wanted, mergeKey);
   const liveAt = positions(live, mergeKey);
-  const isWanted = (item: Json) => wantedAt.has(identity(item, mergeKey));
+  const isWanted = (item: Json) => wantedAt.has(mergeKeyValueOf(item, mergeKey));
   const ours = sortBy(merged.filter(isWanted), wantedAt, mergeKey);
   const theirs = sortBy(
     merged.filter((item) => !isWanted(item)),
@@ -77,10 +77,10 @@ export function orderItems(merged: readonly Json[], { wanted, live, mergeKey }: 
   const result: Json[] = [];
   let next = 0;
   for (const item of ours) {
-    const at = liveAt.get(identity(item, mergeKey));
+    const at = liveAt.get(mergeKeyValueOf(item, mergeKey));
     for (; next < theirs.length && at !== undefined; next += 1) {
       const other = theirs[next] as Json;
-      const otherAt = liveAt.get(identity(other, mergeKey));
+      const otherAt = liveAt.get(mergeKeyValueOf(other, mergeKey));
       if (otherAt === undefined || otherAt >= at) break;
       result.push(other);
     }
@@ -101,7 +101,7 @@ export function checkElementOrder(
   for (const item of wanted) {
     const candidate = plain[matched];
     if (candidate === undefined) return;
-    if (identity(candidate, mergeKey) === identity(item, mergeKey)) matched += 1;
+    if (mergeKeyValueOf(candidate, mergeKey) === mergeKeyValueOf(item, mergeKey)) matched += 1;
   }
   if (matched === plain.length) return;
   const [ours, theirs] = [goText([...patchItems]), goText([...wanted])];

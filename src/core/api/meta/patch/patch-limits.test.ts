@@ -1,6 +1,6 @@
 // Limits on patches: a few lines could otherwise exhaust memory or run for hours.
 import { describe, expect, it } from 'vitest';
-import { growth, GROWTH_MAX } from '../growth.fixture.ts';
+import { runTimeGrowthFactor, GROWTH_MAX } from '../growth.fixture.ts';
 import type { Json, JsonObject } from '../object.ts';
 import { builtinTypes } from '../type-model.ts';
 import { applyJsonPatch } from './json-patch.ts';
@@ -74,6 +74,6 @@ describe('API-620: strategic merge patches grow with their lists', () => {
       ],
     ],
   ])('merging takes linear time for: %s', (_, make) => {
-    expect(growth(4_000, { make, run: merge })).toBeLessThan(GROWTH_MAX);
+    expect(runTimeGrowthFactor(4_000, { make, run: merge })).toBeLessThan(GROWTH_MAX);
   });
 });

@@ -8,7 +8,7 @@ import {
   SET_ORDER,
   checkElementOrder,
   holdsObjects,
-  identity,
+  mergeKeyValueOf,
   objectItem,
   orderItems,
 } from './merge-lists.ts';
@@ -170,7 +170,7 @@ function applyItemDirectives({ live, patch, mergeKey }: ListMerge): {
     if (directive === undefined) plain.push(item);
     else if (directive === 'replace') replace = true;
     else if (directive === 'delete') {
-      gone.add(identity(item, mergeKey));
+      gone.add(mergeKeyValueOf(item, mergeKey));
     } else if (directive === 'merge') {
       throw failedPatch('merging lists cannot yet be specified in the patch');
     } else throw badDirective(directive, item);
@@ -192,7 +192,7 @@ function mergeObjects(merge: ListMerge): Json[] {
   };
   if (patch.length > 0) merged.forEach(note);
   for (const item of patch) {
-    const index = places.get(identity(item, mergeKey));
+    const index = places.get(mergeKeyValueOf(item, mergeKey));
     if (index === undefined) note(item, merged.push(item) - 1);
     else merged[index] = mergeMap(objectItem(merged[index] as Json), item, schema);
   }

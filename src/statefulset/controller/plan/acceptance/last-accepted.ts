@@ -9,7 +9,7 @@ import {
   recordedSpec,
   templateIn,
   withoutTemplate,
-  type AcceptedRecord,
+  type AcceptedSpecRecord,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
 import { MEMBERS_MAX, parseRange } from '../../../../core/api/ordinal/ordinal-ranges.ts';
@@ -33,7 +33,7 @@ export interface SetFacts {
 export interface Accepted {
   /** The set with that spec, and with defaults. */
   readonly set: AnySet;
-  readonly record: AcceptedRecord;
+  readonly record: AcceptedSpecRecord;
 }
 
 /** Undefined if the set has never had a valid spec. */

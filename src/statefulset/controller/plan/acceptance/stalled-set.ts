@@ -5,7 +5,7 @@ import { nameOf } from '../../../../core/api/meta/object.ts';
 import {
   isAccepted,
   withoutTemplate,
-  type AcceptedRecord,
+  type AcceptedSpecRecord,
   type Stall,
 } from '../../../../core/api/ordinal/accepted-spec.ts';
 import type { AnySet, AnySetCondition, AnySetSpec } from '../../../../core/api/ordinal/any-set.ts';
@@ -16,7 +16,9 @@ import type { Accepted, SetFacts } from './last-accepted.ts';
 /** A symbol, so that the mark survives copies of the spec but is never sent to the API server. */
 const STALL = Symbol('stall');
 
-type StalledSpec = AnySetSpec & { readonly [STALL]?: Stall & { readonly record: AcceptedRecord } };
+type StalledSpec = AnySetSpec & {
+  readonly [STALL]?: Stall & { readonly record: AcceptedSpecRecord };
+};
 
 export const stallOf = ({ spec }: AnySet) => (spec as StalledSpec | undefined)?.[STALL];
 

@@ -1,7 +1,7 @@
 // Remembers which members needed no action, so that the next plan skips them until their pod, the
 // set or a PVC changes. This cache never changes the resulting plan.
 import { uidOf } from '../../../../core/api/meta/object.ts';
-import { sharedText } from '../../../../core/base/pure/shared-text.ts';
+import { internString } from '../../../../core/base/pure/shared-text.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { PodIndex } from './pod-index.ts';
 
@@ -30,5 +30,5 @@ export function idleMembers(snapshot: Snapshot, { idleWith }: PodIndex): IdleMem
 function claimsState({ set, claimsVersion }: Snapshot): string | undefined {
   if (claimsVersion === undefined) return undefined;
   const claims = set.spec?.volumeClaimTemplates?.length ? claimsVersion : '';
-  return sharedText(`${uidOf(set)} ${set.metadata.generation} ${claims}`);
+  return internString(`${uidOf(set)} ${set.metadata.generation} ${claims}`);
 }

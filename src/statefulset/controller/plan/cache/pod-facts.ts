@@ -4,7 +4,7 @@ import type { ControllerRevision, Pod } from '../../../../core/api/generated/typ
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { isTerminating, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { sharedText } from '../../../../core/base/pure/shared-text.ts';
+import { internString } from '../../../../core/base/pure/shared-text.ts';
 import {
   isCreated,
   isReady,
@@ -36,7 +36,7 @@ export const factsOfAll = (pods: readonly Pod[]): readonly PodFacts[] => pods.ma
 export const factsOf = memoized((pod: Pod): PodFacts => ({
   pod,
   ordinal: ordinalOf(pod),
-  revisionName: sharedText(revisionOf(pod)),
+  revisionName: internString(revisionOf(pod)),
   isCreated: isCreated(pod),
   isTerminating: isTerminating(pod),
   isRunningReady: isRunningReady(pod),
@@ -48,15 +48,15 @@ export const factsOf = memoized((pod: Pod): PodFacts => ({
 
 /** The name as an interned string, which compares quickly with the revisions of members. */
 export function internedNameOf(revision: ControllerRevision): string {
-  return sharedText(nameOf(revision));
+  return internString(nameOf(revision));
 }
 
 /** Changes whenever the identity or the storage that the set requires of its pods may change. */
 export function specKeyOf(set: AnySet): string {
   const { kind, spec } = set;
   const name = [kind, namespaceOf(set), nameOf(set)];
-  if (kind === 'OrdinalSet') return sharedText([...name, specVersionOf(set)].join('/'));
-  return sharedText([...name, ...(spec?.volumeClaimTemplates ?? []).map(nameOf)].join('/'));
+  if (kind === 'OrdinalSet') return internString([...name, specVersionOf(set)].join('/'));
+  return internString([...name, ...(spec?.volumeClaimTemplates ?? []).map(nameOf)].join('/'));
 }
 
 /** False while a selector that was changed does not match all pods of the set yet (OS-103). */

@@ -2,7 +2,7 @@
 // until their data is restored too. Otherwise they would start on empty volumes.
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { nameOf } from '../../../../core/api/meta/object.ts';
-import { AWAITS_RESTORE, type Division } from '../../../../core/api/ordinal/any-set.ts';
+import { AWAITS_RESTORE, type ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
 import { parseRanges, rangeWith } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { claimNames } from '../claims.ts';
@@ -13,7 +13,10 @@ export const awaitsRestore = ({ set }: ClusterObservation) =>
   set.metadata.annotations?.[AWAITS_RESTORE] !== undefined;
 
 /** The ordinals in other clusters whose PVCs are missing, or are still being filled by a Job. */
-export function awaitedOrdinals(observation: ClusterObservation, division: Division): number[] {
+export function awaitedOrdinals(
+  observation: ClusterObservation,
+  division: ClusterAssignment,
+): number[] {
   if (!awaitsRestore(observation)) return [];
   const { set, self, seen } = observation;
   const holders = clusterByOrdinal(division);
@@ -31,7 +34,7 @@ export function awaitedOrdinals(observation: ClusterObservation, division: Divis
 /** Reports the awaited members in the status of one cluster. */
 export function awaitedIn(
   observation: ClusterObservation,
-  division: Division | undefined,
+  division: ClusterAssignment | undefined,
   context: string,
 ) {
   if (!division) return undefined;

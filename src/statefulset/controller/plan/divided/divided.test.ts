@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { AnySet, AnySetSpec, Division } from '../../../../core/api/ordinal/any-set.ts';
+import type {
+  AnySet,
+  AnySetSpec,
+  ClusterAssignment,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { AWAITS_RESTORE } from '../../../../core/api/ordinal/any-set.ts';
 import { clusterFaults } from '../../../../core/api/ordinal/cluster-validation.ts';
 import { buildSet, NOW_MS } from '../testing/set-builder.ts';
@@ -8,7 +12,7 @@ import { minAvailableByCluster } from './floors.ts';
 import { dueFences, roleOf } from './role.ts';
 import type { ClusterObservation, Unreachable } from './observation.ts';
 
-function setOf(spec: Partial<AnySetSpec>, division?: Division): AnySet {
+function setOf(spec: Partial<AnySetSpec>, division?: ClusterAssignment): AnySet {
   const set = buildSet({ replicas: 5 });
   const status = { replicas: 0, division };
   return { ...set, kind: 'OrdinalSet', spec: { ...set.spec, ...spec } as AnySetSpec, status };
@@ -74,7 +78,7 @@ function observationOf(
   return { self, set, seen, ...known, nowMs: NOW_MS };
 }
 
-const divisionOf = (...ranges: string[]): Division => {
+const divisionOf = (...ranges: string[]): ClusterAssignment => {
   const clusters = ranges.map((ordinals, at) => ({ context: 'abc'.charAt(at), ordinals }));
   return { home: 'a', epoch: 1, since: '', serial: 1, clusters };
 };

@@ -2,7 +2,11 @@
 // belongs to one cluster, and passes to another only when its pod was seen to be gone, or its
 // cluster is fenced.
 import { jsonEqual } from '../../../../core/api/meta/json-equal.ts';
-import type { AnySet, ClusterShare, Division } from '../../../../core/api/ordinal/any-set.ts';
+import type {
+  AnySet,
+  ClusterShare,
+  ClusterAssignment,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { ordinalsOf } from '../../../../core/api/ordinal/chosen-ordinals.ts';
 import {
   formatOrdinals,
@@ -26,18 +30,18 @@ import {
 /**
  * Positive if `a` comes from a later home cluster than `b`. Different homes never compare equal.
  */
-export function compareHomes(a: Division, b: Division): number {
+export function compareHomes(a: ClusterAssignment, b: ClusterAssignment): number {
   const order = (left: string, right: string) => Number(left > right) - Number(left < right);
   return a.epoch - b.epoch || order(a.since, b.since) || order(b.home, a.home);
 }
 
-export function isNewer(a: Division, b: Division | undefined): boolean {
+export function isNewer(a: ClusterAssignment, b: ClusterAssignment | undefined): boolean {
   return !b || (compareHomes(a, b) || a.serial - b.serial) > 0;
 }
 
 /** The cluster of each ordinal. */
 export const clusterByOrdinal = memoized(
-  (division: Division): ReadonlyMap<number, string> =>
+  (division: ClusterAssignment): ReadonlyMap<number, string> =>
     new Map(
       division.clusters.flatMap(({ context, ordinals }) =>
         ordinalsIn(parseOrdinals(ordinals)).map((ordinal) => [ordinal, context] as const),
@@ -45,14 +49,14 @@ export const clusterByOrdinal = memoized(
     ),
 );
 
-export const isFenced = (division: Division, context: string): boolean =>
+export const isFenced = (division: ClusterAssignment, context: string): boolean =>
   clusterShareOf(division, context)?.fencedBy !== undefined;
 
 /**
  * The cluster where a member should end up. A fenced cluster's members stay in the cluster that
  * took them over.
  */
-export function destinationOf(set: AnySet, division: Division, ordinal: number): string {
+export function destinationOf(set: AnySet, division: ClusterAssignment, ordinal: number): string {
   const asked = set.spec?.clusters?.find(({ ordinals }) =>
     rangeWith(parseOrdinals(ordinals), ordinal),
   )?.context;
@@ -66,7 +70,7 @@ export function destinationOf(set: AnySet, division: Division, ordinal: number):
 /** The clusters that are unreachable but not fenced. While there is one, no member moves. */
 export function unfencedUnreachableClusters(
   { set, seen }: ClusterObservation,
-  division: Division,
+  division: ClusterAssignment,
 ): string[] {
   return contextsOf(set, division).filter((context) => {
     if (seen.has(context) || isFenced(division, context)) return false;
@@ -75,7 +79,10 @@ export function unfencedUnreachableClusters(
 }
 
 /** The division that the home cluster wants now. Returns the same object if nothing changes. */
-export function nextDivision(observation: ClusterObservation, division: Division): Division {
+export function nextDivision(
+  observation: ClusterObservation,
+  division: ClusterAssignment,
+): ClusterAssignment {
   const marked = division.clusters.map((share) => withFence(share, fenceOf(observation, share)));
   const fenced = { ...division, clusters: marked };
   const isWhole = unfencedUnreachableClusters(observation, fenced).length === 0;
@@ -103,7 +110,10 @@ export function liftsFence(set: AnySet, { context, fencedBy }: ClusterShare): bo
  * Updates which clusters are fenced, and adds new clusters to the division. A fence is lifted only
  * after the cluster is seen to have no members.
  */
-function withFencesLifted(observation: ClusterObservation, division: Division): Division {
+function withFencesLifted(
+  observation: ClusterObservation,
+  division: ClusterAssignment,
+): ClusterAssignment {
   const { set, seen } = observation;
   const clusters = contextsOf(set, division).map((context) => {
     const share = clusterShareOf(division, context) ?? { context, ordinals: '' };
@@ -114,7 +124,7 @@ function withFencesLifted(observation: ClusterObservation, division: Division): 
   return { ...division, clusters };
 }
 
-function placed(observation: ClusterObservation, division: Division): ClusterShare[] {
+function placed(observation: ClusterObservation, division: ClusterAssignment): ClusterShare[] {
   const { set, seen } = observation;
   const living = division.clusters.filter(({ fencedBy }) => !fencedBy).map((one) => one.context);
   const next = new Map<number, string>();
@@ -150,7 +160,7 @@ function placed(observation: ClusterObservation, division: Division): ClusterSha
 /** True for a cluster that the set no longer uses. */
 export function isClusterUnused(
   { set }: ClusterObservation,
-  { home }: Division,
+  { home }: ClusterAssignment,
   share: ClusterShare,
 ): boolean {
   return share.context !== home && share.ordinals === '' && !entryOf(set, share.context);
@@ -164,7 +174,7 @@ const UNLINKED_MS = 60_000;
 
 function isForgotten(
   observation: ClusterObservation,
-  division: Division,
+  division: ClusterAssignment,
   share: ClusterShare,
 ): boolean {
   if (!isClusterUnused(observation, division, share)) return false;
@@ -177,7 +187,7 @@ function isForgotten(
  * The ordinals that `after` assigns to a different cluster than `before`. Their data does not move
  * with them.
  */
-export function movedOrdinals(before: Division, after: Division) {
+export function movedOrdinals(before: ClusterAssignment, after: ClusterAssignment) {
   return [...clusterByOrdinal(after)].flatMap(([ordinal, to]) => {
     const from = clusterByOrdinal(before).get(ordinal);
     return from === undefined || from === to ? [] : [{ ordinal, from, to }];

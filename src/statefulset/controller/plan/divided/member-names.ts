@@ -9,7 +9,11 @@ import {
   namespaceOf,
 } from '../../../../core/api/meta/object.ts';
 import { clusterIdOf } from '../../../../core/api/multicluster/link-secret.ts';
-import { type AnySet, type Division, ORDINAL_GROUP } from '../../../../core/api/ordinal/any-set.ts';
+import {
+  type AnySet,
+  type ClusterAssignment,
+  ORDINAL_GROUP,
+} from '../../../../core/api/ordinal/any-set.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { ordinalOf, parsePodName } from '../identity.ts';
 import { clusterByOrdinal, isFenced } from './division.ts';
@@ -28,7 +32,7 @@ export const sliceLabelsOf = (set: AnySet) => ({
 /** The other clusters that may run members. */
 export const remoteClustersWithMembers = (
   { self, set }: ClusterObservation,
-  division: Division,
+  division: ClusterAssignment,
 ): string[] =>
   division.clusters
     .filter(({ context, ordinals }) => context !== self && ordinals !== '')
@@ -37,7 +41,7 @@ export const remoteClustersWithMembers = (
 
 interface Source {
   readonly context: string;
-  readonly division: Division;
+  readonly division: ClusterAssignment;
   readonly service: Service;
   readonly existing: readonly EndpointSlice[];
 }

@@ -6,7 +6,7 @@ import type {
 } from '../../../../core/api/generated/types.ts';
 import { matches } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import type { AnySet, Division } from '../../../../core/api/ordinal/any-set.ts';
+import type { AnySet, ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
 import { parsedSelector } from '../../../../core/workload/plan/selector.ts';
 import { ordinalOf } from '../identity.ts';
 import { type BudgetReport, otherBudgets } from '../membership/other-budgets.ts';
@@ -46,7 +46,7 @@ export interface ClusterObservation {
 }
 
 /** All clusters of a set: those in its division, followed by new ones from its spec. */
-export function contextsOf({ spec }: AnySet, division: Division | undefined): string[] {
+export function contextsOf({ spec }: AnySet, division: ClusterAssignment | undefined): string[] {
   const all = [...(division?.clusters ?? []), ...(spec?.clusters ?? [])];
   return [...new Set(all.map(({ context }) => context))];
 }
@@ -54,7 +54,7 @@ export function contextsOf({ spec }: AnySet, division: Division | undefined): st
 export const entryOf = ({ spec }: AnySet, name: string) =>
   spec?.clusters?.find(({ context }) => context === name);
 
-export const clusterShareOf = (division: Division | undefined, name: string) =>
+export const clusterShareOf = (division: ClusterAssignment | undefined, name: string) =>
   division?.clusters.find(({ context }) => context === name);
 
 /** The pods of a cluster that are the set's, or are about to be adopted. */

@@ -8,7 +8,7 @@ import {
   type AnySetCondition,
   type AnySetStatus,
   AWAITS_RESTORE,
-  type Division,
+  type ClusterAssignment,
   ORDINAL_GROUP,
 } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
@@ -32,7 +32,7 @@ const versionOf = (generation: number | undefined, set: AnySet) =>
  * The spec for the set's copies. It always has `clusters`, because otherwise a copy that has no
  * status yet would run all members.
  */
-export function specOfCopies({ spec }: AnySet, { home }: Division): AnySet['spec'] {
+export function specOfCopies({ spec }: AnySet, { home }: ClusterAssignment): AnySet['spec'] {
   const clusters = spec?.clusters ?? [{ context: home, ordinals: '0-999999999' }];
   return spec && { ...spec, clusters };
 }
@@ -80,7 +80,7 @@ export function demotedCopy(own: AnySet, source: AnySet): AnySet {
 export function withOutsideChange(
   status: AnySetStatus,
   { self, seen, nowMs }: ClusterObservation,
-  division: Division,
+  division: ClusterAssignment,
 ): AnySetStatus {
   const { home } = division;
   const [copy, source] = [seen.get(self)?.set, seen.get(home)?.set];

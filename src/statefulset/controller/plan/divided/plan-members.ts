@@ -2,10 +2,10 @@
 // if they were in one cluster, and unsafe actions are then removed from its plan.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
-import type { Division } from '../../../../core/api/ordinal/any-set.ts';
+import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
 import { isReady } from '../../../../core/workload/plan/pod-state.ts';
 import { withAcceptance } from '../acceptance/stalled-set.ts';
-import { ordinalOf, OVERRIDE, parsePodName } from '../identity.ts';
+import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName } from '../identity.ts';
 import { buildPod } from '../new-pod.ts';
 import { allowsEviction } from '../membership/other-budgets.ts';
 import { desiredOrdinals } from '../ordinals.ts';
@@ -31,12 +31,12 @@ import {
 
 export interface Placement {
   readonly observation: ClusterObservation;
-  readonly division: Division;
+  readonly division: ClusterAssignment;
   /**
    * The last division that all clusters were seen to have. Undefined if they have not agreed since
    * the controller started.
    */
-  readonly agreed: Division | undefined;
+  readonly agreed: ClusterAssignment | undefined;
 }
 
 export interface MembersPlan {
@@ -116,7 +116,7 @@ function heldPods(placement: Placement): Pod[] {
  */
 export function strayPodsIn(
   observation: ClusterObservation,
-  division: Division,
+  division: ClusterAssignment,
   context: string,
 ): Pod[] {
   const isStray = (pod: Pod) => {
@@ -169,15 +169,18 @@ export function withOwner<T extends Pick<Pod, 'metadata'>>(object: T, from: stri
 }
 
 function withOverrideMark(pod: Pod, mark: string | undefined): Pod {
-  const { [OVERRIDE]: _before, ...others } = pod.metadata.annotations ?? {};
-  const annotations = mark === undefined ? others : { ...others, [OVERRIDE]: mark };
+  const { [OVERRIDE_ANNOTATION]: _before, ...others } = pod.metadata.annotations ?? {};
+  const annotations = mark === undefined ? others : { ...others, [OVERRIDE_ANNOTATION]: mark };
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
 function asSent(placement: Placement, action: Action): Action {
-  if (action.type === 'update-pod' && action.pod.metadata.annotations?.[OVERRIDE] === MOVES) {
+  if (
+    action.type === 'update-pod' &&
+    action.pod.metadata.annotations?.[OVERRIDE_ANNOTATION] === MOVES
+  ) {
     const stored = heldPods(placement).find((pod) => uidOf(pod) === uidOf(action.pod));
-    const mark = stored?.metadata.annotations?.[OVERRIDE];
+    const mark = stored?.metadata.annotations?.[OVERRIDE_ANNOTATION];
     return { ...action, pod: withOverrideMark(action.pod, mark) };
   }
   if (action.type === 'delete-pod' && action.evicts) {

@@ -1,6 +1,6 @@
 // Determines a set's home cluster, which makes its decisions (OS-705 … OS-707). The newest division
 // names it, and each cluster stores that division in the set's status.
-import type { Division } from '../../../../core/api/ordinal/any-set.ts';
+import type { ClusterAssignment } from '../../../../core/api/ordinal/any-set.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import {
   compareHomes,
@@ -20,19 +20,19 @@ export type Role =
   | {
       readonly type: 'learn';
       readonly from: string;
-      readonly division: Division;
+      readonly division: ClusterAssignment;
       readonly withSpec: boolean;
     }
   /** The local cluster becomes the home. */
-  | { readonly type: 'begin'; readonly division: Division }
-  | { readonly type: 'home' | 'copy'; readonly division: Division }
+  | { readonly type: 'begin'; readonly division: ClusterAssignment }
+  | { readonly type: 'home' | 'copy'; readonly division: ClusterAssignment }
   /** There is no home yet. */
   | { readonly type: 'wait' };
 
 export function roleOf(observation: ClusterObservation): Role {
   const { self, set, seen } = observation;
   const own = set.status?.division;
-  let newest: { from: string; division: Division } | undefined;
+  let newest: { from: string; division: ClusterAssignment } | undefined;
   for (const [from, { set: other }] of seen) {
     const division = other?.status?.division;
     if (division && isNewer(division, newest?.division ?? own)) newest = { from, division };
@@ -66,7 +66,10 @@ function firstRole(observation: ClusterObservation): Role {
  * A takeover requires that the home is fenced, and that every other cluster has answered or is
  * fenced too.
  */
-function takenOver(observation: ClusterObservation, division: Division): Division | undefined {
+function takenOver(
+  observation: ClusterObservation,
+  division: ClusterAssignment,
+): ClusterAssignment | undefined {
   const { self, set, fencedByHook, nowMs } = observation;
   const isOff = (context: string) => isMarkedFenced(set, context) || fencedByHook.has(context);
   if (!isOff(division.home) || isOff(self) || !entryOf(set, self)) return undefined;
@@ -86,7 +89,7 @@ const FENCE_AFTER_SECONDS = 60;
  * the hook: the side with the majority of members, or with exactly half of them and the home
  * cluster.
  */
-export function dueFences(observation: ClusterObservation, division: Division): string[] {
+export function dueFences(observation: ClusterObservation, division: ClusterAssignment): string[] {
   const { self, set, seen, silent, fencedByHook } = observation;
   const hook = set.spec?.hooks?.fence;
   if (!hook || isFenced(division, self)) return [];

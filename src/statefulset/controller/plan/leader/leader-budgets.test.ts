@@ -5,7 +5,7 @@ import type { Pod, PodDisruptionBudget } from '../../../../core/api/generated/ty
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerReference } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
-import { selects } from '../../../../core/workload/plan/budgets.ts';
+import { budgetSelectsLabels } from '../../../../core/workload/plan/budgets.ts';
 import { POD_NAME_LABEL } from '../identity.ts';
 import { buildMember, buildSet } from '../testing/set-builder.ts';
 import {
@@ -63,7 +63,7 @@ const asObject = (budget: Budget | undefined) =>
 
 const covers = (state: State, type: 'members' | 'leader', ordinal: number) =>
   state[type] !== undefined &&
-  selects(asObject(state[type])!, podOf(state, ordinal).metadata.labels);
+  budgetSelectsLabels(asObject(state[type])!, podOf(state, ordinal).metadata.labels);
 
 const budgetsOn = (state: State, ordinal: number) =>
   (['members', 'leader'] as const).filter((type) => covers(state, type, ordinal));

@@ -7,7 +7,7 @@ import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
 import { controllerOf, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import type { AnySet } from '../../../../core/api/ordinal/any-set.ts';
 import { requiredReadyCount } from '../../../../core/api/policy/kept-ready.ts';
-import { selects } from '../../../../core/workload/plan/budgets.ts';
+import { budgetSelectsLabels } from '../../../../core/workload/plan/budgets.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
 import type { Snapshot } from '../snapshot.ts';
 
@@ -42,15 +42,15 @@ type Members = Pick<Snapshot, 'set' | 'pods' | 'budgets'>;
 /** The other PDBs that select a member or would select a new one, sorted by name. */
 export function otherBudgets({ set, pods, budgets = [] }: Members): PodDisruptionBudget[] {
   const selectsMember = (budget: PodDisruptionBudget) =>
-    selects(budget, set.spec?.template.metadata?.labels) ||
-    pods.some(({ metadata }) => selects(budget, metadata.labels));
+    budgetSelectsLabels(budget, set.spec?.template.metadata?.labels) ||
+    pods.some(({ metadata }) => budgetSelectsLabels(budget, metadata.labels));
   return budgets
     .filter((one) => !isBudgetOf(set, one) && !givesWay(set, one) && selectsMember(one))
     .toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 }
 
 export const budgetsOn = ({ metadata }: Pod, budgets: readonly PodDisruptionBudget[]) =>
-  budgets.filter((budget) => selects(budget, metadata.labels));
+  budgets.filter((budget) => budgetSelectsLabels(budget, metadata.labels));
 
 /** Whether the PDB's status is up to date. */
 const isCounted = ({ metadata, status }: PodDisruptionBudget) =>
@@ -68,7 +68,7 @@ export function countNotBeingEvicted(
 ): number {
   const counts = others.filter(isCounted).map((budget) => {
     const { currentHealthy = 0, disruptedPods = {} } = budget.status ?? {};
-    const selected = ready.filter(({ metadata }) => selects(budget, metadata.labels));
+    const selected = ready.filter(({ metadata }) => budgetSelectsLabels(budget, metadata.labels));
     const spared = selected.filter((pod) => disruptedPods[nameOf(pod)] === undefined);
     return ready.length - selected.length + Math.min(spared.length, currentHealthy);
   });
@@ -106,7 +106,7 @@ export function reportOnBudgets(members: Members): BudgetReport | undefined {
     return { reason: 'BudgetsOverlap', message };
   }
   const quorum = quorumSize(minAvailable, replicas);
-  const ofAll = others.find((budget) => selects(budget, template?.metadata?.labels));
+  const ofAll = others.find((budget) => budgetSelectsLabels(budget, template?.metadata?.labels));
   const subject = `the set has no PodDisruptionBudget of its own, because ${nameOf(ofAll ?? first)} selects`;
   const asked = `minAvailable (${minAvailable}) requires ${quorum}`;
   const risk = 'so a drain can take the quorum';

@@ -2,7 +2,7 @@
 // `hooks.leave` when it is removed, whatever has happened to its pod (OS-307).
 import { isTerminating } from '../../../../core/api/meta/object.ts';
 import type { AnySet, AnySetStatus } from '../../../../core/api/ordinal/any-set.ts';
-import { MOVE } from '../../../../core/api/ordinal/move-record.ts';
+import { MOVE_ANNOTATION } from '../../../../core/api/ordinal/move-record.ts';
 import { formatOrdinals } from '../../../../core/api/ordinal/ordinal-ranges.ts';
 import { readyLongEnoughAtMs } from '../../../../core/workload/plan/working-pods.ts';
 import { memoized } from '../cache/memoize.ts';
@@ -28,7 +28,8 @@ export function currentStartedMembers({ set, pods }: Snapshot): number[] {
   // A member that has moved to another cluster is still in use there, so this cluster must not run
   // its `leave` hook.
   const isMoved = (ordinal: number) =>
-    set.metadata.annotations?.[MOVE] !== undefined && desiredOrdinals(set).indexOf(ordinal) < 0;
+    set.metadata.annotations?.[MOVE_ANNOTATION] !== undefined &&
+    desiredOrdinals(set).indexOf(ordinal) < 0;
   const started = new Set(startedMembersOf(set));
   for (const pod of pods) {
     if (hasLeft(pod)) started.delete(ordinalOf(pod));

@@ -7,7 +7,7 @@ import { CLAIM_TEMPLATE_ANNOTATION, pruningProtection, templateMark } from './cl
 import { selectorMatchesAll } from '../cache/pod-facts.ts';
 import { withRestoredLabels } from '../membership/lost-labels.ts';
 import { buildClaims } from '../claims.ts';
-import { ordinalOf, OVERRIDE, parsePodName, podNameOf } from '../identity.ts';
+import { ordinalOf, OVERRIDE_ANNOTATION, parsePodName, podNameOf } from '../identity.ts';
 import type { ClaimChanges, Snapshot, Stage, Task } from '../snapshot.ts';
 import { mayBeFromTemplate } from './unbound-claims.ts';
 
@@ -58,11 +58,11 @@ function relabel(snapshot: Snapshot, pod: Pod): Task[] {
 }
 
 function markPod({ set }: Snapshot, pod: Pod): Task[] {
-  const [ordinal, mark] = [ordinalOf(pod), pod.metadata.annotations?.[OVERRIDE]];
+  const [ordinal, mark] = [ordinalOf(pod), pod.metadata.annotations?.[OVERRIDE_ANNOTATION]];
   if (mark === undefined || isTerminating(pod)) return [];
   const wanted = overrideMark(set, ordinal);
   if (mark === wanted || mark !== legacyOverrideMark(set, ordinal)) return [];
-  const annotations = { ...pod.metadata.annotations, [OVERRIDE]: wanted };
+  const annotations = { ...pod.metadata.annotations, [OVERRIDE_ANNOTATION]: wanted };
   const marked = { ...pod, metadata: { ...pod.metadata, annotations } };
   const claims = noClaimChanges(nameOf(pod));
   return [{ ordinal, actions: [{ type: 'update-pod', pod: marked, claims }] }];

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
-import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { buildClaims } from '../claims.ts';
 import { replacementOf } from './replacement.ts';
 import { findMembers } from '../find-members.ts';
@@ -23,7 +23,8 @@ function steps(states: State[], { lostMs }: { lostMs?: number } = {}) {
   const set = buildOrdinalSet(spec);
   const claims = states.map((state, ordinal) => {
     const claim = buildClaims(set, ordinal)[0]!;
-    const annotations = state === 'unready' && lostMs === undefined ? { [REPLACE]: 'true' } : {};
+    const annotations =
+      state === 'unready' && lostMs === undefined ? { [REPLACE_VOLUME_ANNOTATION]: 'true' } : {};
     return {
       ...claim,
       metadata: { ...claim.metadata, uid: state === 'unready' ? state : 'ready', annotations },
@@ -66,9 +67,12 @@ it('OS-413: when the user removes the replace annotation, the controller removes
     return action?.type === 'update-claims' ? action.claims.update : [];
   };
   const [data, logs] = [storedClaim('data-web-0'), storedClaim('logs-web-0', { annotations: {} })];
-  const marked = written([storedClaim('data-web-0', { annotations: { [REPLACE]: 'true' } }), logs]);
+  const marked = written([
+    storedClaim('data-web-0', { annotations: { [REPLACE_VOLUME_ANNOTATION]: 'true' } }),
+    logs,
+  ]);
   expect(marked).toMatchObject([
-    { metadata: { name: 'logs-web-0', annotations: { [REPLACE]: 'true' } } },
+    { metadata: { name: 'logs-web-0', annotations: { [REPLACE_VOLUME_ANNOTATION]: 'true' } } },
   ]);
   expect(written([data, ...marked])).toEqual([logs]);
 });

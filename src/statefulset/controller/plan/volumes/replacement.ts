@@ -4,7 +4,7 @@
 import type { PersistentVolumeClaim } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf, uidOf } from '../../../../core/api/meta/object.ts';
 import { quorumSize } from '../../../../core/api/meta/share.ts';
-import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { claimNames } from '../claims.ts';
 import type { Member } from '../member.ts';
@@ -18,7 +18,7 @@ import { isStable } from './stable-members.ts';
 const POLL_MS = 10_000;
 
 export const isToBeReplaced = ({ metadata }: PersistentVolumeClaim) =>
-  metadata.annotations?.[REPLACE] === 'true';
+  metadata.annotations?.[REPLACE_VOLUME_ANNOTATION] === 'true';
 
 /**
  * Marks a PVC that the controller annotated for replacement because the user annotated another PVC
@@ -124,7 +124,11 @@ function annotated(
   asked?: PersistentVolumeClaim,
 ): PersistentVolumeClaim {
   const cause = asked && { [REPLACED_WITH]: nameOf(asked) };
-  const annotations = { ...claim.metadata.annotations, [REPLACE]: 'true', ...cause };
+  const annotations = {
+    ...claim.metadata.annotations,
+    [REPLACE_VOLUME_ANNOTATION]: 'true',
+    ...cause,
+  };
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 
@@ -133,7 +137,11 @@ function annotated(
  * user withdraws the request before anything was deleted.
  */
 function withdrawn(claim: PersistentVolumeClaim): PersistentVolumeClaim {
-  const { [REPLACE]: _, [REPLACED_WITH]: __, ...annotations } = claim.metadata.annotations ?? {};
+  const {
+    [REPLACE_VOLUME_ANNOTATION]: _,
+    [REPLACED_WITH]: __,
+    ...annotations
+  } = claim.metadata.annotations ?? {};
   return { ...claim, metadata: { ...claim.metadata, annotations } };
 }
 

@@ -1,5 +1,5 @@
 // The longest time between two runs of a cron schedule. It is the same in every time zone.
-import { readFields, scheduleFault } from '../../../../core/api/batch/cron-schedule.ts';
+import { parseCronFields, scheduleFault } from '../../../../core/api/batch/cron-schedule.ts';
 import { goDurationMs } from '../../../../core/api/meta/go-duration.ts';
 
 const MINUTE_MS = 60_000;
@@ -29,7 +29,7 @@ function longestPause(schedule: string): number | undefined {
   if (scheduleFault(schedule) !== undefined) return undefined;
   const text = schedule.replace(/^(CRON_)?TZ=\S+/, '').trim();
   if (text.startsWith('@every ')) return goDurationMs(text.slice('@every '.length));
-  const [minutes, hours, monthDays, months, weekdays] = readFields(text);
+  const [minutes, hours, monthDays, months, weekdays] = parseCronFields(text);
   if (!minutes || !hours || !monthDays || !months || !weekdays) return undefined;
   const days = DAYS.filter((date) => {
     const matches = [

@@ -19,7 +19,7 @@ import {
 } from '../../../../core/api/meta/status-error.ts';
 import { isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
 import { blockerSelects } from '../../../../core/api/ordinal/restore-blocker.ts';
-import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { jobs } from '../../../../core/api/other-resources.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import { steadyMs, systemClock } from '../../../../core/base/clock.ts';
@@ -152,7 +152,7 @@ async function takeBlocker(
     ...blocker.metadata.annotations,
     ...withClaims(blocker, workload),
     ...wanted.annotations,
-    [RESTORING]: wanted.backup,
+    [RESTORING_ANNOTATION]: wanted.backup,
     ...(holder && { [RESTORED_BY_ANNOTATION]: holder }),
   });
   const found = await client.resource(pods).get(name).catch(ignoring(isNotFound));

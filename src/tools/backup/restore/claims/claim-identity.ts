@@ -22,7 +22,10 @@ import { byNamespace } from '../../objects/claim-users.ts';
 import { goneClaims } from '../plan/claim-state.ts';
 import { viewNamespace } from './claim-facts.ts';
 import type { Blockers } from '../blockers/blockers.ts';
-import { INCOMPLETE, restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
+import {
+  INCOMPLETE_RESTORE_ANNOTATION,
+  restoredFromOf,
+} from '../../../../core/api/ordinal/restore-marks.ts';
 
 const disturbed = (claim: PersistentVolumeClaim, what: string) =>
   new OrdinalError('ORD_RESTORE', `PVC ${keyOf(claim)} was not restored, because ${what}`, {
@@ -73,7 +76,8 @@ export async function assertClaimsStillExist(
     const [gone] = goneClaims(same, items);
     if (gone) throw disturbed(gone, DELETED);
     for (const live of items.filter((one) => same.some((claim) => uidOf(claim) === uidOf(one)))) {
-      const other = live.metadata.annotations?.[INCOMPLETE] ?? restoredFromOf(live);
+      const other =
+        live.metadata.annotations?.[INCOMPLETE_RESTORE_ANNOTATION] ?? restoredFromOf(live);
       if (replacedFrom && other && other !== replacedFrom)
         throw disturbed(live, `another restore has written ${other} to it since`);
     }

@@ -14,13 +14,13 @@ import { ignoring, isConflict, isNotFound } from '../../../../core/api/meta/stat
 import {
   RESTORED_FROM,
   restoredMarks,
-  RESTORING,
+  RESTORING_ANNOTATION,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
-import { examineClaim, NotEmpty } from '../../../../core/volume-copy/examine-volume.ts';
+import { examineClaim, VolumeNotEmptyError } from '../../../../core/volume-copy/examine-volume.ts';
 import {
   createHelper,
   mountAll,
@@ -178,7 +178,7 @@ async function fillTogether(
       for (const [index, claim] of created.entries()) {
         const stored = filling.missing[index]!;
         if (restore.filled.has(stored)) continue;
-        const isRefused = restore.failed.get(stored) instanceof NotEmpty;
+        const isRefused = restore.failed.get(stored) instanceof VolumeNotEmptyError;
         await deleteUnexaminedClaim(
           cluster,
           { claim, examiner: requestFor(filling, restore), isRefused },
@@ -261,7 +261,7 @@ async function createClaim(
   const { namespace = '', name = '' } = claim.metadata;
   const marks = {
     [RESTORED_FROM]: backup.name,
-    [RESTORING]: backup.name,
+    [RESTORING_ANNOTATION]: backup.name,
     [UNEXAMINED]: helper.owner.name,
   };
   const binding = await bindingOf(client, claim, work);

@@ -8,7 +8,10 @@ import {
   isConflict,
   isAlreadyExists,
 } from '../../../../core/api/meta/status-error.ts';
-import { KEPT_UID, RESTORED_FROM } from '../../../../core/api/ordinal/restore-marks.ts';
+import {
+  KEPT_DATA_UID_ANNOTATION,
+  RESTORED_FROM,
+} from '../../../../core/api/ordinal/restore-marks.ts';
 import { persistentVolumes, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { errorMessage, OrdinalError } from '../../../../core/base/errors.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -16,8 +19,8 @@ import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
 import { emptyScript } from '../../../../core/volume-copy/archive-scripts.ts';
 import {
   examineClaim,
-  type ExaminerNeeds,
-  NotEmpty,
+  type EmptinessCheckPodSettings,
+  VolumeNotEmptyError,
   examineVolumeAt,
 } from '../../../../core/volume-copy/examine-volume.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
@@ -139,8 +142,12 @@ export async function checkVolumeWritable(
   // The volume has the mark of an interrupted restore, but another PVC has used it since. Its files
   // may be a partial copy or newer data.
   if (volume?.metadata.annotations?.[UNFINISHED_COPY])
-    throw new NotEmpty(claim, look, '. An interrupted restore has written to that volume');
-  if (!mayKeep || !look.isReadable) throw new NotEmpty(claim, look, adviceFor(claim));
+    throw new VolumeNotEmptyError(
+      claim,
+      look,
+      '. An interrupted restore has written to that volume',
+    );
+  if (!mayKeep || !look.isReadable) throw new VolumeNotEmptyError(claim, look, adviceFor(claim));
   await markDataKept(client, claim);
   return undefined;
 }
@@ -167,7 +174,11 @@ export function handWrittenVolumeError(
 }
 
 export async function markDataKept(client: Client, claim: PersistentVolumeClaim): Promise<void> {
-  const annotations = { [KEPT_UID]: uidOf(claim), [UNEXAMINED]: null, [RESTORED_FROM]: null };
+  const annotations = {
+    [KEPT_DATA_UID_ANNOTATION]: uidOf(claim),
+    [UNEXAMINED]: null,
+    [RESTORED_FROM]: null,
+  };
   await patchClaim(client, claim, { annotations });
 }
 
@@ -176,7 +187,7 @@ export const keptDataText = (claim: PersistentVolumeClaim) =>
 
 interface Disposal {
   readonly claim: PersistentVolumeClaim;
-  readonly examiner: ExaminerNeeds;
+  readonly examiner: EmptinessCheckPodSettings;
   /** The PVC's volume is known not to be ours. */
   readonly isRefused?: boolean;
 }

@@ -3,7 +3,7 @@
 import { keyOf, nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import { shellQuote } from '../../../../core/base/pure/shell-words.ts';
-import { STAGING } from '../../../../core/volume-copy/archive-scripts.ts';
+import { STAGING_DIRECTORY } from '../../../../core/volume-copy/archive-scripts.ts';
 import { outputOf, type Shell } from '../../../../core/volume-copy/helper-job.ts';
 import { listOf } from '../../../../core/volume-copy/plan/tar-messages.ts';
 import {
@@ -57,7 +57,7 @@ function foreignEntriesScript(root: string, subPaths: readonly string[][]): stri
     `-path ${shellQuote(['.', ...segments].join('/').replace(/[*?[\\]/g, '\\$&'))}`;
   const parents = subPaths.flatMap((path) => path.map((_, length) => path.slice(0, length)));
   const own = subPaths.map((path) => `${named(path)} -prune`);
-  const isData = findExcludeNames([...STORAGE_ENTRIES, `${STAGING}*`]);
+  const isData = findExcludeNames([...STORAGE_ENTRIES, `${STAGING_DIRECTORY}*`]);
   const tests = [...own, ...parents.map(named), `-prune ${isData} -print`];
   return `cd ${root} && find . ${[...new Set(tests)].join(' -o ')} | head -n ${ENTRIES_MAX}`;
 }

@@ -5,7 +5,7 @@ import type { Pod, PodSpec } from '../../../../core/api/generated/types.ts';
 import { isTerminating, uidOf } from '../../../../core/api/meta/object.ts';
 import { ignoring, isAlreadyExists, isNotFound } from '../../../../core/api/meta/status-error.ts';
 import { RESTORE_FINALIZER } from '../../../../core/api/ordinal/restore-finalizer.ts';
-import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { pods } from '../../../../core/api/resources.ts';
 import type { Client, ObjectName } from '../../../../core/client/client.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
@@ -117,7 +117,13 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
       return undefined;
     }
     const finalizers = (pod.metadata.finalizers ?? []).filter((one) => one !== RESTORE_FINALIZER);
-    const marks = [RESTORED_BY_ANNOTATION, RESTORING, FILLED_FROM, RESTORE_RECORD, CLAIMS];
+    const marks = [
+      RESTORED_BY_ANNOTATION,
+      RESTORING_ANNOTATION,
+      FILLED_FROM,
+      RESTORE_RECORD,
+      CLAIMS,
+    ];
     const annotations = Object.fromEntries(marks.map((key) => [key, null]));
     return (await writeUnlessChanged(client, pod, { finalizers, annotations })) && true;
   };
@@ -127,7 +133,7 @@ export async function releaseMember(client: Client, name: ObjectName, job: strin
 const marksOf = ({ job, backup, annotations }: Holder) => ({
   ...annotations,
   [RESTORED_BY_ANNOTATION]: job,
-  [RESTORING]: backup,
+  [RESTORING_ANNOTATION]: backup,
 });
 
 /** A pod that reserves a member's name, and is never scheduled. */

@@ -11,7 +11,10 @@ import {
 import { ignoring, isNotFoundOrForbidden } from '../../../../core/api/meta/status-error.ts';
 import { isDivided } from '../../../../core/api/ordinal/any-set.ts';
 import { isBlocker } from '../../../../core/api/ordinal/restore-blocker.ts';
-import { RESTORING, restoredFromOf } from '../../../../core/api/ordinal/restore-marks.ts';
+import {
+  RESTORING_ANNOTATION,
+  restoredFromOf,
+} from '../../../../core/api/ordinal/restore-marks.ts';
 import { secrets } from '../../../../core/api/resources.ts';
 import { OrdinalError } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -123,7 +126,7 @@ async function presentWorkloads(
       : live.find((one) => one.kind === object.kind && nameOf(one) === nameOf(object));
     if (present) refuseChanged(present, own, refuse);
     workloads.push(present ?? object);
-    if (!present || present.metadata.annotations?.[RESTORING]) missing.push(object);
+    if (!present || present.metadata.annotations?.[RESTORING_ANNOTATION]) missing.push(object);
   }
   return { workloads, missing };
 }

@@ -4,13 +4,13 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, uidOf, isTerminating, keyOf } from '../../../../core/api/meta/object.ts';
 import {
-  INCOMPLETE,
+  INCOMPLETE_RESTORE_ANNOTATION,
   RESTORED_FROM,
   restoredMarks,
-  RESTORING,
+  RESTORING_ANNOTATION,
   hasKeptData,
 } from '../../../../core/api/ordinal/restore-marks.ts';
-import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import { assert } from '../../../../core/base/pure/assert.ts';
 import type { Client } from '../../../../core/client/client.ts';
@@ -217,7 +217,7 @@ async function writeData(cluster: OpenCluster, run: Run, work: OperationContext)
   await assertOnlyHelpersUse(client, { claims: all, blockers });
   for (const claim of all) {
     const marks = kept.includes(claim) ? {} : restoredMarks(backup.name, uidOf(claim));
-    const annotations = { ...marks, [RESTORING]: null, [UNEXAMINED]: null };
+    const annotations = { ...marks, [RESTORING_ANNOTATION]: null, [UNEXAMINED]: null };
     await patchClaim(client, claim, { annotations });
   }
   run.isIncomplete = false;
@@ -341,7 +341,11 @@ async function replaceAll(
   try {
     // Also remove any pending request to replace the member. It is outdated now, and would delete
     // the restored data.
-    const annotations = { [INCOMPLETE]: backup.name, [RESTORED_FROM]: null, [REPLACE]: null };
+    const annotations = {
+      [INCOMPLETE_RESTORE_ANNOTATION]: backup.name,
+      [RESTORED_FROM]: null,
+      [REPLACE_VOLUME_ANNOTATION]: null,
+    };
     for (const claim of refills.flatMap(({ claims }) => claims)) {
       await patchClaim(client, claim, { annotations });
     }

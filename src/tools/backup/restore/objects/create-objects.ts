@@ -23,7 +23,7 @@ import type { Client } from '../../../../core/client/client.ts';
 import { KindFinder, type ServedKind } from '../../../../core/client/kind-finder.ts';
 import { pollUntilDefined } from '../../../../core/client/until-seen.ts';
 import { userAdditionsPatch, differs } from './existing-objects.ts';
-import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { adoptsClaims } from '../../../catalog/plan/judge-recovery.ts';
 import {
   groupKindOf,
@@ -146,7 +146,8 @@ export class ObjectCreator {
       const { group, names } = (object as CustomResourceDefinition).spec;
       this.#expectedKinds.add(`${group}/${names.kind}`);
     }
-    const isMarked = !!this.#backup && live.metadata.annotations?.[RESTORING] === this.#backup;
+    const isMarked =
+      !!this.#backup && live.metadata.annotations?.[RESTORING_ANNOTATION] === this.#backup;
     if (!isMarked && !this.created.has(object)) return await this.#keep(object, { live, path });
     await stages?.finish(path);
     const { ownerReferences = [] } = object.metadata;
@@ -200,7 +201,7 @@ export class ObjectCreator {
   ): Promise<KubernetesObject> {
     const { uid: _uid, ownerReferences: _owners, managedFields: _fields, ...own } = object.metadata;
     const owners = this.#ownersOf(object);
-    const mark = this.#backup && { [RESTORING]: this.#backup };
+    const mark = this.#backup && { [RESTORING_ANNOTATION]: this.#backup };
     const annotations = { ...own.annotations, ...place.first?.metadata.annotations, ...mark };
     const metadata = {
       ...own,
@@ -251,7 +252,7 @@ export class ObjectCreator {
     const changes = {
       ...(added.length > 0 && { resourceVersion, ownerReferences: [...present, ...added] }),
       ...(managedFields && { managedFields }),
-      ...(this.#backup && { annotations: { [RESTORING]: null } }),
+      ...(this.#backup && { annotations: { [RESTORING_ANNOTATION]: null } }),
     };
     if (Object.keys(changes).length === 0) return;
     // A Job that is deleted when it has finished may be gone already.

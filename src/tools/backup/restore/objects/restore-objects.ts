@@ -12,7 +12,7 @@ import {
   keyOf,
 } from '../../../../core/api/meta/object.ts';
 import { ignoring, isNotFound, StatusError } from '../../../../core/api/meta/status-error.ts';
-import { RESTORING } from '../../../../core/api/ordinal/restore-marks.ts';
+import { RESTORING_ANNOTATION } from '../../../../core/api/ordinal/restore-marks.ts';
 import { namespaces, persistentVolumeClaims } from '../../../../core/api/resources.ts';
 import { OrdinalError, errorMessage } from '../../../../core/base/errors.ts';
 import type { OpenCluster } from '../../../../core/client/open-cluster.ts';
@@ -132,7 +132,7 @@ async function bindWithoutData(
       continue;
     try {
       if (await liveClaim(cluster, object)) continue;
-      const marks = { [RESTORING]: backup.name };
+      const marks = { [RESTORING_ANNOTATION]: backup.name };
       await createClaimFromBackup(client, object, {
         ...(await bindingOf(client, object, work)),
         marks,

@@ -10,7 +10,7 @@ import type {
 import type { PodTemplateSpec } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import {
-  BLOCKER,
+  RESTORE_BLOCKER_KEY,
   blockerSelects,
   isBlocker,
 } from '../../../../core/api/ordinal/restore-blocker.ts';
@@ -71,7 +71,7 @@ export function blockerPod({ metadata, spec }: PodTemplateSpec, request: Blocker
       ...metadata,
       namespace,
       name,
-      labels: { ...metadata?.labels, ...labels, [BLOCKER]: 'true' },
+      labels: { ...metadata?.labels, ...labels, [RESTORE_BLOCKER_KEY]: 'true' },
     },
     spec: {
       ...spec,

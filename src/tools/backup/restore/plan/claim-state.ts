@@ -7,7 +7,7 @@ import {
   RESTORED_FROM,
   isPartlyRestored,
   hasKeptData,
-  INCOMPLETE,
+  INCOMPLETE_RESTORE_ANNOTATION,
 } from '../../../../core/api/ordinal/restore-marks.ts';
 import {
   emptinessIfUnbound,
@@ -78,7 +78,7 @@ export function claimState(facts: ClaimFacts, backup: string): ClaimState {
   if (isBeingFilled && !hasData) return 'filling';
   if (isTerminating(live)) return 'vanishing';
   if (isVolumeLost || live.status?.phase === 'Lost') return 'lost';
-  if (live.metadata.annotations?.[INCOMPLETE] !== undefined) return 'incomplete';
+  if (live.metadata.annotations?.[INCOMPLETE_RESTORE_ANNOTATION] !== undefined) return 'incomplete';
   if (hasKeptData(live)) return 'kept';
   if (hasData) return restoredFromOf(live) === backup ? 'restored' : 'data';
   const isNew = !!emptinessIfUnbound(live) || isProvisioned(live) || isPartlyRestored(live);

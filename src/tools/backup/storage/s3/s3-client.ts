@@ -9,7 +9,7 @@ import { proxyFor, type Environment } from '../../../../core/client/connection/p
 import {
   OUTAGE_MS_MAX,
   Outages,
-  Unavailable,
+  ServerUnavailableError,
   type OutageOptions,
 } from '../../../../core/client/outage.ts';
 import { readUpTo } from '../bounded-read.ts';
@@ -147,7 +147,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
     const credentials = { ...(await settings.credentials()), region };
     const answer = await once(wanted, credentials, what).catch((cause: unknown) => {
       if (cause instanceof ResponseTooLarge) throw cause;
-      throw new Unavailable(
+      throw new ServerUnavailableError(
         new OrdinalError('ORD_S3', `${what}: ${errorMessage(cause)}`, { cause }),
       );
     });
@@ -157,7 +157,7 @@ export function s3Client(bucket: string, settings: S3Settings, patience?: Outage
       region = home;
       endpoint = endpointOf(bucket, { ...settings, region });
     } else if (!mayPass(answer)) return answer;
-    throw new Unavailable(new S3Refusal(what, answer));
+    throw new ServerUnavailableError(new S3Refusal(what, answer));
   };
   return requestsWith(bucket, async (wanted) => {
     const what = `${wanted.method} s3://${bucket}/${wanted.key ?? ''}`;

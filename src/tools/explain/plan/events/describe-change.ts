@@ -9,7 +9,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { semanticEqual } from '../../../../core/api/meta/json-equal.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { containerStatusesOf } from '../../../../core/workload/plan/working-pods.ts';
@@ -163,7 +163,7 @@ function tellWorkload(before: Workload | undefined, workload: Workload): Change[
   return [
     ...when(before !== undefined && had !== has, 'Scaled', `was scaled from ${had} to ${has}`),
     ...when(isChanged, 'NewTemplate', 'has a new template'),
-    ...when(isDone, 'Settled', `has ${counted(count ?? 0, 'pod')} ready and up to date`),
+    ...when(isDone, 'Settled', `has ${countWithNoun(count ?? 0, 'pod')} ready and up to date`),
   ];
 }
 

@@ -2,7 +2,7 @@
 import type { HorizontalPodAutoscaler } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { kubectl, plainKubectl, whyCommand, objectArguments } from '../command.ts';
 import { explainDeletion, explainUnobservedSpec } from './explain-controller.ts';
 import type { Facts } from '../facts.ts';
@@ -14,7 +14,7 @@ export function explainAutoscaler(scaler: HorizontalPodAutoscaler, facts: Facts)
   const fault =
     conditions.length === 0 ? explainUnobservedSpec(scaler, facts) : explainFault(scaler);
   return explained(scaler, {
-    summary: `${counted(currentReplicas, 'replica')} of ${targetText(scaler)}, from ${minReplicas} to ${maxReplicas}`,
+    summary: `${countWithNoun(currentReplicas, 'replica')} of ${targetText(scaler)}, from ${minReplicas} to ${maxReplicas}`,
     waits: [...explainDeletion(scaler), ...(fault ? [fault] : explainLimit(scaler))],
     works: fault === undefined,
   });

@@ -1,7 +1,7 @@
 // Explanations that Deployments, DaemonSets and Jobs share: pending deletion, an unobserved spec,
 // and failed pod creation.
 import { nameOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime, parseTime } from '../../../../core/base/pure/time.ts';
 import { plainKubectl, removeFinalizersCommand } from '../command.ts';
 import { TIMEOUT_MS } from '../sets/controller-silence.ts';
@@ -63,7 +63,7 @@ export function explainFailedCreate(workload: KubernetesObject, facts: Facts): R
 
 export function explainPodsToBeCreated({ kind }: KubernetesObject, count: number): Reason {
   return makeReason('AboutToBeCreated', {
-    message: `${counted(count, 'pod')} ${count === 1 ? 'is' : 'are'} about to be created`,
+    message: `${countWithNoun(count, 'pod')} ${count === 1 ? 'is' : 'are'} about to be created`,
     opens: `wait for the ${kind} controller`,
     byItself: true,
   });

@@ -2,7 +2,7 @@
 import type { DaemonSet, Node } from '../../../../core/api/generated/types.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
 import { nodeFitOf } from '../../../../cluster/controllers/daemonset/plan/daemon-pod.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl } from '../command.ts';
 import {
@@ -85,7 +85,7 @@ function explainUpdate({ spec, status }: DaemonSet): Reason[] {
   const byItself = spec?.updateStrategy?.type !== 'OnDelete';
   return [
     makeReason(byItself ? 'RollingOut' : 'OnDelete', {
-      message: `the old template is still on ${counted(old, 'node')}${byItself ? '' : ' (OnDelete)'}`,
+      message: `the old template is still on ${countWithNoun(old, 'node')}${byItself ? '' : ' (OnDelete)'}`,
       opens: byItself
         ? 'each node is updated when the other pods are ready'
         : 'delete its old pods',

@@ -2,7 +2,7 @@
 import type { Deployment } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { plainKubectl, objectArguments } from '../command.ts';
 import {
@@ -61,7 +61,7 @@ function explainRollout(deployment: Deployment, causes: readonly Reason[]): Reas
   if (old <= 0) return [];
   const progress = findCondition(conditions, 'Progressing');
   const isOverdue = progress?.reason === 'ProgressDeadlineExceeded';
-  const left = `${counted(old, 'pod')} of an old template ${old === 1 ? 'stays' : 'stay'}`;
+  const left = `${countWithNoun(old, 'pod')} of an old template ${old === 1 ? 'stays' : 'stay'}`;
   if (!isOverdue && causes.every(({ byItself }) => byItself)) {
     const message = `${left} until new ones are ready`;
     return [

@@ -1,7 +1,7 @@
 // Explains why a Job is incomplete or has failed.
 import type { Job, JobCondition, Pod } from '../../../../core/api/generated/types.ts';
 import { isConditionTrue, findCondition } from '../../../../core/api/meta/conditions.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { finalJobCondition } from '../../../../core/workload/plan/job-end.ts';
 import { isRunningReady, isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { applyCommand, kubectl, patchCommand } from '../command.ts';
@@ -16,7 +16,7 @@ import { explained, makeReason, type Explained, type Reason } from '../reason.ts
 
 export function explainJob(job: Job, facts: Facts): Explained {
   const { succeeded = 0, failed = 0, conditions } = job.status ?? {};
-  const counts = `${succeeded} of ${job.spec?.completions ?? 1} done${failed > 0 ? `, ${counted(failed, 'pod')} failed` : ''}`;
+  const counts = `${succeeded} of ${job.spec?.completions ?? 1} done${failed > 0 ? `, ${countWithNoun(failed, 'pod')} failed` : ''}`;
   const deletion = explainDeletion(job);
   const isDoomed = isConditionTrue(conditions, 'FailureTarget');
   const end =
@@ -68,7 +68,7 @@ function explainStart(job: Job, living: readonly Pod[], facts: Facts): Reason[] 
 function goesOn(job: Job, living: readonly Pod[]): Reason {
   if (living.length > 0) {
     return makeReason('JobRuns', {
-      message: `${counted(living.length, 'pod')} running`,
+      message: `${countWithNoun(living.length, 'pod')} running`,
       since: job.status?.startTime,
       opens: 'wait for the Job to finish, or see its logs:',
       byItself: true,

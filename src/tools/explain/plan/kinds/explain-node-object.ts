@@ -2,7 +2,7 @@
 import type { Node, Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { keyOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { kubectl, plainKubectl } from '../command.ts';
 import { explainBreakage } from '../pods/explain-breakage.ts';
@@ -25,7 +25,7 @@ export function explainNodeObject(node: Node, facts: Facts): Explained {
   const state = ready === 'True' ? 'ready' : ready === 'Unknown' ? 'unreachable' : 'not ready';
   const broken = explainBreakage(node, 'it');
   return explained(node, {
-    summary: `${state}, ${counted(pods.length, 'pod')}`,
+    summary: `${state}, ${countWithNoun(pods.length, 'pod')}`,
     waits: [
       ...broken,
       ...explainDeletion(node),

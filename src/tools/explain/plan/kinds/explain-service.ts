@@ -14,7 +14,7 @@ import {
   type KubernetesObject,
 } from '../../../../core/api/meta/object.ts';
 import { targetPortOf } from '../../../../cluster/controllers/endpointslice/plan/service-endpoints.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import {
   POD_INDEX_LABEL,
   POD_NAME_LABEL,
@@ -52,7 +52,7 @@ export function explainService(service: Service, facts: Facts): Explained {
   // A headless Service resolves to its pods regardless of its ports.
   const hasPort = deadPorts.length < ports.length || service.spec?.clusterIP === 'None';
   return explained(service, {
-    summary: `${ready.length} of ${counted(pods.length, 'pod')} ready`,
+    summary: `${ready.length} of ${countWithNoun(pods.length, 'pod')} ready`,
     waits: [
       ...deadPorts,
       ...policies.waits,

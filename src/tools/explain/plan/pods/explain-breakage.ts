@@ -1,7 +1,7 @@
 // Explains a problem by an injected fault (`ordinal break`), and suggests healing it.
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { nameOf, namespaceOf, type KubernetesObject } from '../../../../core/api/meta/object.ts';
-import { breakagesOf, BROKEN_TEXT } from '../../../../core/api/ordinal/breakage.ts';
+import { breakagesOf, FAULT_DESCRIPTIONS } from '../../../../core/api/ordinal/breakage.ts';
 import type { Facts } from '../facts.ts';
 import { makeReason, type Reason } from '../reason.ts';
 
@@ -11,7 +11,7 @@ export function explainBreakage(object: KubernetesObject, what: string): Reason[
   const place = namespaceOf(object) === '' ? [] : ['-n', namespaceOf(object)];
   return breakagesOf(object).map(({ breakage, since }) =>
     makeReason('BrokenOnPurpose', {
-      message: `${what} ${BROKEN_TEXT[breakage]} (an injected fault)`,
+      message: `${what} ${FAULT_DESCRIPTIONS[breakage]} (an injected fault)`,
       since,
       opens: 'undo the fault:',
       commands: [{ program: 'ordinal', args: ['heal', `${type}/${nameOf(object)}`, ...place] }],

@@ -4,7 +4,7 @@ import type { Node, Pod, PodDisruptionBudget } from '../../../../core/api/genera
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { matches, selectorFromObject } from '../../../../core/api/meta/labels.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { POD_NAME_LABEL } from '../../../../statefulset/controller/plan/identity.ts';
 import { fencedSecondsOf } from '../../../../statefulset/controller/plan/fencing/guard-container.ts';
 import { explainOverlappingBudgets } from '../sets/explain-budgets.ts';
@@ -91,7 +91,7 @@ export function explainEviction(pod: Pod, facts: Facts): Reason | undefined {
   if (isOfSet && budget.spec?.selector?.matchLabels?.[POD_NAME_LABEL] !== undefined)
     return undefined;
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
-  const counts = `${counted(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
+  const counts = `${countWithNoun(currentHealthy, 'pod')} healthy, ${desiredHealthy} needed`;
   return makeReason('BudgetSpent', {
     message:
       `its node ${pod.spec?.nodeName} is cordoned, but the ` +

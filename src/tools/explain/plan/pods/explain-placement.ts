@@ -26,7 +26,7 @@ import {
   isBlocker,
   STOPS_FOR_BACKUP,
 } from '../../../../core/api/ordinal/restore-blocker.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { isTerminal } from '../../../../core/workload/plan/pod-state.ts';
 import { explainClaim } from '../volumes/explain-claim.ts';
 import type { Facts } from '../facts.ts';
@@ -221,7 +221,7 @@ function explainRefusal(
   const isCordoned = isOnlyCordoned(unfit);
   const ways = isCordoned ? parts.filter(({ command }) => command) : parts;
   return makeReason('NoNodeFits', {
-    message: `none of ${counted(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
+    message: `none of ${countWithNoun(unfit.length, 'node')} fits: ${parts.map(({ text }) => text).join('; ')}`,
     since,
     opens: [...new Set(ways.map(({ remedy }) => remedy))].join('; or '),
     commands: ways.flatMap(({ command }) => command ?? []),

@@ -3,7 +3,7 @@
 import type { Pod } from '../../../../core/api/generated/types.ts';
 import { findCondition } from '../../../../core/api/meta/conditions.ts';
 import { isTerminating, nameOf } from '../../../../core/api/meta/object.ts';
-import { counted } from '../../../../core/base/pure/text.ts';
+import { countWithNoun } from '../../../../core/base/pure/text.ts';
 import { formatTime } from '../../../../core/base/pure/time.ts';
 import { isUp } from '../../../../core/workload/plan/working-pods.ts';
 import {
@@ -108,7 +108,7 @@ function tell(snapshot: Snapshot, wait: Wait, name: string): Explanation {
       return {
         message:
           `it will be removed after ${name}, because the set ` +
-          `has ${counted(desiredOrdinals(set).count, 'replica')}`,
+          `has ${countWithNoun(desiredOrdinals(set).count, 'replica')}`,
         opens: `wait for ${name}`,
       };
     case 'NotFirstUnavailable':

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import {
-  MOVE,
+  MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
   PLACEHOLDER_FOR_ANNOTATION,
 } from '../../../../core/api/ordinal/move-record.ts';
@@ -17,7 +17,7 @@ function reasonWith(annotations: Record<string, string>) {
 test('the source of a move names the stopped member and the command that resumes the move', () => {
   const stopped = { ordinals: [1], nodes: [] };
   const record = { to: '--x', awayUid: 'b', own: { replicas: 3 }, atHome: 2, shared: [], stopped };
-  const reason = reasonWith({ [MOVE]: JSON.stringify(record) });
+  const reason = reasonWith({ [MOVE_ANNOTATION]: JSON.stringify(record) });
   expect(reason?.message).toMatch(/moved so far: web-2; stopped.*: web-1$/);
   expect(reason?.opens[0]?.commands[0]?.args.at(-1)).toBe('--to=--x');
 });
@@ -25,7 +25,7 @@ test('the source of a move names the stopped member and the command that resumes
 test.each([
   ['MoveUnderWay', { [PLACEHOLDER_FOR_ANNOTATION]: 'a', [MOVE_OWNER_ANNOTATION]: 'm' }],
   ['Moved', { [PLACEHOLDER_FOR_ANNOTATION]: 'a' }],
-  ['MoveDamaged', { [MOVE]: '{' }],
+  ['MoveDamaged', { [MOVE_ANNOTATION]: '{' }],
 ])('a set with move annotations is explained with the reason %s', (reason, annotations) => {
   expect(reasonWith(annotations)?.reason).toBe(reason);
 });

@@ -5,12 +5,12 @@ import {
   annotationOf,
   requiredOrdinalsOf,
   membersOnSide,
-  MOVE,
+  MOVE_ANNOTATION,
   MOVE_OWNER_ANNOTATION,
 } from '../../../../core/api/ordinal/move-record.ts';
 import {
   podNameOf,
-  recordOf,
+  moveRecordOf,
   PLACEHOLDER_FOR_ANNOTATION,
   type MoveRecord,
 } from '../../../../core/api/ordinal/move-record.ts';
@@ -18,10 +18,10 @@ import { kubectl, objectArguments, type Command } from '../command.ts';
 import { listed, makeReason, type Reason } from '../reason.ts';
 
 export function explainMove(set: AnySet): Reason | undefined {
-  const record = recordOf(set);
+  const record = moveRecordOf(set);
   if (record === 'unreadable') {
     return makeReason('MoveDamaged', {
-      message: `a move was begun, but its annotation ${MOVE} cannot be read`,
+      message: `a move was begun, but its annotation ${MOVE_ANNOTATION} cannot be read`,
       opens: 'repair the annotation as docs/guides/move.md describes:',
       commands: [kubectl('get', set, '-o', 'yaml')],
     });

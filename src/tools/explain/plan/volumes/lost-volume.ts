@@ -1,7 +1,7 @@
 // The two ways to bring back a member whose volume is lost.
 import type { PersistentVolumeClaim, Pod } from '../../../../core/api/generated/types.ts';
 import { controllerOf, nameOf, namespaceOf } from '../../../../core/api/meta/object.ts';
-import { REPLACE } from '../../../../core/api/storage/lost-volume.ts';
+import { REPLACE_VOLUME_ANNOTATION } from '../../../../core/api/storage/lost-volume.ts';
 import { type Command, kubectl } from '../command.ts';
 
 export interface Recoveries {
@@ -21,7 +21,7 @@ export function recoveriesOf(pod: Pod, claim: PersistentVolumeClaim): Recoveries
   const ordinal = nameOf(pod).slice(name.length + 1);
   const replace =
     kind === 'OrdinalSet'
-      ? [kubectl('annotate', claim, `${REPLACE}=true`)]
+      ? [kubectl('annotate', claim, `${REPLACE_VOLUME_ANNOTATION}=true`)]
       : [kubectl('delete', claim, '--wait=false'), kubectl('delete', pod)];
   return {
     opens:

@@ -7,7 +7,7 @@ import {
   containersOf,
   containersWhere,
   distinct,
-  hasOwnUsers,
+  usesUserNamespace,
   namesOf,
   plural,
   quoted,
@@ -42,7 +42,7 @@ const checks: readonly PodCheck[] = [
   { id: 'privileged', find: findPrivileged },
   {
     id: 'procMount',
-    find: (pod, minor) => (minor >= 35 && hasOwnUsers(pod) ? undefined : findProcMount(pod)),
+    find: (pod, minor) => (minor >= 35 && usesUserNamespace(pod) ? undefined : findProcMount(pod)),
   },
   { id: 'seLinuxOptions', find: findSeLinux },
   { id: 'sysctls', find: findSysctls },

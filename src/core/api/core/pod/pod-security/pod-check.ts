@@ -78,7 +78,7 @@ export function offendersText(pod: boolean, containers: readonly Container[]): s
 }
 
 /** True for a pod in a user namespace, for which some checks are relaxed. */
-export function hasOwnUsers({ spec }: CheckedPod): boolean {
+export function usesUserNamespace({ spec }: CheckedPod): boolean {
   return spec.hostUsers === false;
 }
 

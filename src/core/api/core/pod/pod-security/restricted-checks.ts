@@ -5,7 +5,7 @@ import {
   containersOf,
   containersWhere,
   distinct,
-  hasOwnUsers,
+  usesUserNamespace,
   isWindows,
   namesOf,
   plural,
@@ -64,7 +64,7 @@ function isSpared(pod: CheckedPod, minor: number): boolean {
 }
 
 function mayBeRoot(pod: CheckedPod, minor: number): boolean {
-  return minor >= KNOWS_OWN_USERS && hasOwnUsers(pod);
+  return minor >= KNOWS_OWN_USERS && usesUserNamespace(pod);
 }
 
 function findEscalation(pod: CheckedPod): Finding | undefined {
