@@ -14,7 +14,7 @@ import {
 } from '../../operator/framework/create-operator.ts';
 import type { OperatorDefinition } from '../../operator/framework/define-operator.ts';
 import {
-  setController,
+  defineSetOperator,
   type SetControllerSettings,
 } from '../../operator/install/set-controller.ts';
 
@@ -47,7 +47,7 @@ export async function controller(
   const lease = leaseOf(options);
   if (options.operator) return await runDatabaseOperator(options.operator, options, logger);
   const { metricsAddress, leaderElectResourceName: name } = options;
-  const definition = setController({ ...options, environment: process.env });
+  const definition = defineSetOperator({ ...options, environment: process.env });
   const { client, connection } = openCluster({ ...options, userAgent: definition.name }, logger);
   logBuild(definition.name, options);
   const running = createOperator({

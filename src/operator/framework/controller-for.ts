@@ -13,7 +13,7 @@ import type {
 import { createController, WORKERS } from '../../core/client/controller.ts';
 import { watchMapped, watchObjects, watchOwned } from '../../core/client/watches.ts';
 import { BlockedError } from './blocked-error.ts';
-import { withReconcileMetrics, publishDepth } from './controller-metrics.ts';
+import { withReconcileMetrics, publishQueueDepth } from './controller-metrics.ts';
 import { FinalizerKeeper, type Finalizers } from './finalizer-keeper.ts';
 import type { Named } from '../../core/client/named-client.ts';
 import { objectGauges } from './object-gauges.ts';
@@ -151,7 +151,7 @@ function createFor<T extends KubernetesObject>(
       ? withReconcileMetrics(reconcile, { name, metrics, clock, workers })
       : reconcile,
   });
-  if (metrics) publishDepth(controller, name, metrics);
+  if (metrics) publishQueueDepth(controller, name, metrics);
   return controller;
 }
 

@@ -78,6 +78,6 @@ export function withReconcileMetrics(reconcile: Reconcile, options: Measuring): 
   };
 }
 
-export function publishDepth(controller: Controller, name: string, metrics: MetricSink): void {
+export function publishQueueDepth(controller: Controller, name: string, metrics: MetricSink): void {
   metrics.beforeReading?.(() => metrics.set(DEPTH, { controller: name, name }, controller.depth()));
 }

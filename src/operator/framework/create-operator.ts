@@ -26,7 +26,7 @@ import { inNamespaces } from './in-namespaces.ts';
 import { createMetricsServer } from './metrics-server.ts';
 import type { OperatorContext } from './reconcile-context.ts';
 import { hasWebhooks } from './webhooks/webhook-objects.ts';
-import { createWebhookServer, type WebhookPlace } from './webhooks/webhook-server.ts';
+import { createWebhookServer, type WebhookServerAddress } from './webhooks/webhook-server.ts';
 
 type Durations = 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs';
 
@@ -54,7 +54,7 @@ export interface OperatorOptions extends OperatorDefinition {
   /** `HOST:PORT` of `/metrics`, `/healthz` and `/readyz`; absent: they are not served. */
   readonly metricsAddress?: string;
   /** Where the webhooks listen and are called. Default: on loopback, for an embedded cluster. */
-  readonly webhookServer?: WebhookPlace;
+  readonly webhookServer?: WebhookServerAddress;
   /** Default: lines on standard error. */
   readonly logger?: Logger;
   /** The level of the default logger. Default: `warn`. */

@@ -4,7 +4,11 @@ import type { Deployment, ResourceRequirements } from '../../core/api/generated/
 import type { KubernetesObject } from '../../core/api/meta/object.ts';
 import type { OperatorDefinition } from './define-operator.ts';
 import { manifestText } from './manifest-text.ts';
-import { operatorManifests, RESOURCES, type ManifestOptions } from './operator-manifests.ts';
+import {
+  operatorManifests,
+  OPERATOR_RESOURCE_REQUESTS,
+  type ManifestOptions,
+} from './operator-manifests.ts';
 
 export interface Chart {
   readonly name: string;
@@ -65,7 +69,10 @@ export function chartFiles(chart: Chart): Record<string, string> {
     replicas: { default: chart.replicas, schema: { type: 'integer', minimum: 0 } },
     ...chart.values,
     extraArgs: { default: [], schema: { type: 'array', items: { type: 'string' } } },
-    resources: { default: chart.resources ?? RESOURCES, schema: { type: 'object' } },
+    resources: {
+      default: chart.resources ?? OPERATOR_RESOURCE_REQUESTS,
+      schema: { type: 'object' },
+    },
     ...POD_VALUES,
   });
   const each = (part: 'default' | 'schema') =>

@@ -46,7 +46,7 @@ type Place = Pick<ManifestOptions, 'namespace' | 'namespaces' | 'leaseRole'>;
 export const METRICS_PORT = 8080;
 const RBAC = 'rbac.authorization.k8s.io';
 const NOBODY = 65_532;
-export const RESOURCES = { requests: { cpu: '50m', memory: '128Mi' } };
+export const OPERATOR_RESOURCE_REQUESTS = { requests: { cpu: '50m', memory: '128Mi' } };
 
 /** CRDs, RBAC objects, webhooks and the Deployment, in an order in which they can be applied. */
 export function operatorManifests(
@@ -63,7 +63,7 @@ export function operatorManifests(
   return [
     ...definitions,
     ...(operator.definitions ?? []),
-    ...rightsObjects(operator, options),
+    ...rbacObjects(operator, options),
     ...(hasWebhooks(operator) ? webhookServing(operator, options) : []),
     ...webhookConfigurations(operator, callee).map(({ object }) => object),
     deployment(operator, options),
@@ -79,7 +79,7 @@ function calleeOf(
 }
 
 /** The service account with its roles. */
-export function rightsObjects(operator: OperatorDefinition, place: Place): Manifest[] {
+export function rbacObjects(operator: OperatorDefinition, place: Place): Manifest[] {
   const { name } = operator;
   const { namespace, namespaces = [], leaseRole } = place;
   const subjects = [{ kind: 'ServiceAccount', name, namespace }];
@@ -159,7 +159,7 @@ function deployment(operator: OperatorDefinition, options: ManifestOptions): Man
     ports: [{ name: 'metrics', containerPort: METRICS_PORT }],
     livenessProbe: { httpGet: { path: '/healthz', port: 'metrics' }, timeoutSeconds: 10 },
     readinessProbe: { httpGet: { path: '/readyz', port: 'metrics' }, periodSeconds: 2 },
-    resources: options.resources ?? RESOURCES,
+    resources: options.resources ?? OPERATOR_RESOURCE_REQUESTS,
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,

@@ -15,7 +15,7 @@ import {
 } from '../framework/operator-manifests.ts';
 import { deleteProtection, PROTECTED_LABEL } from './delete-protection.ts';
 import { LEASE_PERMISSIONS, type SetKindName } from './permissions.ts';
-import { CONTROLLER_NAME, setController } from './set-controller.ts';
+import { CONTROLLER_NAME, defineSetOperator } from './set-controller.ts';
 
 export interface InstallOptions extends Pick<ManifestOptions, 'openshift'> {
   readonly image: string;
@@ -64,7 +64,7 @@ export function controllerObjects(
   place: Place,
   kindsArgument = kinds.join(),
 ): KubernetesObject[] {
-  const objects = objectsOf(setController({ kinds }), {
+  const objects = objectsOf(defineSetOperator({ kinds }), {
     ...place,
     args: [
       ...runArguments(place),

@@ -37,7 +37,7 @@ export interface SetControllerSettings {
  */
 const STATUS_PERIOD_MS = 500;
 
-export function setController(settings: SetControllerSettings): OperatorDefinition {
+export function defineSetOperator(settings: SetControllerSettings): OperatorDefinition {
   const create = { statefulset: forStatefulSets, ordinalset: forOrdinalSets };
   return defineOperator({
     name: CONTROLLER_NAME,

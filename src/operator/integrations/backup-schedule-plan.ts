@@ -42,10 +42,10 @@ export const HOUR_SECONDS = 3600;
 const CRON_JOB_NAME_MAX = 52;
 const NAMESPACE_NAME_MAX = 63;
 
-export type SchedulePlan = ReturnType<typeof planOf>;
+export type SchedulePlan = ReturnType<typeof planBackupSchedule>;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */
-export function planOf(wanted: BackupSchedule) {
+export function planBackupSchedule(wanted: BackupSchedule) {
   const { target, set = 'cluster/cluster', verify, resticImage } = wanted;
   const secrets = [wanted.s3Secret, wanted.resticSecret].flatMap((name) => name ?? []);
   checkCombination(wanted);

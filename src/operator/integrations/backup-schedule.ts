@@ -6,7 +6,7 @@ import { permissionsOf } from './backup-permissions.ts';
 import {
   AGE_CHECK,
   HOUR_SECONDS,
-  planOf,
+  planBackupSchedule,
   PRUNING,
   VERIFYING,
   VERIFIED_CHECK,
@@ -22,7 +22,7 @@ const DAY_SECONDS = 24 * HOUR_SECONDS;
 
 /** Throws OrdinalError `ORD_INTEGRATION`. */
 export function backupScheduleObjects(wanted: BackupSchedule): object[] {
-  const plan = planOf(wanted);
+  const plan = planBackupSchedule(wanted);
   const { name, set, location, namespace } = plan;
   const { checks, ...jobs } = set === undefined ? ofCluster(plan) : ofApplication(plan, set);
   const prune = ['backup', 'prune', location, ...(set ? [`--namespace=${namespace}`] : [])];

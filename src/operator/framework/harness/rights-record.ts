@@ -4,7 +4,7 @@ import { isForbidden } from '../../../core/api/meta/status-error.ts';
 import { parseRequestInfo, type RequestInfo } from '../../../cluster/apiserver/request-info.ts';
 import type { Transport, TransportRequest } from '../../../core/client/transport.ts';
 
-export class RightsRecord {
+export class PermissionUsageRecorder {
   /** `verb group/resource/subresource`. */
   readonly #used = new Set<string>();
   /** The denied permissions, in the form in which an operator declares them. */

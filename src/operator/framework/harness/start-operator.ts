@@ -12,8 +12,8 @@ import { createClient } from '../../../core/client/create-client.ts';
 import { applyManifests } from '../../../core/client/apply-manifests.ts';
 import { createOperator, type OperatorOptions } from '../create-operator.ts';
 import { definitionsOf, type OperatorDefinition } from '../define-operator.ts';
-import { rightsObjects } from '../operator-manifests.ts';
-import { RightsRecord } from './rights-record.ts';
+import { rbacObjects } from '../operator-manifests.ts';
+import { PermissionUsageRecorder } from './rights-record.ts';
 
 export type TrialOptions = Pick<OperatorOptions, 'namespaces' | 'logger' | 'metricsAddress'> & {
   /** Enables leader election, with the Lease in the namespace `default`. */
@@ -48,9 +48,9 @@ export async function startWithOwnPermissions(
 ): Promise<StartedOperator & { readonly complaints: () => string[] }> {
   const { name } = operator;
   const definitions = definitionsOf(operator);
-  const objects = [...definitions, ...rightsObjects(operator, { ...options, namespace })];
+  const objects = [...definitions, ...rbacObjects(operator, { ...options, namespace })];
   await applyManifests(plane.client, objects);
-  const record = new RightsRecord();
+  const record = new PermissionUsageRecorder();
   const connection = { ...(await connectionAs(name, plane)), onUpgrade: record.onUpgrade };
   const tools = { userAgent: name, clock: systemClock, logger };
   const transport = record.watching(createHttpTransport({ ...connection, ...tools }));

@@ -17,7 +17,12 @@ import {
   type KeyMaterial,
 } from './key-material.ts';
 import { nextMaterial } from './next-material.ts';
-import { DAY_MS, isAuthorityDue, isOwnAuthority, ownMaterial } from './own-authority.ts';
+import {
+  DAY_MS,
+  isCaDueForRenewal,
+  isOwnAuthority,
+  selfIssuedKeyMaterial,
+} from './own-authority.ts';
 import {
   reloadMembers,
   revisionOf,
@@ -73,13 +78,13 @@ export async function keepCertificates(
   const { tls, members, storage } = options;
   const nowMs = context.clock.now();
   const { data, write, stored } = await openMemberSecret(options);
-  if (stored && !tls && !data['tls.crt'] && !isAuthorityDue(stored.ca, nowMs)) {
+  if (stored && !tls && !data['tls.crt'] && !isCaDueForRenewal(stored.ca, nowMs)) {
     await write(data);
     return outcome(stored);
   }
   const wanted = tls?.secretName
     ? await userMaterial(tls.secretName, options, nowMs)
-    : await ownMaterial(stored, { names: options.names, nowMs }, storage);
+    : await selfIssuedKeyMaterial(stored, { names: options.names, nowMs }, storage);
   const [valid, problem] = 'reason' in wanted ? [undefined, wanted] : [wanted, undefined];
   const current = stored ?? (valid && (options.servedBefore ?? valid));
   if (!current) return { served: undefined, state: wanted as Waiting };
@@ -158,7 +163,7 @@ async function userMaterial(
 function overlapOf(tls: TlsSpec | undefined, current: KeyMaterial, nowMs: number): number {
   const overlapMs = (tls?.caOverlapSeconds ?? DEFAULT_OVERLAP_SECONDS) * 1000;
   const root = rootOf(current);
-  const isRenewal = !tls?.secretName && isOwnAuthority(root) && isAuthorityDue(root, nowMs);
+  const isRenewal = !tls?.secretName && isOwnAuthority(root) && isCaDueForRenewal(root, nowMs);
   return isRenewal ? Math.max(overlapMs, RENEWAL_OVERLAP_MS) : overlapMs;
 }
 

@@ -17,7 +17,7 @@ const VALIDITY_MS = 365 * DAY_MS;
 const RENEW_BEFORE_MS = VALIDITY_MS / 3;
 
 /** True for a root CA that would expire before a certificate that it issues now. */
-export const isAuthorityDue = (ca: string, nowMs: number) =>
+export const isCaDueForRenewal = (ca: string, nowMs: number) =>
   expiryOf({ ca, certificate: ca }) < nowMs + VALIDITY_MS;
 
 /** The operator's CAs, unlike others, are valid from the epoch. */
@@ -28,7 +28,7 @@ export const isOwnAuthority = (ca: string) =>
  * Returns `current` if the present CA has issued it, it covers `names` and it is not due for
  * renewal. Otherwise issues a new certificate.
  */
-export async function ownMaterial(
+export async function selfIssuedKeyMaterial(
   current: KeyMaterial | undefined,
   { names, nowMs }: { readonly names: readonly string[]; readonly nowMs: number },
   storage: StoredDataOptions,
@@ -59,7 +59,7 @@ async function keepAuthority(storage: StoredDataOptions, nowMs: number): Promise
   if (secret.isForeign) throw nameConflict('Secret', name, owner);
   const { 'ca.crt': certificate = '', 'ca.key': key } = secret.data;
   const authority =
-    key && secret.data['for'] === keyOf(owner) && !isAuthorityDue(certificate, nowMs)
+    key && secret.data['for'] === keyOf(owner) && !isCaDueForRenewal(certificate, nowMs)
       ? { certificate, key }
       : makeAuthority(nowMs, `${nameOf(owner)} CA ${randomBytes(4).toString('hex')}`);
   await secret.write({

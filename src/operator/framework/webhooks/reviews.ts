@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../core/api/meta/object.ts';
 import { errorMessage } from '../../../core/base/errors.ts';
 import type { Client } from '../../../core/client/client.ts';
 import type { Admission, Operation, Webhook } from './webhook-for.ts';
-import type { Step } from './webhook-objects.ts';
+import type { WebhookPhase } from './webhook-objects.ts';
 
 export interface AdmissionRequest {
   readonly operation: Operation;
@@ -22,7 +22,7 @@ export interface AdmissionRequest {
  */
 export async function answerAdmission(
   request: AdmissionRequest,
-  { webhook, step, client }: { webhook: Webhook; step: Step; client: Client },
+  { webhook, step, client }: { webhook: Webhook; step: WebhookPhase; client: Client },
 ): Promise<object> {
   const warnings: string[] = [];
   const object = request.object ?? request.oldObject;

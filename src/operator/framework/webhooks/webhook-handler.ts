@@ -14,7 +14,7 @@ import {
 } from './reviews.ts';
 import { CONVERT_PATH, convertedKinds, pathOf } from './webhook-objects.ts';
 
-export interface HandlerTools {
+export interface WebhookHandlerContext {
   readonly client: Client;
   readonly logger: Logger;
   readonly metrics: MetricSink;
@@ -31,7 +31,10 @@ const REQUESTS: Metric = {
   help: 'Total number of webhook requests by HTTP status code',
 };
 
-export function webhookHandler(operator: OperatorDefinition, tools: HandlerTools): RequestListener {
+export function webhookHandler(
+  operator: OperatorDefinition,
+  tools: WebhookHandlerContext,
+): RequestListener {
   const { client, logger, metrics } = tools;
   const answers = new Map<string, Answer>();
   answers.set(CONVERT_PATH, (request) => answerConversion(request, convertedKinds(operator)));

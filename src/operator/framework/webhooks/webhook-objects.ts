@@ -10,7 +10,7 @@ import { groupVersion, type ResourceDefinition } from '../../../core/api/resourc
 import type { OperatorDefinition } from '../define-operator.ts';
 import type { Webhook } from './webhook-for.ts';
 
-export type Step = 'mutate' | 'validate';
+export type WebhookPhase = 'mutate' | 'validate';
 
 /** How the API server gets to the webhooks. */
 export interface WebhookTarget {
@@ -30,7 +30,7 @@ interface Entry {
 
 export const CONVERT_PATH = '/convert';
 
-export function pathOf(step: Step, { resource }: Webhook, index: number): string {
+export function pathOf(step: WebhookPhase, { resource }: Webhook, index: number): string {
   return `/${step}-${resource.resource}-${index}`;
 }
 
@@ -71,7 +71,7 @@ export function webhookConfigurations(
 
 function entryOf(
   webhook: Webhook,
-  { step, index, callee }: { step: Step; index: number; callee: WebhookTarget },
+  { step, index, callee }: { step: WebhookPhase; index: number; callee: WebhookTarget },
 ): Entry & Record<string, unknown> {
   const { resource, operations = ['CREATE', 'UPDATE'], matchLabels } = webhook;
   const path = pathOf(step, webhook, index);

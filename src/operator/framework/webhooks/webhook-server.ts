@@ -16,7 +16,7 @@ import type { OperatorDefinition } from '../define-operator.ts';
 import { close, listen } from '../listen.ts';
 import { certificatesIn, renew, secretData, type Certificates } from './certificates.ts';
 import { keepTunnelsOpen } from './keep-lines.ts';
-import { webhookHandler, type HandlerTools } from './webhook-handler.ts';
+import { webhookHandler, type WebhookHandlerContext } from './webhook-handler.ts';
 import {
   conversionOf,
   convertedKinds,
@@ -24,7 +24,7 @@ import {
   type WebhookTarget,
 } from './webhook-objects.ts';
 
-export interface WebhookPlace {
+export interface WebhookServerAddress {
   /** `HOST:PORT` to listen on; default: the port of `url`, or a free one of loopback. */
   readonly address?: string;
   /** In development: how the API server reaches this machine, `https://192.168.1.5:9443`. */
@@ -42,10 +42,10 @@ export interface WebhookPlace {
   readonly client?: Client;
 }
 
-interface Tools extends HandlerTools {
+interface Tools extends WebhookHandlerContext {
   readonly clock: Clock;
   readonly namespaces: readonly string[];
-  readonly place: WebhookPlace;
+  readonly place: WebhookServerAddress;
 }
 
 export const WEBHOOK_PORT = 9443;
